@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests;
 public sealed class ActorClusterTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Any_majority_forms_it_anew_and_nodes_come_back_to_it_from_other_places_and_without_their_data()
+    public async Task A_majority_forms_the_actor_cluster_again_and_moved_or_wiped_nodes_rejoin()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         output.WriteLine($"formed after {await cluster.Nodes.WaitForActorClusterAsync()}");
@@ -41,7 +41,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task All_members_learn_of_a_new_member_even_if_the_member_that_admitted_it_cannot_tell_them()
+    public async Task All_members_learn_of_a_new_member_despite_a_broken_link_between_them()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, canBeCut: true);
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);
@@ -68,7 +68,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Restarts_in_a_row_under_load_leave_no_two_nodes_deaf_to_each_other()
+    public async Task The_actor_cluster_recovers_from_consecutive_restarts_under_load()
     {
         const int Restarts = 6;
         await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);

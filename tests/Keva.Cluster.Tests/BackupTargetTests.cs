@@ -12,7 +12,7 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
     private const string BeginOfBackup = "HTTP/1.1 200 OK\r\nKeva-Node: host9\r\nContent-Length: 1000\r\n\r\n";
 
     [FactOnLinux]
-    public async Task A_backup_goes_to_links_pipes_and_the_standard_output_as_the_shell_names_them()
+    public async Task A_backup_can_be_written_to_a_symlink_a_pipe_or_standard_output()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         using var directory = new TemporaryDirectory();
@@ -43,7 +43,7 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
     [InlineData(BeginOfBackup, "-", 0)]
     [InlineData(BeginOfBackup + "half", "FILE", 0)]
     [InlineData(BeginOfBackup + "half", "-", 1)]
-    public async Task When_a_node_breaks_off_the_backup_begins_again_at_the_next_unless_a_pipe_has_a_part_of_it(
+    public async Task An_interrupted_backup_restarts_on_the_next_node_unless_it_has_written_to_a_pipe(
         string answer, string target, int exitCode)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);

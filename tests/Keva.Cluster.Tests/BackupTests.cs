@@ -22,7 +22,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task A_backup_from_a_busy_follower_is_of_one_revision_and_a_new_cluster_has_all_of_it_and_takes_nothing_old_for_its_own()
+    public async Task A_backup_of_a_busy_follower_is_consistent_and_the_restored_cluster_rejects_old_revisions()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var follower = cluster.AllBut(await cluster.LeaderAsync())[0];
@@ -73,7 +73,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [FactOnLinux]
-    public async Task A_restore_that_is_killed_leaves_a_directory_from_which_no_node_starts_and_the_same_command_ends_it()
+    public async Task A_killed_restore_keeps_the_node_from_starting_until_the_restore_is_repeated()
     {
         await using (var cluster = await ClusterUnderTest.StartAsync(output, size: 1))
         {
@@ -106,7 +106,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [FactOnLinux]
-    public async Task An_older_backup_stays_as_it_was_until_the_new_one_is_whole_and_only_its_owner_may_read_it()
+    public async Task Only_a_complete_backup_replaces_the_old_file_and_only_the_owner_can_read_it()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await File.WriteAllTextAsync(BackupFile, "older");

@@ -15,7 +15,7 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public async Task No_call_fails_nothing_is_lost_or_doubled_and_a_lock_is_held_all_the_time()
+    public async Task Clients_keep_their_lock_and_write_exactly_once_while_each_node_is_killed_in_turn()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var addresses = string.Join(',', cluster.Nodes.Select(node => node.Url));

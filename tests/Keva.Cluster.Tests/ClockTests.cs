@@ -18,7 +18,7 @@ public sealed class ClockTests(ITestOutputHelper output)
     private const int LeastLeft = TimeToLive - 60;
 
     [FactIfProgram(ProcessClock.Program)]
-    public async Task Every_node_tells_by_the_time_of_the_log_what_a_key_or_a_token_has_left()
+    public async Task Every_node_computes_the_TTL_of_keys_and_tokens_from_the_log_time()
     {
         using var clock = await ProcessClock.CreateAsync();
         await using var cluster = new ClusterUnderTest(output);

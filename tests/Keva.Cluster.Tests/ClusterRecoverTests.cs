@@ -13,7 +13,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     private static readonly string[] ShortLog = ["raft.retained-log-entries=10", "journal.checkpoint-interval=100ms"];
 
     [Fact]
-    public async Task A_survivor_serves_alone_all_that_it_acknowledged_no_old_node_gets_in_and_an_emptied_one_joins()
+    public async Task A_recovered_node_keeps_its_writes_rejects_old_members_and_admits_a_wiped_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. ShortLog]);
         var survivor = cluster.AllBut(await cluster.LeaderAsync())[0];
@@ -75,7 +75,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Without_yes_it_shows_what_there_is_and_what_may_be_lost_and_changes_nothing()
+    public async Task Recover_without_confirmation_shows_the_possible_loss_and_changes_nothing()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         foreach (var node in cluster.Nodes)
@@ -105,7 +105,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_directory_that_is_none_of_a_node_and_a_command_without_one_are_refused()
+    public async Task Recover_requires_the_working_directory_of_a_node()
     {
         using var directory = new TemporaryDirectory();
         var none = await KevaProcess.RunAsync("cluster", "recover", "--working-directory", directory.Path, "--yes");

@@ -96,7 +96,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_the_file_does_not_list_is_refused_with_those_that_it_does()
+    public async Task The_error_for_an_unknown_identity_lists_the_configured_nodes()
     {
         using var directory = new TemporaryDirectory();
         var file = directory.WriteFile("keva.toml", GoodNode);
@@ -108,7 +108,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_directory_that_is_in_use_or_of_another_node_is_refused_by_name()
+    public async Task Start_refuses_a_directory_that_is_in_use_or_belongs_to_another_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
         var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);
@@ -130,7 +130,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_port_that_is_in_use_is_refused_by_name(bool peerPort)
+    public async Task Start_names_a_port_that_is_in_use(bool peerPort)
     {
         using var directory = new TemporaryDirectory();
         using var taken = new TcpListener(IPAddress.Loopback, 0);
@@ -148,7 +148,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Config_check_and_show_tell_what_a_node_would_start_with()
+    public async Task Config_check_validates_and_config_show_prints_the_effective_settings()
     {
         using var directory = new TemporaryDirectory();
         var file = directory.WriteFile("keva.toml", GoodNode + "[http]\nrequest_timeout='7s'\n");
@@ -232,7 +232,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Config_show_tells_what_is_wrong_last_where_it_is_seen()
+    public async Task Config_show_prints_errors_after_the_settings()
     {
         using var directory = new TemporaryDirectory();
         var shown = await BashCommand.RunAsync(
@@ -244,7 +244,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task A_program_that_may_open_too_few_files_names_the_limit_and_the_way_out()
+    public async Task A_low_open_file_limit_gives_an_error_that_suggests_ulimit()
     {
         foreach (var (files, command) in new[] { (60, "members"), (200, "start") })
         {

@@ -25,7 +25,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_follower_that_dies_disturbs_nobody_and_catches_up()
+    public async Task A_killed_follower_catches_up_without_causing_an_election()
     {
         await using var scenario = await FaultScenario.StartAsync(output, settings: ShortLog);
         var leader = await scenario.Cluster.LeaderAsync();
@@ -44,7 +44,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     [Theory]
     [InlineData("keva")]
     [InlineData("sql")]
-    public async Task After_the_death_of_all_at_once_everything_acknowledged_is_there(string journal)
+    public async Task Acknowledged_writes_survive_a_crash_of_all_nodes(string journal)
     {
         await using var scenario = await FaultScenario.StartAsync(
             output,

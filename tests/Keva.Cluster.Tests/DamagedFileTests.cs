@@ -12,7 +12,7 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
     private const string Needle = "a value that can be found in a file";
 
     [Fact]
-    public async Task A_node_with_a_damaged_file_refuses_to_start_and_says_where_and_what_to_do()
+    public async Task A_node_with_a_damaged_file_refuses_to_start_and_names_the_file()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);

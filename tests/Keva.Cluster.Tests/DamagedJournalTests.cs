@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests;
 public sealed class DamagedJournalTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_node_whose_journal_has_a_flipped_bit_or_lost_its_tail_does_not_start_until_it_is_right_again()
+    public async Task A_node_refuses_to_start_while_its_journal_is_corrupted_or_truncated()
     {
         await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
         var node = scenario.Cluster.AllBut(await scenario.Cluster.LeaderAsync())[0];

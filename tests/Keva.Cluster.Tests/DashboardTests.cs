@@ -18,7 +18,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
 
     [FactIfProgram(BrowserPage.Program)]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task A_page_outlives_the_leader_that_it_came_from_and_shows_the_new_one_in_time()
+    public async Task The_dashboard_survives_the_death_of_the_leader_that_served_it_and_shows_the_new_leader()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
@@ -108,7 +108,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
-    public async Task The_tables_fit_on_every_screen_and_a_browser_that_reaches_only_one_node_is_told_so()
+    public async Task The_tables_fit_every_screen_and_the_page_reports_nodes_that_the_browser_cannot_reach()
     {
         const string Overflowing = "[...document.querySelectorAll('#overview .panel, html')]"
             + ".filter(part => part.scrollWidth > part.clientWidth + 1).map(part => part.className || 'page').join()";
@@ -131,7 +131,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
-    public async Task A_chosen_value_comes_into_view_on_every_screen_and_so_does_the_list_again()
+    public async Task The_selected_value_and_the_key_list_scroll_into_view_on_every_screen_size()
     {
         const int Keys = 40;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
@@ -169,7 +169,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
-    public async Task It_fits_light_and_dark_and_a_phone()
+    public async Task The_dashboard_supports_light_and_dark_themes_and_phone_screens()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
@@ -206,7 +206,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
-    public async Task A_page_signs_in_with_a_token_and_shows_what_that_allows()
+    public async Task The_dashboard_signs_in_with_a_token_and_respects_its_rights()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
@@ -247,7 +247,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
-    public async Task A_page_can_go_on_without_a_token_where_such_requests_have_rights_and_sign_in_later()
+    public async Task The_dashboard_works_with_anonymous_rights_and_can_sign_in_later()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

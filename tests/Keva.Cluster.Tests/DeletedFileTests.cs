@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests;
 public sealed class DeletedFileTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task A_node_acknowledges_no_write_while_a_file_of_its_journal_is_away_and_goes_on_when_it_is_back()
+    public async Task A_node_acknowledges_no_write_until_a_missing_journal_file_is_back()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

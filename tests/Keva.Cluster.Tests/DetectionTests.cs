@@ -20,7 +20,7 @@ public sealed class DetectionTests(ITestOutputHelper output)
     private static readonly TimeSpan VerdictWouldHaveFallen = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task One_of_five_that_stands_still_for_two_seconds_is_not_failed_and_one_that_is_killed_is_to_all_others()
+    public async Task Gossip_tolerates_a_two_second_pause_and_all_nodes_detect_a_killed_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, Elections.Quick);
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 5);

@@ -18,7 +18,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task It_starts_three_nodes_that_serve_and_an_interrupt_leaves_none_behind_and_all_data()
+    public async Task Dev_starts_three_nodes_stops_them_on_Ctrl_C_and_keeps_their_data()
     {
         int[] processes;
         await using (var dev = await StartAsync())
@@ -44,7 +44,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Its_nodes_together_plan_with_no_more_memory_than_the_machine_has()
+    public async Task The_store_limits_of_all_dev_nodes_fit_into_the_memory_of_the_machine()
     {
         await using var dev = await StartAsync();
         using var client = new NodeClient(UrlOf(0));
@@ -55,7 +55,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Its_nodes_end_by_themselves_when_it_is_killed()
+    public async Task The_nodes_exit_when_dev_is_killed()
     {
         await using var dev = await StartAsync();
         var processes = NodeProcesses();
@@ -65,7 +65,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task It_outlives_nodes_that_are_killed_or_leave_and_starts_them_again_when_asked()
+    public async Task Dev_outlives_nodes_that_die_or_leave_and_restarts_them_on_request()
     {
         await using (var dev = await StartAsync())
         {
@@ -101,7 +101,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task It_ends_with_its_last_node()
+    public async Task Dev_exits_when_its_last_node_dies()
     {
         await using var dev = await StartAsync("--nodes", "1");
         UnixSignals.Send(NodeProcesses(1)[0], UnixSignal.Kill);
@@ -111,7 +111,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task It_goes_on_with_as_many_nodes_as_the_directory_has_also_right_after_it_was_killed()
+    public async Task Dev_keeps_its_node_count_when_restarted_right_after_a_kill()
     {
         await using (var dev = await StartAsync("--nodes", "1"))
         {
@@ -123,7 +123,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task It_can_let_its_nodes_fail_and_say_whether_the_cluster_has_kept_its_promises()
+    public async Task Dev_with_verify_injects_failures_and_prints_a_verdict()
     {
         var port = basePort.ToString(CultureInfo.InvariantCulture);
         await using var dev = KevaProcess.Start(["dev", "--directory", directory.Sub("dev"), "--base-port", port, "--verify"]);
@@ -140,7 +140,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task It_claims_nothing_about_a_cluster_that_it_did_not_verify()
+    public async Task Dev_with_verify_gives_no_verdict_if_stopped_during_startup()
     {
         var port = basePort.ToString(CultureInfo.InvariantCulture);
         await using var dev = KevaProcess.Start(["dev", "--directory", directory.Sub("dev"), "--base-port", port, "--verify"]);
@@ -152,7 +152,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task It_says_so_when_a_port_is_in_use()
+    public async Task Dev_reports_a_port_or_directory_that_is_in_use()
     {
         await using var first = await StartAsync();
         var second = await KevaProcess.RunAsync(

@@ -59,7 +59,7 @@ public sealed class DiskFullTests(ITestOutputHelper output)
     }
 
     [FactIfMayMount]
-    public async Task A_leader_whose_disk_is_full_gives_way_to_one_that_takes_writes_and_has_its_part_again_when_there_is_space()
+    public async Task A_leader_with_a_full_disk_hands_over_and_recovers_when_space_is_freed()
     {
         using var disk = new SmallDisk(DiskMebibytes);
         await using var scenario = await FaultScenario.StartAsync(

@@ -13,7 +13,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     [Theory]
     [InlineData(3, 2)]
     [InlineData(5, 1)]
-    public async Task After_the_death_of_the_leader_writes_go_on_within_a_second_and_a_half_and_nothing_acknowledged_is_lost(
+    public async Task Writes_resume_within_1500_ms_of_a_leader_crash_and_no_acknowledged_write_is_lost(
         int size, int rounds)
     {
         await using var scenario = await FaultScenario.StartAsync(output, size, settings: Elections.Quick);

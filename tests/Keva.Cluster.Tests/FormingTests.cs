@@ -13,7 +13,7 @@ public sealed class FormingTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task Five_nodes_that_start_together_and_know_one_other_each_form_one_cluster()
+    public async Task Five_nodes_that_start_together_with_one_seed_each_form_one_cluster()
     {
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");
@@ -25,7 +25,7 @@ public sealed class FormingTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task Four_nodes_that_start_together_with_a_cluster_of_one_join_that()
+    public async Task Four_nodes_join_a_single_node_cluster_that_starts_at_the_same_time()
     {
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");
@@ -37,7 +37,7 @@ public sealed class FormingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Nodes_with_the_same_seed_list_say_what_they_wait_for_form_one_cluster_and_take_in_a_fourth()
+    public async Task Three_nodes_with_the_same_seed_list_form_a_cluster_and_admit_a_fourth()
     {
         using var directory = new TemporaryDirectory();
         var first = FreePorts.NextRange(4);

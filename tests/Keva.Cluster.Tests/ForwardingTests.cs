@@ -61,7 +61,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Watches_and_settings_follow_a_new_space_below_their_prefix_or_its_creation_is_refused()
+    public async Task Cursor_watches_follow_a_new_space_and_a_plain_watch_makes_its_creation_need_force()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. LongTimeouts, NotUpgraded.Setting]);
         var (first, last) = (cluster.Nodes[0], cluster.Nodes[^1]);

@@ -10,7 +10,7 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
     private const string SecondKey = "EBESExQVFhcYGRobHB0eHw==";
 
     [Fact]
-    public async Task Operators_see_tell_ask_and_reach_the_nodes_also_without_a_leader()
+    public async Task Gossip_commands_work_and_force_leave_needs_no_leader()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=500ms"]);
@@ -58,7 +58,7 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task What_cannot_be_done_is_told_by_a_sentence_and_an_exit_code()
+    public async Task A_failed_gossip_command_gives_an_error_message_and_an_exit_code()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests;
 public sealed class GossipCommandsBesideSerfTests(ITestOutputHelper output)
 {
     [FactIfProgram("serf")]
-    public async Task Members_are_told_as_serf_tells_them_of_the_same_cluster()
+    public async Task Gossip_commands_print_the_same_output_as_serf()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: Elections.Quick);
         var node = cluster.Nodes[0];

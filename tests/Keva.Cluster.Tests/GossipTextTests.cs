@@ -28,7 +28,7 @@ public sealed class GossipTextTests
         MembersText.Of(Members, isDetailed: false));
 
     [Fact]
-    public void Detailed_members_have_the_versions_of_the_protocol() => Assert.Equal(
+    public void The_detailed_member_list_shows_protocol_versions() => Assert.Equal(
         "a           127.0.0.1:27950  alive  role=web,zone=eu  Protocol Version: 5  Available Protocol Range: [2, 5]\n"
         + "bravo-long  127.0.0.1:27951  alive  b=2,role=db       Protocol Version: 5  Available Protocol Range: [2, 5]\n"
         + "c           127.0.0.1:27952  left                     Protocol Version: 5  Available Protocol Range: [2, 5]\n"
@@ -36,7 +36,7 @@ public sealed class GossipTextTests
         MembersText.Of(Members, isDetailed: true));
 
     [Fact]
-    public void No_members_are_an_empty_line() => Assert.Equal("", MembersText.Of([], isDetailed: false));
+    public void An_empty_member_list_prints_no_text() => Assert.Equal("", MembersText.Of([], isDetailed: false));
 
     [Fact]
     public void Keys_are_listed_with_how_many_nodes_have_them() => Assert.Equal(
@@ -61,7 +61,7 @@ public sealed class GossipTextTests
         Assert.Equal("\nError installing key: 1/2 nodes reported success", new KeysText("install").Failure(Result(1, [])));
 
     [Fact]
-    public void A_query_is_told_as_it_comes_back()
+    public void Query_prints_acks_responses_and_totals()
     {
         QueryLine[] lines =
         [
@@ -76,7 +76,7 @@ public sealed class GossipTextTests
     }
 
     [Fact]
-    public void All_live_nodes_reached_is_said_in_one_line()
+    public void Reachability_prints_one_line_if_all_live_nodes_answer()
     {
         var report = new ReachabilityReport(Members);
         Assert.Equal("Total members: 4, live members: 2", report.Heading);
@@ -90,7 +90,7 @@ public sealed class GossipTextTests
     }
 
     [Fact]
-    public void Live_nodes_that_do_not_answer_are_named_with_what_to_check()
+    public void Reachability_lists_missing_acks_with_troubleshooting_tips()
     {
         var report = new ReachabilityReport(Members);
         Assert.Empty(report.Acknowledge("a", isVerbose: false));
@@ -105,7 +105,7 @@ public sealed class GossipTextTests
     }
 
     [Fact]
-    public void Answers_of_nodes_that_are_not_alive_and_doubled_ones_are_told()
+    public void Reachability_reports_duplicate_acks_and_acks_from_nodes_that_are_not_alive()
     {
         var report = new ReachabilityReport(Members);
         foreach (var name in new[] { "a", "bravo-long", "c" })
@@ -129,7 +129,7 @@ public sealed class GossipTextTests
         Assert.Equal("Estimated a <-> bravo-long rtt: 0.560 ms", RttCommand.TextOf(new RoundTripModel("a", "bravo-long", 0.5601)));
 
     [Fact]
-    public void Information_is_in_sections_by_name() => Assert.Equal(
+    public void Info_prints_sections_and_fields_sorted_by_name() => Assert.Equal(
         "agent:\n\tname = a\nevent_handlers:\nserf:\n\tencrypted = true\n\tevent_time = 4\ntags:\n\trole = web",
         InfoCommand.TextOf(JsonSerializer.Deserialize(
             """{"tags":{"role":"web"},"serf":{"event_time":4,"encrypted":true},"agent":{"name":"a"},"event_handlers":{}}""",
@@ -146,7 +146,7 @@ public sealed class GossipTextTests
     [InlineData("-1s", null)]
     [InlineData("1.2.3s", null)]
     [InlineData("99999999999999999999h", null)]
-    public void Times_are_read_as_serf_reads_them(string text, int? milliseconds) =>
+    public void Durations_are_parsed_in_the_Go_format(string text, int? milliseconds) =>
         Assert.Equal(milliseconds is { } expected ? TimeSpan.FromMilliseconds(expected) : null, GoDuration.Parse(text));
 
     private static GossipMemberModel Member(string name, int port, string status, params (string Name, string Value)[] tags) => new(

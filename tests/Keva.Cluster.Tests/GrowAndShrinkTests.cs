@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests;
 public sealed class GrowAndShrinkTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_cluster_that_grows_from_three_to_five_and_shrinks_again_with_its_leader_loses_nothing_and_fails_nobody()
+    public async Task Growing_to_five_nodes_and_shrinking_to_three_loses_no_write_and_needs_at_most_one_retry()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var founders = cluster.Nodes;

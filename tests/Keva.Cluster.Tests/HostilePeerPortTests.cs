@@ -13,7 +13,7 @@ public sealed class HostilePeerPortTests(ITestOutputHelper output)
     private const int IdleConnections = 300;
 
     [Fact]
-    public async Task Garbage_on_the_peer_port_costs_the_connection_and_nothing_else()
+    public async Task Garbage_on_the_peer_port_closes_only_that_connection()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();

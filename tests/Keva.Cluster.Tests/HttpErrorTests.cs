@@ -19,7 +19,7 @@ public sealed class HttpErrorTests(HttpErrorTests.Fixture fixture) : IClassFixtu
     [InlineData("""{"cmd":"set","key":"a"}""", "application/json", 400, "bad_request")]
     [InlineData("""{"cmd":"get","key":"no such key"}""", "application/json", 404, "not_found")]
     [InlineData("""{"cmd":"get","key":"a"}""", "text/xml", 415, "unsupported_media_type")]
-    public async Task A_bad_command_is_refused_by_name(string body, string contentType, int status, string code)
+    public async Task A_bad_command_gets_a_specific_status_and_error_code(string body, string contentType, int status, string code)
     {
         var answer = await Client.CommandAsync(body, contentType);
         AssertError(answer, status, code);
@@ -34,7 +34,7 @@ public sealed class HttpErrorTests(HttpErrorTests.Fixture fixture) : IClassFixtu
     [InlineData("GET", "/no/such/path", 404, "not_found")]
     [InlineData("OPTIONS", "/v1/storage/key/a", 405, "method_not_allowed")]
     [InlineData("DELETE", "/v1/cluster", 405, "method_not_allowed")]
-    public async Task A_bad_request_is_refused_by_name(string method, string path, int status, string code)
+    public async Task A_bad_request_gets_a_specific_status_and_error_code(string method, string path, int status, string code)
     {
         var answer = await Client.SendAsync(new HttpMethod(method), path);
         AssertError(answer, status, code);
@@ -63,7 +63,7 @@ public sealed class HttpErrorTests(HttpErrorTests.Fixture fixture) : IClassFixtu
     }
 
     [Fact]
-    public async Task Headers_without_end_are_refused()
+    public async Task Oversized_headers_get_431()
     {
         using var connection = await BareHttpConnection.OpenAsync(Cluster.Nodes[1].UserPort);
         await connection.SendAsync("GET /v1/cluster HTTP/1.1\r\nHost: keva\r\n");

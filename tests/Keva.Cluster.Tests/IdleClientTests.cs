@@ -11,15 +11,15 @@ public sealed class IdleClientTests(ITestOutputHelper output)
     private const long MostGrowthBytes = 64 << 20;
 
     [FactOnLinux]
-    public Task A_leader_with_more_idle_clients_than_files_serves_those_it_took_refuses_the_others_and_goes_on_leading() =>
+    public Task A_leader_refuses_idle_clients_beyond_its_file_limit_and_stays_leader() =>
         HoldIdleClientsAtLeaderAsync(files: 1024, fewestAnswered: 340);
 
     [FactOnLinux]
-    public Task A_leader_that_may_hardly_open_files_still_serves_some_and_goes_on_leading() =>
+    public Task A_leader_with_a_very_low_file_limit_serves_some_clients_and_stays_leader() =>
         HoldIdleClientsAtLeaderAsync(files: 256, fewestAnswered: 2);
 
     [Fact]
-    public async Task With_files_enough_there_are_as_many_clients_as_are_set()
+    public async Task A_node_with_enough_file_descriptors_accepts_clients_up_to_max_connections()
     {
         const int Most = 300;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [$"http.max-connections={Most}"]);

@@ -27,7 +27,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task What_was_exported_can_be_imported_as_often_as_one_likes()
+    public async Task Importing_an_export_is_idempotent()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -60,7 +60,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_was_cut_off_changes_nothing_and_an_import_can_begin_behind_keys_that_are_done()
+    public async Task A_truncated_file_imports_nothing_and_the_skip_option_resumes_an_import()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -78,7 +78,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_trial_says_what_an_import_would_refuse_and_changes_nothing()
+    public async Task A_dry_run_reports_refused_keys_and_changes_nothing()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -107,7 +107,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_list_with_values_keeps_times_to_live()
+    public async Task Importing_the_output_of_list_keeps_TTLs()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -121,7 +121,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task What_Consul_and_etcd_write_is_imported_and_what_has_no_place_here_is_said()
+    public async Task Import_reads_Consul_and_etcd_exports_and_reports_unsupported_flags_and_leases()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -142,7 +142,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [InlineData("utf-16", false)]
     [InlineData("utf-16BE", true)]
     [InlineData("utf-32", true)]
-    public async Task Files_are_read_in_the_encodings_in_which_people_save_them(string name, bool hasMark)
+    public async Task Import_reads_common_text_encodings(string name, bool hasMark)
     {
         var encoding = Encoding.GetEncoding(name);
         byte[] file = [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(OfConsul.ReplaceLineEndings("\r\n"))];
@@ -172,7 +172,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [InlineData("", "there is nothing in it")]
     [InlineData(" \n", "there is nothing in it")]
     [InlineData("\u001f\u008b\u0008\0", "gzip -dc FILE | keva import")]
-    public async Task What_cannot_be_read_is_refused_with_the_place_and_the_reason(string text, string reason)
+    public async Task Malformed_input_is_refused_with_its_position_and_the_reason(string text, string reason)
     {
         var refused = await KevaProcess.RunAsync(["import", "--dry-run"], Encoding.Latin1.GetBytes(text));
         Assert.Equal(1, refused.ExitCode);

@@ -14,7 +14,7 @@ public sealed class JoinTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public async Task A_node_that_joins_through_a_follower_becomes_a_voter_and_serves_what_was_written_before()
+    public async Task A_node_that_joins_through_a_follower_becomes_a_voter_and_serves_earlier_writes()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, "membership.voters=4"]);
         var follower = cluster.AllBut(await cluster.LeaderAsync())[0];
@@ -67,7 +67,7 @@ public sealed class JoinTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_second_node_of_the_same_name_is_refused_with_a_sentence_and_the_first_is_undisturbed()
+    public async Task A_second_node_with_the_same_name_exits_with_an_error_and_the_cluster_keeps_serving()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         await using var load = new WriteLoad("twice", cluster.Nodes);
@@ -99,7 +99,7 @@ public sealed class JoinTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_joins_takes_over_the_name_of_the_cluster_unless_it_was_given_another()
+    public async Task A_joining_node_adopts_the_cluster_name_unless_it_has_its_own()
     {
         await using var cluster = new ClusterUnderTest(output, size: 0);
         var first = cluster.Add("first");
@@ -121,7 +121,7 @@ public sealed class JoinTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_whose_seeds_lead_to_two_clusters_joins_neither_and_says_so()
+    public async Task A_node_whose_seeds_belong_to_two_clusters_joins_neither_and_reports_why()
     {
         await using var clusters = new ClusterUnderTest(output, size: 0);
         var (one, other) = (clusters.Add("one"), clusters.Add("other"));

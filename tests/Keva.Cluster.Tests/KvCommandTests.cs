@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests;
 public sealed class KvCommandTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task It_sets_gets_and_deletes_whatever_the_key_is()
+    public async Task Set_get_and_delete_work_with_any_key()
     {
         using var directory = new TemporaryDirectory();
         var port = FreePorts.Next();
@@ -78,7 +78,7 @@ public sealed class KvCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Without_a_leader_it_exits_with_3_and_without_a_node_it_says_how_to_find_one()
+    public async Task Get_exits_with_3_without_a_leader_and_suggests_the_address_option_without_a_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=500ms"]);
@@ -103,7 +103,7 @@ public sealed class KvCommandTests(ITestOutputHelper output)
     [InlineData("[1]")]
     [InlineData("{\"revision\":\"1\"}")]
     [InlineData("{\"revision\":1e99}")]
-    public async Task A_server_that_is_no_node_is_told_from_one(string answer)
+    public async Task Delete_reports_a_server_that_is_not_a_Keva_node(string answer)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

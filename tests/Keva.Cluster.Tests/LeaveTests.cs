@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests;
 public sealed class LeaveTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task All_but_the_last_may_leave_the_leader_first_and_join_again()
+    public async Task Every_member_except_the_last_can_leave_and_rejoin()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var first = await cluster.LeaderAsync();
@@ -51,7 +51,7 @@ public sealed class LeaveTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_joined_and_left_is_no_member_until_it_is_told_to_join_again()
+    public async Task A_node_that_left_rejoins_only_when_started_with_seeds()
     {
         await using var cluster = new ClusterUnderTest(output, size: 0);
         var first = cluster.Add("first");
@@ -75,7 +75,7 @@ public sealed class LeaveTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_was_given_up_or_replaced_ends_when_it_is_started_again()
+    public async Task A_downed_or_replaced_node_exits_when_restarted()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var witness = await cluster.LeaderAsync();

@@ -51,7 +51,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Who_comes_later_does_not_overtake_a_program_that_waits()
+    public async Task A_later_lock_request_does_not_overtake_a_waiting_command()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var client = cluster.Nodes[0].Client;
@@ -85,7 +85,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
 
     /// <summary>The command is a shell that exits at once on a signal. Its child process takes a second to exit.</summary>
     [FactOnLinux]
-    public async Task Whatever_signal_ends_the_first_holder_the_second_begins_after_all_of_its_processes_have_ended()
+    public async Task After_any_signal_the_lock_passes_on_only_when_all_processes_of_the_holder_have_exited()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         using var directory = new TemporaryDirectory();
@@ -163,7 +163,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     }
 
     [FactIfProgram("script")]
-    public async Task After_Ctrl_Z_at_a_terminal_the_command_and_the_rest_of_its_pipeline_go_on()
+    public async Task Ctrl_Z_suspends_neither_the_command_nor_its_pipeline()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         const string command = "echo begun; read line; echo resumed; read line";

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests;
 public sealed class LockQueueTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_lock_does_not_go_to_who_waited_for_it_at_a_node_that_has_stopped()
+    public async Task A_lock_skips_a_waiter_whose_node_has_stopped()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var (staying, stopping) = (cluster.Nodes[0], cluster.Nodes[1]);

@@ -15,7 +15,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
     private const int SecondsToLive = 15;
 
     [FactOnLinux]
-    public async Task When_all_nodes_fall_silent_the_command_has_ended_before_others_can_have_the_lock()
+    public async Task If_all_nodes_hang_the_command_is_killed_before_its_lock_expires()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
 
@@ -47,7 +47,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task If_keva_is_killed_late_in_a_silence_the_command_still_ends_before_others_can_have_the_lock()
+    public async Task The_command_ends_before_its_lock_expires_even_if_keva_is_killed_during_an_outage()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
 
@@ -71,7 +71,7 @@ public sealed class LostLockTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task A_holder_that_stood_still_until_another_had_the_lock_ends_its_command_as_soon_as_it_goes_on()
+    public async Task A_paused_holder_that_lost_its_lock_kills_its_command_on_resuming()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         string[] locking = ["lock", "report", "--address", cluster.Nodes[0].Url, "--", "sh", "-c"];

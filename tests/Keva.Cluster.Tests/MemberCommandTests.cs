@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests;
 public sealed class MemberCommandTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Leadership_is_handed_to_whom_the_operator_names_or_to_anyone_else()
+    public async Task Transfer_moves_leadership_to_the_named_member_or_to_any_follower()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var first = await cluster.LeaderAsync();
@@ -39,7 +39,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Members_are_removed_if_that_endangers_nothing_or_the_operator_means_it()
+    public async Task Removing_a_member_needs_confirmation_if_it_puts_the_quorum_at_risk()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var fourth = cluster.Add("host4", cluster.Nodes[0]);
@@ -82,7 +82,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Who_failed_long_ago_is_removed_if_the_operator_wished_so_and_three_voters_stay()
+    public async Task Dead_server_cleanup_removes_failed_members_but_keeps_three_voters()
     {
         var cleanup = TimeSpan.FromSeconds(2);
         await using var cluster = await ClusterUnderTest.StartAsync(

@@ -51,7 +51,7 @@ public sealed class MinorityTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_waits_for_the_others_to_form_the_cluster_says_so()
+    public async Task A_node_returns_503_and_names_missing_founders_until_the_cluster_forms()
     {
         await using var cluster = new ClusterUnderTest(output);
         var lonely = cluster.Nodes[0];

@@ -21,7 +21,7 @@ public sealed class NewSpaceTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_dissolved_space_hinders_no_new_space_and_no_kept_prefix_and_a_running_watch_goes_on()
+    public async Task The_prefix_of_a_dissolved_space_can_be_reused_and_its_watch_continues()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["store.empty-group-lifetime=1h"]);
         var node = cluster.Nodes[0];

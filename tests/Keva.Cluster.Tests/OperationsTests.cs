@@ -49,7 +49,7 @@ public sealed class OperationsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_copy_of_a_stopped_node_makes_a_lost_cluster_again_with_all_that_was_there_when_it_was_made()
+    public async Task A_lost_cluster_can_be_recovered_from_a_copy_of_a_stopped_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. ShortLog]);
         using var backup = new TemporaryDirectory();

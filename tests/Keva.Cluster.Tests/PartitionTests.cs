@@ -14,7 +14,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     private static readonly TimeSpan Cut = TimeSpan.FromSeconds(2.5);
 
     [Fact]
-    public async Task A_leader_that_is_cut_off_gives_way_and_what_it_could_not_replicate_never_happened()
+    public async Task An_isolated_leader_steps_down_and_the_history_stays_linearizable()
     {
         await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
@@ -29,7 +29,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_follower_that_is_cut_off_disturbs_nobody_when_it_comes_back()
+    public async Task An_isolated_follower_rejoins_without_causing_an_election()
     {
         await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true);
         var leader = await scenario.Cluster.LeaderAsync();
@@ -47,7 +47,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_leader_that_is_heard_but_hears_nobody_gives_way()
+    public async Task A_leader_that_can_send_but_not_receive_is_replaced()
     {
         await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
@@ -61,7 +61,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_follower_that_hears_nobody_but_is_heard_does_not_unseat_the_leader()
+    public async Task A_follower_that_can_send_but_not_receive_causes_no_election()
     {
         await using var scenario = await FaultScenario.StartAsync(output, canBeCut: true);
         var leader = await scenario.Cluster.LeaderAsync();
@@ -76,7 +76,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Of_five_nodes_the_three_that_see_each_other_serve_and_the_two_with_the_leader_do_not()
+    public async Task The_majority_side_of_a_partition_elects_a_leader_and_the_minority_has_none()
     {
         await using var scenario = await FaultScenario.StartAsync(output, size: 5, canBeCut: true, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();

@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests;
 public sealed class PastAndCountTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task They_work_outside_of_spaces_and_through_a_node_without_a_replica()
+    public async Task Historical_reads_and_counts_work_in_the_main_group_and_through_a_node_without_a_replica()
     {
         await using var cluster =
             await ClusterUnderTest.StartAsync(output, size: 4, ["store.previous-values=on"]);
@@ -46,7 +46,7 @@ public sealed class PastAndCountTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Without_previous_values_a_node_says_what_it_cannot_know()
+    public async Task Without_previous_values_a_historical_read_of_an_overwritten_key_fails_as_compacted()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

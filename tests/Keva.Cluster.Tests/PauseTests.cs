@@ -12,7 +12,7 @@ public sealed class PauseTests(ITestOutputHelper output)
     private static readonly TimeSpan FollowerPause = TimeSpan.FromSeconds(2.5);
 
     [Fact]
-    public async Task A_leader_that_stood_still_answers_nothing_that_is_no_longer_true()
+    public async Task A_paused_leader_serves_no_stale_read_after_resuming()
     {
         await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
@@ -26,7 +26,7 @@ public sealed class PauseTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_follower_that_stood_still_disturbs_nobody()
+    public async Task A_paused_follower_causes_no_election()
     {
         await using var scenario = await FaultScenario.StartAsync(output);
         var leader = await scenario.Cluster.LeaderAsync();

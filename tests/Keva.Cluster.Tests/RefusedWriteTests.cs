@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests;
 public sealed class RefusedWriteTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_follower_that_is_set_not_to_forward_says_where_the_leader_is()
+    public async Task A_follower_with_forwarding_off_returns_421_with_the_leader_URL()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: ["http.forward-writes=off"]);
         var leader = await cluster.LeaderAsync();
@@ -24,7 +24,7 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_write_whose_majority_stands_still_has_an_unknown_outcome_and_is_there_or_not()
+    public async Task A_write_without_a_responding_quorum_gets_outcome_unknown_and_the_nodes_agree_later()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=1s", "http.request-timeout=1s"]);
@@ -44,7 +44,7 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task More_than_may_wait_is_refused_as_busy_and_the_rest_is_done()
+    public async Task Writes_beyond_the_uncommitted_limit_get_429_and_have_no_effect()
     {
         string[] settings =
         [

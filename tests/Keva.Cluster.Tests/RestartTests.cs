@@ -15,7 +15,7 @@ public sealed class RestartTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public async Task After_kill_9_of_all_nodes_under_load_everything_acknowledged_is_there_and_revisions_go_on()
+    public async Task Acknowledged_writes_and_revision_order_survive_kill_9_of_all_nodes_under_load()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
@@ -39,7 +39,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_comes_back_is_dialled_at_once_however_long_the_others_would_wait_before_they_try()
+    public async Task Peers_reconnect_to_a_restarted_node_without_waiting_for_the_backoff()
     {
         string[] settings = ["transport.reconnect-backoff-min=1m", "transport.reconnect-backoff-max=1m"];
         await using var cluster = new ClusterUnderTest(output, size: 2, [.. Elections.Quick, .. settings]);
@@ -58,7 +58,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_follower_that_comes_back_is_ready_only_when_it_has_applied_what_it_missed()
+    public async Task A_restarted_follower_is_ready_only_after_it_has_caught_up()
     {
         const int Missed = 200;
         await using var cluster = await ClusterUnderTest.StartAsync(output);

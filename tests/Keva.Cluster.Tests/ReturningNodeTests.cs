@@ -24,7 +24,7 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_is_cut_off_never_says_that_a_changed_key_is_unchanged()
+    public async Task A_waiting_read_on_an_isolated_node_returns_503_instead_of_not_modified()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);
         var (leader, cut) = (cluster.Nodes[0], cluster.Nodes[2]);

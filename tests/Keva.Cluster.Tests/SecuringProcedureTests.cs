@@ -16,7 +16,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
     private static readonly TimeSpan MaxOperation = TimeSpan.FromSeconds(15);
 
     [FactOnLinux]
-    public async Task A_cluster_in_use_comes_to_TLS_and_to_tokens_and_no_application_sees_an_error()
+    public async Task A_live_cluster_migrates_to_TLS_and_tokens_without_a_client_error()
     {
         var began = Stopwatch.GetTimestamp();
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");

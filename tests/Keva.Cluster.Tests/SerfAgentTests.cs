@@ -13,7 +13,7 @@ public sealed class SerfAgentTests(ITestOutputHelper output)
     public Task An_agent_that_joins_one_node_sees_all_with_their_tags() => AgentSeesAllAsync(key: null);
 
     [FactIfProgram("serf")]
-    public Task With_a_key_an_agent_that_has_it_sees_all_and_no_log_shows_it() =>
+    public Task An_agent_with_the_gossip_key_sees_all_nodes_and_the_key_is_never_logged() =>
         AgentSeesAllAsync(Convert.ToBase64String(Enumerable.Range(7, 32).Select(i => (byte)i).ToArray()));
 
     private async Task AgentSeesAllAsync(string? key)

@@ -53,7 +53,7 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
     [InlineData(1)]
     [InlineData(1024 * 1024)]
     [Trait(Tier.Name, Tier.Quick)]
-    public async Task A_value_comes_back_byte_by_byte(int length)
+    public async Task Binary_values_round_trip_through_every_node(int length)
     {
         var value = RandomNumberGenerator.GetBytes(length);
         foreach (var writer in Cluster.Nodes)
@@ -70,7 +70,7 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task A_write_command_is_done_by_the_leader_and_sent_there_by_the_others()
+    public async Task The_leader_executes_a_write_command_and_a_follower_redirects_it()
     {
         var leader = await Cluster.LeaderAsync();
         var follower = Cluster.AllBut(leader)[0];
@@ -113,7 +113,7 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task All_nodes_tell_the_same_about_the_cluster()
+    public async Task All_nodes_report_the_same_leader_term_and_members()
     {
         var written = await Cluster.Nodes[0].Client.SetAsync("for the picture", "x");
         Assert.True(written.IsSuccess);

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests;
 public sealed class SharedDirectoryTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task A_second_node_is_refused_before_it_writes_anything_also_where_files_have_only_the_locks_of_SQLite()
+    public async Task A_second_node_cannot_write_to_a_directory_in_use_even_without_flock()
     {
         // .NET then does without flock(2), as on network file systems that lack it.
         var environment = new Dictionary<string, string> { ["DOTNET_SYSTEM_IO_DISABLEFILELOCKING"] = "1" };

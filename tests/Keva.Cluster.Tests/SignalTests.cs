@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests;
 public sealed class SignalTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Each_signal_that_asks_for_an_end_stops_a_node_in_good_order_and_a_hang_up_does_not()
+    public async Task SIGINT_SIGQUIT_and_SIGTERM_stop_a_node_gracefully_and_SIGHUP_is_ignored()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         foreach (var node in cluster.Nodes)

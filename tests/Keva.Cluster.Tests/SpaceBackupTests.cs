@@ -34,7 +34,7 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task If_the_members_of_a_space_die_in_the_middle_the_client_sees_that_the_backup_is_not_whole()
+    public async Task A_backup_download_fails_if_the_members_of_a_space_die_during_it()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
         var created = await cluster.Nodes[0].Client.SendAsync(HttpMethod.Put, "/v1/spaces/a/");

@@ -57,7 +57,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task With_one_and_with_two_nodes_down_no_advice_takes_the_majority_of_a_group()
+    public async Task With_one_or_two_nodes_down_the_advice_never_endangers_the_quorum_of_a_group()
     {
         await using var cluster = await StartAsync();
         await using var load = Load(cluster);

@@ -16,7 +16,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData("null")]
     [InlineData("false")]
-    public async Task A_space_that_seems_to_have_no_majority_for_a_moment_needs_no_rebuild(string hasQuorum)
+    public async Task A_transient_report_of_a_lost_quorum_triggers_no_rebuild(string hasQuorum)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await cluster.Nodes[0].DoAsync("space", "create", "a/");

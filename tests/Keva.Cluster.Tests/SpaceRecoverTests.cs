@@ -23,7 +23,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task Every_acknowledged_write_that_a_survivor_had_is_there_again()
+    public async Task Recovery_keeps_every_acknowledged_write_that_any_survivor_had()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
         var members = new Dictionary<string, string[]>(StringComparer.Ordinal);
@@ -62,7 +62,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_space_that_has_lost_its_majority_is_restored_from_its_survivor_while_the_cluster_goes_on()
+    public async Task A_space_without_a_majority_is_restored_from_its_survivor_while_the_cluster_serves()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         var members = (await CreateSpaceAsync(cluster.Nodes[0], "a/")).Select(name => cluster[name]).ToArray();

@@ -13,7 +13,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task The_keys_of_one_space_return_with_their_revisions_and_times_to_live_and_those_of_others_do_not(string version)
+    public async Task Restoring_a_space_restores_only_its_keys_with_their_revisions_and_TTLs(string version)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [version]);
         var node = cluster.Nodes[0];
@@ -44,7 +44,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_changes_if_the_backup_or_the_space_is_the_wrong_one()
+    public async Task A_restore_with_a_wrong_backup_or_space_changes_nothing()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -71,7 +71,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_restore_that_was_killed_is_simply_run_again()
+    public async Task A_killed_restore_can_be_repeated()
     {
         const int count = 2_000;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);

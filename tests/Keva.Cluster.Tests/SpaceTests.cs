@@ -132,7 +132,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public async Task A_space_that_is_deleted_leaves_its_part_of_the_key_tree_to_group_0()
+    public async Task Deleting_a_space_returns_its_prefix_to_group_0()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var (one, other) = (cluster.Nodes[0], cluster.Nodes[1]);

@@ -65,7 +65,7 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_watch_goes_on_when_its_keys_get_a_space_and_says_so_when_they_lose_it(string version)
+    public async Task A_watch_survives_the_creation_of_a_space_and_fails_as_compacted_on_its_deletion(string version)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [version]);
         await using var client = new KevaClient(cluster.Nodes[0].Url);

@@ -18,7 +18,7 @@ public sealed class SplitBrainTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(1)]
-    public async Task Of_a_split_cluster_exactly_one_side_lives_on_and_its_singleton_never_runs_twice(int seed)
+    public async Task Exactly_one_side_of_a_split_brain_survives_and_the_singleton_never_runs_twice(int seed)
     {
         var dice = new Random(seed);
         var began = Stopwatch.GetTimestamp();

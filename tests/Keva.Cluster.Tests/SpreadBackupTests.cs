@@ -51,7 +51,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task After_a_recovery_parts_come_back_from_the_survivor_from_a_backup_or_empty()
+    public async Task After_a_recovery_parts_return_from_the_survivor_from_a_backup_or_empty()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var (node, whole, partial) = (cluster.Nodes[0], place.Sub("whole.backup"), place.Sub("partial.backup"));

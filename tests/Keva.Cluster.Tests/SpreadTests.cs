@@ -19,7 +19,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task A_move_outlasts_the_death_of_its_mover_of_a_parts_leader_and_of_all_nodes_with_a_linearizable_history()
+    public async Task A_move_stays_linearizable_through_crashes_of_the_mover_a_part_leader_and_all_nodes()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();

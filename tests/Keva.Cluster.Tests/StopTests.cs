@@ -13,7 +13,7 @@ public sealed class StopTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task A_leader_that_is_told_to_stop_hands_over_and_writers_hardly_notice()
+    public async Task A_stopping_leader_hands_over_without_a_failed_write()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
@@ -86,7 +86,7 @@ public sealed class StopTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(3)]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task All_nodes_stop_when_all_are_told_to(int size)
+    public async Task All_nodes_can_stop_cleanly_at_the_same_time(int size)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size, settings: Elections.Quick);
         var moment = Stopwatch.GetTimestamp();
@@ -96,7 +96,7 @@ public sealed class StopTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_waits_for_others_stops_when_it_is_told_to()
+    public async Task A_node_stops_cleanly_while_it_waits_for_the_cluster_to_form()
     {
         await using var cluster = new ClusterUnderTest(output);
         var lonely = cluster.Nodes[0];

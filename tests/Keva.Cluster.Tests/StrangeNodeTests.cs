@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests;
 public sealed class StrangeNodeTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_node_of_another_cluster_is_refused_and_told_why()
+    public async Task A_node_of_another_cluster_is_refused_and_logs_the_reason()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
         using var directory = new TemporaryDirectory();

@@ -15,7 +15,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     private const string KeyRoute = "/v1/storage/key/{key}";
 
     [Fact]
-    public async Task The_metrics_of_each_node_agree_with_what_its_clients_counted()
+    public async Task The_request_metrics_of_each_node_match_the_counts_of_its_clients()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var before = new Dictionary<string, Dictionary<(string Method, string Route, string Code), long>>(StringComparer.Ordinal);
@@ -54,7 +54,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_member_that_is_gone_is_warned_of_by_the_others_and_the_warning_is_over_when_it_is_back()
+    public async Task A_dead_member_raises_a_warning_that_clears_when_the_member_returns()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var gone = cluster.AllBut(await cluster.LeaderAsync())[0];
@@ -115,7 +115,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_variables_of_OpenTelemetry_count_more_than_what_a_node_says_of_itself()
+    public async Task OpenTelemetry_environment_variables_override_the_settings_of_the_node()
     {
         await using var collector = new OtlpReceiver { Key = "secret" };
         await using var cluster = new ClusterUnderTest(
@@ -138,7 +138,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_collector_that_is_not_there_is_said_and_does_no_harm()
+    public async Task An_unreachable_collector_is_logged_and_the_node_keeps_serving()
     {
         var nobody = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{FreePorts.Next()}");
         await using var cluster = await ClusterUnderTest.StartAsync(

@@ -14,7 +14,7 @@ public sealed class TrueAnswerTests(ITestOutputHelper output)
     [InlineData("kv set k v --create", true)]
     [InlineData("cluster down host3", true)]
     [InlineData("kv get k", false)]
-    public async Task A_change_whose_answer_is_lost_may_have_happened(string command, bool isChange)
+    public async Task A_lost_response_is_reported_as_an_unknown_outcome_only_for_changes(string command, bool isChange)
     {
         using var server = new TcpListener(IPAddress.Loopback, port: 0);
         server.Start();
@@ -47,7 +47,7 @@ public sealed class TrueAnswerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_plan_counts_large_keys_behind_small_ones_and_a_restore_advises_the_rules_of_the_backup()
+    public async Task The_plan_estimates_mixed_value_sizes_and_a_restore_suggests_the_spread_rules_of_the_backup()
     {
         const int Half = 1_500;
         const int Large = 4_000;
@@ -67,7 +67,7 @@ public sealed class TrueAnswerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_spread_that_another_command_calls_off_does_not_say_done()
+    public async Task A_spread_that_unspread_cancels_exits_with_an_error()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

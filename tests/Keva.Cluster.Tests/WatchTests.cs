@@ -73,7 +73,7 @@ public sealed class WatchTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_watch_of_quiet_keys_goes_on_at_another_node_when_its_own_dies_under_full_load()
+    public async Task An_idle_watch_fails_over_when_its_node_dies_under_load()
     {
         // Several times the size of a node's buffer of recent changes.
         const int Writes = 800;

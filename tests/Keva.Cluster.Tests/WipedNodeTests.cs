@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests;
 public sealed class WipedNodeTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Wiped_nodes_of_the_file_and_wiped_joiners_come_back_as_new_members_in_place_of_their_old_selves()
+    public async Task Wiped_founders_and_joiners_rejoin_with_new_ids_and_replace_their_old_members()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var joiner = cluster.Add("joiner", cluster.Nodes[0]);
@@ -41,7 +41,7 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_wiped_node_that_comes_back_at_another_address_keeps_its_name_and_is_a_member_by_itself()
+    public async Task A_wiped_node_rejoins_automatically_under_its_name_at_a_new_address()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var wiped = cluster.AllBut(await cluster.LeaderAsync())[0];
@@ -59,7 +59,7 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_wiped_node_does_not_help_others_to_a_majority_that_they_do_not_have()
+    public async Task A_wiped_node_does_not_count_towards_the_old_quorum()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: [.. Elections.Quick, "http.leader-wait=500ms", "http.request-timeout=1s"]);

@@ -5,7 +5,7 @@ namespace Keva.Simulator.Tests;
 public sealed class BugFileReaderTests
 {
     [Fact]
-    public void A_file_says_what_is_wrong_and_what_is_done_otherwise_where()
+    public void A_bug_file_parses_into_its_metadata_and_edits()
     {
         string[] lines =
         [
@@ -70,6 +70,6 @@ public sealed class BugFileReaderTests
     [Theory]
     [InlineData("area: election")]
     [InlineData("what: Something.")]
-    public void A_file_without_its_area_or_without_what_is_wrong_is_refused(string line) =>
+    public void A_bug_file_without_an_area_or_a_description_is_refused(string line) =>
         Assert.Throws<PlantingException>(() => BugFileReader.Parse("wrong", [line, "in A.B", "skip C"]));
 }

@@ -119,7 +119,7 @@ public sealed class BugPlanterTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_bug_does_the_same_however_the_code_is_written_and_only_while_it_is_awake(string name)
+    public void A_planted_bug_works_in_any_code_style_and_only_while_enabled(string name)
     {
         foreach (var shop in Shops.Value)
         {
@@ -142,7 +142,7 @@ public sealed class BugPlanterTests
     [InlineData(
         "in Till.Sell(int)\nskip Note with change",
         "there is no 'skip Note with change' in Till.Sell(int, int); names there are: Note, Total, coin, price, text")]
-    public void A_name_that_is_not_there_or_not_once_is_refused_with_those_that_are(string edits, string message)
+    public void The_error_for_a_missing_or_ambiguous_name_lists_the_candidates(string edits, string message)
     {
         var refusal = Assert.Throws<PlantingException>(() => Plant([("wrong", edits)], Till));
 
@@ -150,7 +150,7 @@ public sealed class BugPlanterTests
     }
 
     [Fact]
-    public void Everything_that_cannot_be_planted_is_told_at_once()
+    public void All_planting_errors_are_reported_together()
     {
         var refusal = Assert.Throws<PlantingException>(() =>
             Plant([("one", "in Till.Sale\nskip A"), ("two", "in Till.Last\nresult: null\nskip B")], Till));
@@ -159,7 +159,7 @@ public sealed class BugPlanterTests
     }
 
     [Fact]
-    public void What_the_compiler_refuses_is_told_with_the_name_of_the_bug()
+    public void A_compiler_error_names_the_bug_that_caused_it()
     {
         var text = Plant([("first", "in Till.Last\nresult: nothing"), ("second", "in Till.Coins\nbegin: return none;")], Till).Single();
         var lines = text.Split('\n');

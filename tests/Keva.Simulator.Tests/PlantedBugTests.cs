@@ -9,13 +9,13 @@ public sealed class PlantedBugTests
 {
     /// <summary>Whether the simulator catches the bugs is the job of <c>scripts/simulate --planted</c>.</summary>
     [Fact]
-    public void Every_bug_finds_its_place_in_the_sources() =>
+    public void Every_planted_bug_matches_a_location_in_the_sources() =>
         Assert.True(PlantedRuns.CheckPlaces().Count >= 25, "bugs of all kinds are planted");
 
     [Theory]
     [InlineData("a rule")]
     [InlineData(null)]
-    public void What_the_program_of_the_copy_says_of_a_bug_is_understood(string? broken)
+    public void The_result_line_of_a_planted_bug_round_trips(string? broken)
     {
         var result = new SeedResult(
             17, broken, broken, [], 0, new RunCounts { SimulatedTime = TimeSpan.FromSeconds(12.34) }, new SituationCounts(), 0, 0);

@@ -14,7 +14,7 @@ public sealed class RepeatabilityTests
     private static readonly string Program = Path.Combine(AppContext.BaseDirectory, "Keva.Simulator");
 
     [Fact]
-    public async Task A_seed_gives_the_same_trace_byte_for_byte_in_every_process_and_another_seed_another()
+    public async Task Each_seed_gives_its_own_trace_that_is_identical_in_every_process()
     {
         var hashes = new HashSet<string>(StringComparer.Ordinal);
         foreach (var seed in Seeds)

@@ -27,7 +27,7 @@ public sealed class SeedTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void Whatever_goes_wrong_no_rule_is_broken_and_every_cluster_recovers()
+    public void Simulated_faults_break_no_invariant_and_every_cluster_recovers()
     {
         // Few of the first seeds move keys or repair a cluster, and none is for ranges or the order. So some of those follow.
         int[] seeds =

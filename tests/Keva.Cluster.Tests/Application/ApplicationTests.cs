@@ -40,7 +40,7 @@ public sealed class ApplicationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task An_application_that_is_cut_off_or_paused_for_too_long_ends_and_is_taken_in_again_when_it_is_started()
+    public async Task An_isolated_or_paused_application_exits_and_rejoins_after_a_restart()
     {
         await using var cluster = await ApplicationCluster.StartAsync(output, Quickly, canBeCut: true);
         var cut = await HomeOfSingletonAsync(cluster.Nodes);

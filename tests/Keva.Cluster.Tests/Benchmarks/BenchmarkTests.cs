@@ -67,7 +67,7 @@ public sealed class BenchmarkTests
     }
 
     [FactOnLinux]
-    public async Task A_run_against_the_ordinary_build_is_refused_if_nothing_names_that_build()
+    public async Task A_run_against_the_ordinary_build_requires_the_path_of_that_build()
     {
         var (exitCode, output) = await RunAsync(["--against", "ordinary"]);
 
@@ -76,7 +76,7 @@ public sealed class BenchmarkTests
     }
 
     [FactOnLinux]
-    public async Task A_name_that_no_workload_has_is_refused()
+    public async Task An_unknown_workload_is_refused()
     {
         var (exitCode, output) = await RunAsync(["--only", "nothing"]);
 

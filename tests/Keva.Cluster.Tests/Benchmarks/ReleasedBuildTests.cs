@@ -43,7 +43,7 @@ public sealed class ReleasedBuildTests : IDisposable
     }
 
     [FactOnLinux]
-    public async Task A_commit_that_there_is_not_is_refused()
+    public async Task An_unknown_commit_is_refused()
     {
         await GitAsync("init", "--quiet");
 

@@ -42,7 +42,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_budget_is_kept_missed_or_not_measured()
+    public void A_budget_passes_fails_or_is_not_measured()
     {
         var figures = new FigureSet();
         Add(figures, "write-64", "keva", Metric.Throughput, 500);
@@ -65,7 +65,7 @@ public sealed class ReportTests
     [InlineData(new double[] { 850, 890, 880 }, nameof(Verdict.Fail), "FAIL")]
     [InlineData(new double[] { 850, 910, 880 }, nameof(Verdict.WithinNoise), "within the noise")]
     [InlineData(new double[] { 850, 910, 900 }, nameof(Verdict.Pass), "pass")]
-    public void A_budget_that_some_round_kept_is_missed_within_the_noise(double[] today, string verdict, string shown)
+    public void A_missed_budget_counts_as_noise_if_any_round_passed(double[] today, string verdict, string shown)
     {
         var figures = new FigureSet();
         Add(figures, "write-64", "keva", Metric.Throughput, today);
@@ -109,7 +109,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_cluster_is_warm_at_the_end_of_the_first_slice_with_most_of_its_later_speed()
+    public void Warm_up_ends_with_the_first_interval_that_nears_the_final_throughput()
     {
         var curve = new SpeedCurve();
         foreach (var (end, perSecond) in new[] { (0.5, 10.0), (1.0, 79), (1.5, 80), (2.0, 60), (2.5, 90), (3.0, 100), (3.5, 500) })
@@ -128,7 +128,7 @@ public sealed class ReportTests
     [InlineData("write-64-1KiB", false)]
     [InlineData("read-leader-1", true)]
     [InlineData("xread-leader-1", false)]
-    public void A_pattern_names_a_whole_workload_unless_it_has_a_star(string workload, bool isWanted)
+    public void A_workload_filter_matches_exactly_unless_it_has_a_wildcard(string workload, bool isWanted)
     {
         var options = new BenchOptions { Seconds = 1, Rounds = 1, Only = ["write-64", "read-*"], Directory = "/" };
 

@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests.Benchmarks;
 public sealed class ScaleTests
 {
     [Fact]
-    public void Nine_nodes_are_compared_with_the_arrangement_of_three_that_has_the_best_median()
+    public void Nine_nodes_are_compared_with_the_best_three_node_setup()
     {
         var figures = new FigureSet();
         Add(ScaleScenario.ThreeAtLeader, 100, 900, 100);
@@ -37,7 +37,7 @@ public sealed class ScaleTests
     }
 
     [FactOnLinux]
-    public void In_version_1_the_parent_is_the_own_cgroup_of_the_cpu_controller()
+    public void With_cgroup_v1_the_parent_is_the_cpu_cgroup_of_the_process()
     {
         using var root = new TemporaryDirectory();
         Directory.CreateDirectory(root.Sub("set/own"));
@@ -50,7 +50,7 @@ public sealed class ScaleTests
     }
 
     [FactOnLinux]
-    public void In_version_2_the_parent_is_the_nearest_cgroup_that_passes_the_cpu_controller_on()
+    public void With_cgroup_v2_the_parent_is_the_nearest_ancestor_that_delegates_the_cpu_controller()
     {
         using var root = new TemporaryDirectory();
         Directory.CreateDirectory(root.Sub("all/slice/own"));
@@ -83,7 +83,7 @@ public sealed class ScaleTests
     [Theory]
     [InlineData(false, "cpu.cfs_quota_us", "-1")]
     [InlineData(true, "cpu.max", "max")]
-    public void A_limit_is_a_quota_that_can_be_lifted_and_its_cgroup_is_removed(bool isVersion2, string name, string lifted)
+    public void A_CPU_limit_sets_and_lifts_its_quota_and_removes_its_cgroup(bool isVersion2, string name, string lifted)
     {
         using var root = new TemporaryDirectory();
         var parent = Directory.CreateDirectory(root.Sub("parent")).FullName;

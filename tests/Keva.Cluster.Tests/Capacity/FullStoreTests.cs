@@ -77,7 +77,7 @@ public sealed class FullStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_cache_takes_five_times_the_limit_and_keeps_locks_sessions_and_other_keys()
+    public async Task Cache_eviction_spares_locks_sessions_and_keys_outside_the_cache()
     {
         const int Keys = 5 * Limit / ValueBytes;
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [Limited, "store.evict-prefixes=bulk/"]);
@@ -101,7 +101,7 @@ public sealed class FullStoreTests(ITestOutputHelper output)
     [Theory]
     [InlineData("data/")]
     [InlineData("data/00000001")]
-    public async Task A_cache_makes_room_right_after_the_store_was_full_of_other_keys(string deletedPrefix)
+    public async Task Cache_eviction_works_right_after_the_store_was_full_of_other_keys(string deletedPrefix)
     {
         const int Large = 65_536;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [Limited, "store.evict-prefixes=bulk/"]);
@@ -142,7 +142,7 @@ public sealed class FullStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_client_renews_and_deletes_keys_even_if_the_store_has_no_room_for_kept_answers()
+    public async Task The_client_renews_and_deletes_keys_even_without_room_for_idempotency_records()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [Limited]);
         var node = cluster.Nodes[0];
@@ -188,7 +188,7 @@ public sealed class FullStoreTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Nodes_warn_of_a_prefix_that_is_a_pattern_and_the_leader_warns_of_prefixes_that_differ()
+    public async Task Nodes_warn_of_eviction_prefixes_that_contain_wildcards_or_differ_between_nodes()
     {
         await using var cluster = new ClusterUnderTest(output);
         cluster.Nodes[0].Start("store.evict-prefixes=cache/,tmp/");

@@ -21,7 +21,8 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public Task Nodes_that_are_full_of_the_largest_values_survive_the_same() => FillAndEmptyAsync(valueBytes: 1 << 20);
+    public Task Nodes_full_of_1_MiB_values_survive_kill_9_a_snapshot_and_the_deletion_of_all_keys() =>
+        FillAndEmptyAsync(valueBytes: 1 << 20);
 
     private async Task FillAndEmptyAsync(int valueBytes)
     {
@@ -73,7 +74,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     [FactIfCommit(WithoutLimit)]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task A_directory_in_which_an_older_release_died_of_a_deletion_starts()
+    public async Task A_node_starts_from_the_directory_of_an_older_release_that_crashed_in_a_large_deletion()
     {
         await using var cluster = new ClusterUnderTest(output, size: 1);
         var node = cluster.Nodes[0];
@@ -98,7 +99,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task Five_thousand_watchers_of_large_values_cost_the_node_nothing_if_a_tenth_of_them_never_read()
+    public async Task A_small_node_with_5000_watchers_drops_the_500_stalled_watchers_and_keeps_serving()
     {
         await using var cluster = await StartAsync(size: 1);
         var node = cluster.Nodes[0];

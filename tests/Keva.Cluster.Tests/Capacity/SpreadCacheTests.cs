@@ -15,7 +15,7 @@ public sealed class SpreadCacheTests(ITestOutputHelper output)
     private const int Writers = 4;
 
     [Fact]
-    public async Task The_cache_takes_five_times_the_limit_and_a_lower_limit_and_no_long_lived_key_is_evicted()
+    public async Task A_spread_cache_evicts_down_to_its_limit_and_spares_long_lived_keys()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: ["store.max-bytes=8MiB", "store.evict-prefixes=cache/,login/"]);

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.Clients;
 public sealed class OperationsClientTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Members_lead_and_leave_and_events_tell_of_it_though_their_node_is_killed()
+    public async Task The_client_transfers_leadership_removes_a_member_and_streams_events_across_a_failover()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await using var keva = new KevaClient($"{cluster.Nodes[0].Url},{cluster.Nodes[1].Url}");

@@ -45,7 +45,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Status_counts_what_the_cluster_survives_and_says_what_to_do()
+    public async Task Status_reports_the_fault_tolerance_and_gives_advice()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
@@ -90,7 +90,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Tail_goes_on_with_another_member_when_the_node_that_it_follows_is_killed()
+    public async Task Tail_fails_over_to_another_member_when_its_node_is_killed()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();
@@ -118,7 +118,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Tail_in_JSON_is_an_object_a_line_and_tells_who_came_and_left()
+    public async Task Tail_prints_joins_and_leaves_as_JSON_lines()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var witness = cluster.Nodes[0];
@@ -138,7 +138,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Joining_says_how_many_answered_or_why_nobody_did()
+    public async Task Join_prints_the_number_of_contacted_nodes_or_an_error()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
 

@@ -58,7 +58,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void A_failure_says_what_to_do_and_what_not()
+    public void After_a_failure_status_advises_which_node_to_start_and_which_not_to_stop()
     {
         var picture = Picture("host2", "host1", failed: ["host3"]);
 
@@ -77,7 +77,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void A_cluster_without_a_majority_says_how_many_are_missing_and_names_the_last_resort()
+    public void Without_a_quorum_status_counts_the_missing_voters_and_suggests_repair_last()
     {
         var picture = Picture(leader: null, "host1", failed: ["host2", "host3"]);
 
@@ -90,7 +90,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void The_leaders_own_picture_counts_and_not_that_of_a_node_that_is_cut_off()
+    public void Status_prefers_the_view_of_the_leader_to_the_view_of_an_isolated_node()
     {
         var cutOff = Picture(leader: null, "host3", failed: ["host1", "host2"]) with { Term = 4 };
 
@@ -102,7 +102,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void A_voter_that_hangs_does_not_count_although_its_connections_stand()
+    public void A_hung_voter_counts_as_down_although_its_connections_are_open()
     {
         var picture = Judged("host1", "host2", silent: "host3");
 
@@ -114,7 +114,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void What_the_leader_calls_well_is_not_safe_while_a_voter_does_not_answer_the_command()
+    public void Status_advises_against_a_stop_while_a_voter_does_not_answer_the_command()
     {
         var picture = Judged("host1", "host2");
 
@@ -126,7 +126,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void What_the_leader_calls_well_is_not_safe_while_a_voter_is_not_ready()
+    public void Status_advises_against_a_stop_while_a_voter_is_not_ready()
     {
         var picture = Judged("host1", "host2");
         var late = Judged("host3", "host2") with { Ready = false, NotReadyReason = "the node is catching up" };
@@ -139,7 +139,7 @@ public sealed class ClusterStatusReportTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void What_the_leader_calls_well_is_not_safe_while_a_voter_has_a_full_disk(bool isOldRelease)
+    public void Status_advises_against_a_stop_while_a_voter_has_a_full_disk(bool isOldRelease)
     {
         ClusterModel By(string name) => isOldRelease ? Picture("host2", name) : Judged(name, "host2");
         var full =
@@ -152,7 +152,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void Processes_that_run_without_a_leader_are_not_to_be_started_again_and_nothing_is_to_be_recovered()
+    public void Status_advises_a_network_check_if_all_nodes_run_without_a_leader()
     {
         ClusterModel Alone(string name) =>
             Picture(leader: null, name, failed: [.. new[] { "host1", "host2", "host3" }.Where(other => other != name)]) with
@@ -171,7 +171,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void A_voter_that_runs_while_its_leader_does_not_hear_it_is_cut_off()
+    public void Status_advises_a_network_check_if_the_leader_cannot_reach_a_running_voter()
     {
         var picture = Judged("host1", "host2", silent: "host3");
         var cutOff = Picture(leader: null, "host3", failed: ["host1", "host2"]) with { Term = 4, Ready = false };
@@ -184,7 +184,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void Different_data_is_said_loudly_and_first()
+    public void Status_reports_diverged_state_hashes_first()
     {
         var answers = Answers("host1", "host2")
             .Append(Answer("host3", WithHash(Picture("host2", "host3"), "host3", $"{Two}@1024")))

@@ -23,7 +23,7 @@ public sealed class DamagedArgumentTests
     ];
 
     [Fact]
-    public void Ten_thousand_damaged_lists_are_each_accepted_or_refused_with_a_sentence_that_names_what_is_wrong()
+    public void Fuzzed_argument_lists_are_accepted_or_refused_with_a_specific_error()
     {
         var program = KevaCommands.Create();
         var refused = 0;

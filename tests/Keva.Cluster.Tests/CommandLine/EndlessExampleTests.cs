@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class EndlessExampleTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task They_begin_well_and_end_well_when_they_are_stopped()
+    public async Task Long_running_help_examples_start_and_exit_cleanly_on_Ctrl_C()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
         var place = new ExamplePlace(cluster);

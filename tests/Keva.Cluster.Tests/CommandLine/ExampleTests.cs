@@ -13,7 +13,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class ExampleTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task Those_about_tokens_work_once_there_is_the_first()
+    public async Task The_token_examples_work_after_the_bootstrap_token_is_created()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
         var place = new ExamplePlace(cluster);
@@ -28,7 +28,7 @@ public sealed class ExampleTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Those_that_endanger_nothing_work_as_they_stand_and_their_JSON_can_be_read()
+    public async Task Harmless_help_examples_succeed_and_print_valid_JSON()
     {
         // Gossip keys can be changed only if gossip is already encrypted.
         await using var cluster = await ClusterUnderTest.StartAsync(

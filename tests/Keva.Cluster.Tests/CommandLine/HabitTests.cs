@@ -36,7 +36,7 @@ public sealed class HabitTests
     }
 
     [Fact]
-    public void No_example_of_the_help_is_translated()
+    public void Valid_command_lines_are_not_translated()
     {
         var program = KevaCommands.Create();
 
@@ -67,7 +67,7 @@ public sealed class HabitTests
         "secret", new ShellHistory(file: null, KevaCommands.CreateForShell()).Presentable(line) ?? "", StringComparison.Ordinal);
 
     [Fact]
-    public async Task An_empty_word_that_only_the_command_itself_notices_is_an_error_of_one_line()
+    public async Task An_empty_space_name_gives_a_one_line_usage_error()
     {
         var result = await KevaProcess.RunAsync("space", "create", "", "--address", $"127.0.0.1:{FreePorts.Next()}");
 

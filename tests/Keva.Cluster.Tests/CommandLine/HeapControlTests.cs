@@ -11,7 +11,7 @@ public sealed class HeapControlTests
     private long allocated;
 
     [Fact]
-    public void A_heap_that_grows_only_with_its_data_is_left_alone() => Assert.All(
+    public void A_heap_that_grows_only_with_its_data_triggers_no_collection() => Assert.All(
         Enumerable.Range(0, 100).Select(step => Look(heap: 50 + (10 * step), data: 10 * step, isBusy: true)),
         action => Assert.Equal(HeapAction.None, action));
 

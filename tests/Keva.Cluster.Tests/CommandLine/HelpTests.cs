@@ -14,7 +14,7 @@ public sealed class HelpTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public void Every_command_says_what_it_does_what_it_takes_and_how_it_is_used(string path)
+    public void Every_command_has_a_summary_described_options_and_an_example(string path)
     {
         var command = All().Single(command => HelpText.PathOf(command) == path);
 
@@ -42,7 +42,7 @@ public sealed class HelpTests
     }
 
     [Fact]
-    public void The_whole_of_a_help_is_as_it_should_be() => Assert.Equal(
+    public void The_help_of_cluster_transfer_matches_the_expected_text() => Assert.Equal(
         """
         Makes a member the leader. The default is the most up-to-date follower.
 

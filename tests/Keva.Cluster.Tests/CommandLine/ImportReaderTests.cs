@@ -74,7 +74,7 @@ public sealed class ImportReaderTests
     }
 
     [Fact]
-    public async Task A_file_is_read_the_same_however_it_comes()
+    public async Task Reading_a_file_byte_by_byte_gives_the_same_records()
     {
         foreach (var sample in Samples)
         {

@@ -11,7 +11,7 @@ public sealed class LeadingOptionTests
     [InlineData("--address=u --format json cluster status", "cluster status --address=u --format json")]
     [InlineData("-address u lock a -- keva kv get a", "lock -address u a -- keva kv get a")]
     [InlineData("--address kv kv get kv", "kv get --address kv kv")]
-    public void What_says_which_node_is_asked_may_stand_before_the_command(string typed, string taken) => Assert.Equal(taken, Take(typed));
+    public void Connection_options_may_precede_the_command(string typed, string taken) => Assert.Equal(taken, Take(typed));
 
     [Theory]
     [InlineData("kv get a --address u")]
@@ -21,7 +21,7 @@ public sealed class LeadingOptionTests
     [InlineData("--address u nonsense")]
     [InlineData("--verbose kv get a")]
     [InlineData("")]
-    public void Everything_else_stays_where_it_is(string typed) => Assert.Equal(typed, Take(typed));
+    public void Other_arguments_are_not_reordered(string typed) => Assert.Equal(typed, Take(typed));
 
     private static string Take(string typed) =>
         string.Join(' ', LeadingOptions.PutBehindCommand(KevaCommands.Create(), typed.Split(' ', StringSplitOptions.RemoveEmptyEntries)));

@@ -8,7 +8,7 @@ public sealed class LineEditorTests
     private readonly LineEditor editor = new(["first", "second"]);
 
     [Fact]
-    public void Letters_go_in_where_the_cursor_is()
+    public void Typed_characters_are_inserted_at_the_cursor()
     {
         Type("kv set");
         Press(ConsoleKey.LeftArrow, ConsoleKey.LeftArrow, ConsoleKey.LeftArrow);
@@ -22,7 +22,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void The_keys_of_a_shell_move_and_kill()
+    public void Readline_shortcuts_move_the_cursor_and_delete_text()
     {
         Type("one two three");
         PressWithControl(ConsoleKey.W);
@@ -38,7 +38,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void A_character_outside_of_the_basic_plane_is_one_step()
+    public void The_editor_treats_a_surrogate_pair_as_one_character()
     {
         Type("a");
         editor.Line.Insert("😀");
@@ -52,7 +52,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Arrows_bring_back_earlier_lines_and_lose_nothing_that_was_typed()
+    public void Arrow_keys_browse_the_history_and_keep_the_typed_line()
     {
         Type("new");
         Press(ConsoleKey.UpArrow);
@@ -64,7 +64,7 @@ public sealed class LineEditorTests
     }
 
     [Fact]
-    public void Some_keys_are_no_letters()
+    public void Control_keys_trigger_actions_and_insert_no_text()
     {
         Assert.Equal(KeyOutcome.Ended, PressWithControl(ConsoleKey.D));
         Type("a");

@@ -16,7 +16,7 @@ public sealed class NewFileTests : IDisposable
     public void Dispose() => place.Dispose();
 
     [FactOnLinux]
-    public void A_link_stays_and_the_file_to_which_the_system_follows_it_is_written()
+    public void Writing_to_a_symlink_replaces_the_target_and_keeps_the_link()
     {
         Directory.CreateDirectory(place.Sub("disk/weekly"));
         Link("weekly", "disk/weekly");
@@ -52,7 +52,7 @@ public sealed class NewFileTests : IDisposable
 
     [FactOnLinux]
     [UnsupportedOSPlatform("windows")]
-    public void A_secret_can_be_read_by_nobody_who_could_not_read_the_older_file()
+    public void A_secret_file_never_gets_wider_permissions_than_the_file_it_replaces()
     {
         (UnixFileMode? Older, UnixFileMode Newer)[] cases =
         [
@@ -76,7 +76,7 @@ public sealed class NewFileTests : IDisposable
     }
 
     [Fact]
-    public void What_a_killed_program_has_left_is_replaced_and_two_programs_never_write_one_file()
+    public void A_leftover_temporary_file_is_replaced_and_a_concurrent_writer_is_refused()
     {
         var path = place.WriteFile("nightly", "older");
         place.WriteFile("nightly.new", "half of what a killed program wrote");
@@ -94,7 +94,7 @@ public sealed class NewFileTests : IDisposable
     }
 
     [FactIfMayMount]
-    public void On_a_full_disk_the_older_file_stays_as_it_was()
+    public void A_full_disk_leaves_the_old_file_unchanged()
     {
         using var disk = new SmallDisk(1);
         var path = Path.Combine(disk.Path, "nightly");

@@ -25,7 +25,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     private readonly Dictionary<string, Func<Task>> situations = new(StringComparer.Ordinal);
 
     [FactOnLinux]
-    public async Task Those_about_operations_work()
+    public async Task The_commands_on_the_operations_page_work()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
         situations["scripts/keva start"] = () => StopAsync(cluster.Nodes);
@@ -35,14 +35,14 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Those_about_upgrades_work()
+    public async Task The_commands_on_the_upgrades_page_work()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
         await RunAsync("UPGRADES.md", cluster);
     }
 
     [FactOnLinux]
-    public async Task Those_about_security_work()
+    public async Task The_commands_on_the_security_page_work()
     {
         await using var cluster = new ClusterUnderTest(output, name: "orders");
         situations["export KEVA_CA"] = async () =>
@@ -54,7 +54,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Those_about_backups_and_losses_work()
+    public async Task The_commands_on_the_backup_page_work()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
         var client = cluster.Nodes[0].Client;
@@ -86,7 +86,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Those_about_members_work()
+    public async Task The_commands_on_the_membership_page_work()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
         situations["keva cluster down"] = async () =>
@@ -98,7 +98,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Only_sections_that_have_commands_are_left_out()
+    public async Task Every_excluded_section_exists_and_has_commands()
     {
         var pages = Directory.GetFiles(Repository.PathOf("docs"), "*.md").Select(path => PageBlock.OfAsync(Path.GetFileName(path)));
         var sections = (await Task.WhenAll(pages)).SelectMany(page => page).Select(block => block.Section);

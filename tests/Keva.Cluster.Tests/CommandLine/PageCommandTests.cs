@@ -27,7 +27,7 @@ public sealed class PageCommandTests
     [Theory]
     [InlineData("keva clutser status")]
     [InlineData("keva cluster status --fromat json")]
-    public void What_the_program_does_not_know_is_noticed(string line) =>
+    public void The_page_check_detects_unknown_commands_and_options(string line) =>
         Assert.NotEmpty(ErrorsOf(Assert.Single(CommandsIn($"Type `{line}` then."))));
 
     /// <summary>Ignores missing required arguments, because a sentence may name a command without them.</summary>

@@ -40,7 +40,7 @@ public sealed class ProgramFromSourceTests : IDisposable
     public void Dispose() => clone.Dispose();
 
     [FactOnLinux]
-    public async Task It_tells_each_part_that_is_built_and_builds_again_only_after_a_change()
+    public async Task The_script_lists_each_built_project_and_rebuilds_only_after_a_change()
     {
         var first = await RunAsync("kv get 'a  b'");
         Assert.Equal((0, "kv get a  b\n"), (first.ExitCode, first.Output));
@@ -53,7 +53,7 @@ public sealed class ProgramFromSourceTests : IDisposable
     }
 
     [FactOnLinux]
-    public async Task It_gives_signs_of_life_while_nothing_is_built()
+    public async Task The_script_shows_progress_during_a_slow_build()
     {
         clone.WriteFile("slow", "");
         var result = await RunAsync("kv 2>screen");
@@ -62,7 +62,7 @@ public sealed class ProgramFromSourceTests : IDisposable
     }
 
     [FactOnLinux]
-    public async Task It_shows_all_that_the_compiler_said_when_that_fails()
+    public async Task The_script_prints_the_compiler_errors_of_a_failed_build()
     {
         clone.WriteFile("broken", "");
         var result = await RunAsync("kv");

@@ -14,7 +14,7 @@ public sealed class SeedListTests
     [InlineData("[fd00::1],[fd00::2],[fd00::3]", "fd00::2", "ip-fd00--2 [fd00::2]:3700 [fd00::2]:3800")]
     [InlineData("debian,b,c", "debian", "debian 10.0.0.4:3700 10.0.0.4:3800")]
     [InlineData("a,b,c", "d", "10.0.0.4 10.0.0.4:3700 10.0.0.4:3800")]
-    public void The_same_options_give_each_machine_a_node_of_its_own(string join, string machine, string node)
+    public void The_same_seed_list_gives_each_machine_its_own_identity_and_addresses(string join, string machine, string node)
     {
         var settings = SettingsLoader.Load(SeedList.Complete(new StartOptions { Join = [join] }, 3, new Machine(machine))).Settings!;
 
@@ -39,7 +39,7 @@ public sealed class SeedListTests
     [InlineData("a:1,a:2,b:1", 3, "--keva-address")]
     [InlineData("a", null, "--keva-address")]
     [InlineData("unknown", null, "--keva-address")]
-    public void What_is_unclear_or_unsafe_is_refused(string join, int? expected, string problem)
+    public void An_ambiguous_or_unsafe_seed_list_is_refused(string join, int? expected, string problem)
     {
         var options = new StartOptions { Join = join.Length == 0 ? [] : [join] };
 

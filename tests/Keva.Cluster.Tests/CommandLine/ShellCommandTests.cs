@@ -39,7 +39,7 @@ public sealed class ShellCommandTests(ITestOutputHelper output)
     [InlineData("kv set a 'b", "keva: the quote ' is not closed")]
     [InlineData("kv set a -", "keva: '-' does not work in this shell, because the shell itself reads the standard input")]
     [InlineData("start", "keva: there is no command or option 'start'")]
-    public async Task A_line_that_makes_no_sense_is_told(string line, string problem)
+    public async Task An_invalid_line_gives_a_usage_error(string line, string problem)
     {
         var result = await KevaProcess.RunAsync(["shell", "--address", "http://127.0.0.1:9"], Encoding.UTF8.GetBytes(line));
 
@@ -49,7 +49,7 @@ public sealed class ShellCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Help_is_there_for_all_and_for_each_command()
+    public async Task The_shell_has_general_help_and_help_for_a_command()
     {
         var result = await KevaProcess.RunAsync(["shell"], "help\nhelp cluster show\n"u8.ToArray());
 

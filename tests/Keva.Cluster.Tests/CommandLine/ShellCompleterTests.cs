@@ -31,7 +31,7 @@ public sealed class ShellCompleterTests
     }
 
     [Fact]
-    public void What_all_begin_with_is_known()
+    public void Completion_finds_the_common_prefix_of_all_candidates()
     {
         Assert.Equal("s", ShellCompleter.Complete(Root, "cluster s", []).Common);
         Assert.Equal("down", ShellCompleter.Complete(Root, "cluster d", []).Common);

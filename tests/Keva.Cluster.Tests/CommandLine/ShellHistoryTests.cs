@@ -24,7 +24,7 @@ public sealed class ShellHistoryTests
         Assert.Equal(kept, new ShellHistory(file: null, KevaCommands.CreateForShell()).Presentable(line));
 
     [Fact]
-    public void Lines_are_there_in_the_next_shell_and_nobody_else_can_read_them()
+    public void The_history_persists_in_a_file_that_only_the_owner_can_read()
     {
         using var directory = new TemporaryDirectory();
         var file = Path.Combine(directory.Path, "keva", "shell_history");

@@ -19,7 +19,7 @@ public sealed class ShellWordsTests
     [InlineData("\"a\\\"b\\\\c\\d\"", "a\"b\\c\\d")]
     [InlineData("\"it's\" '\"'", "it's|\"")]
     [InlineData("a\\", "a\\")]
-    public void A_line_is_parted_as_a_POSIX_shell_parts_it(string line, string words)
+    public void A_line_is_split_into_words_by_POSIX_shell_rules(string line, string words)
     {
         var parsed = ShellWords.Part(line);
 
@@ -30,7 +30,7 @@ public sealed class ShellWordsTests
     [Theory]
     [InlineData("kv set a 'b", '\'')]
     [InlineData("kv set a \"b'", '"')]
-    public void A_quote_that_is_open_is_told(string line, char quote) => Assert.Equal(quote, ShellWords.Part(line).OpenQuote);
+    public void An_unclosed_quote_is_reported(string line, char quote) => Assert.Equal(quote, ShellWords.Part(line).OpenQuote);
 
     [Theory]
     [InlineData("")]
@@ -41,5 +41,6 @@ public sealed class ShellWordsTests
     [InlineData("back\\slash")]
     [InlineData("ключ")]
     [InlineData("#")]
-    public void A_quoted_word_is_one_word_again(string word) => Assert.Equal([word], ShellWords.Part(ShellWords.Quote(word)).Words);
+    public void A_quoted_word_parses_back_to_the_same_word(string word) =>
+        Assert.Equal([word], ShellWords.Part(ShellWords.Quote(word)).Words);
 }

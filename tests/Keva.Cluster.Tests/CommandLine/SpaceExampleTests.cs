@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class SpaceExampleTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task They_work_one_after_the_other()
+    public async Task The_space_examples_work_in_sequence()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, name: "orders");
         var place = new ExamplePlace(cluster);

@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class SpreadTextTests
 {
     [Fact]
-    public void A_plan_says_what_moves_what_is_lost_what_stays_and_what_the_cluster_survives()
+    public void A_plan_shows_moved_keys_lost_features_kept_prefixes_and_fault_tolerance()
     {
         var plan = JsonSerializer.Deserialize(
             """

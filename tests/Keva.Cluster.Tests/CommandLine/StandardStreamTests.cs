@@ -9,7 +9,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     private const string Full = "keva: the standard output cannot be written: No space left on device";
 
     [FactOnLinux]
-    public async Task What_cannot_be_printed_or_read_is_told_on_one_line()
+    public async Task A_failing_standard_stream_gives_a_one_line_error()
     {
         await using var node = new AnsweringServer("""{"revision":1,"members":[]}""", headers: "Keva-Node: host1\r\n");
         foreach (var (command, exitCode, error) in new[]
@@ -35,7 +35,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task A_reader_that_goes_early_is_no_trouble_and_a_file_that_others_write_too_stays_whole()
+    public async Task Output_tolerates_a_closed_pipe_and_does_not_overwrite_a_shared_file()
     {
         await using var node = new AnsweringServer(new string('a', 500_000), headers: "Keva-Node: host1\r\n");
 
@@ -46,7 +46,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Text_is_UTF_8_whatever_the_terminal_has()
+    public async Task Output_is_UTF8_regardless_of_the_locale()
     {
         await using var node = new AnsweringServer("""{"revision":1}""", headers: "Keva-Node: host1\r\n");
 

@@ -10,7 +10,7 @@ public sealed class StrangerTests
     private const string Node = "Keva-Node: host1\r\n";
 
     [Fact]
-    public async Task No_command_takes_the_answer_of_another_server_for_one_of_a_node()
+    public async Task Every_command_rejects_a_response_from_a_server_that_is_not_Keva()
     {
         await using var server = new AnsweringServer("""{"revision":1,"leader":"host1","members":[],"contacted":1}""");
         foreach (var words in UnreachableNodeTests.CommandsThatAskNodes(server.Url))
@@ -25,7 +25,7 @@ public sealed class StrangerTests
     [InlineData("", "302 Found", " (302 Found)")]
     [InlineData("""{"error":"there is no such key","code":"not_found"}""", "404 Not Found", " (404 Not Found)")]
     [InlineData("", "502 Bad Gateway", " (502 Bad Gateway)")]
-    public async Task Whatever_another_server_answers_is_no_value(string body, string status, string shown)
+    public async Task Get_never_prints_the_response_of_a_foreign_server_as_a_value(string body, string status, string shown)
     {
         await using var server = new AnsweringServer(body, status);
         await AssertIsToldAsync(server, shown, "kv", "get", "a", "--address", server.Url);
@@ -34,7 +34,7 @@ public sealed class StrangerTests
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("localhost")]
-    public async Task No_proxy_stands_between_the_program_and_its_own_machine(string host)
+    public async Task Requests_to_the_local_machine_bypass_the_proxy(string host)
     {
         await using var proxy = new AnsweringServer("from the proxy", headers: Node);
         await using var node = new AnsweringServer("from the node", headers: Node);
@@ -62,7 +62,7 @@ public sealed class StrangerTests
     }
 
     [Fact]
-    public async Task Of_several_nodes_the_first_that_answers_is_asked()
+    public async Task A_command_skips_a_hung_address_and_uses_the_next()
     {
         using var hanging = new TcpListener(IPAddress.Loopback, 0);
         hanging.Start();
@@ -76,7 +76,7 @@ public sealed class StrangerTests
     [Theory]
     [InlineData("/keva")]
     [InlineData("/keva/")]
-    public async Task A_path_in_the_address_is_gone_through(string path)
+    public async Task A_path_in_the_address_prefixes_the_request_path(string path)
     {
         await using var gateway = new AnsweringServer("hello", headers: Node);
 
@@ -91,7 +91,7 @@ public sealed class StrangerTests
     [InlineData("http://user:secret@127.0.0.1:9")]
     [InlineData("ftp://127.0.0.1:9")]
     [InlineData("127.0.0.1:9/path")]
-    public async Task An_address_with_more_than_a_request_would_carry_is_refused(string address)
+    public async Task An_address_with_unsupported_URL_parts_is_refused(string address)
     {
         var result = await KevaProcess.RunAsync("kv", "get", "a", "--address", address);
 

@@ -6,6 +6,6 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class TerminalTests
 {
     [Fact]
-    public void What_a_terminal_would_obey_is_shown_instead() =>
+    public void Terminal_control_characters_are_escaped() =>
         Assert.Equal("a\tb\nc\\x1b]52;c;eA==\\x07\\x9b é", Terminal.Harmless("a\tb\r\nc\e]52;c;eA==\a\u009b é"));
 }

@@ -23,7 +23,7 @@ public sealed class UnreachableNodeTests
     }
 
     [FactIfProgram("jq")]
-    public async Task A_script_that_asks_whether_a_node_may_stop_does_not_take_silence_for_a_yes()
+    public async Task The_documented_check_before_a_stop_fails_if_no_node_answers()
     {
         // Use the command from docs/OPERATIONS.md. jq 1.6 exits with success on empty input.
         var page = await File.ReadAllLinesAsync(Repository.PathOf("docs", "OPERATIONS.md"));

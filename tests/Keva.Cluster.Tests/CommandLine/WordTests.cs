@@ -33,7 +33,7 @@ public sealed class WordTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Arguments_that_are_no_text_are_refused()
+    public async Task Arguments_with_invalid_UTF8_are_refused()
     {
         for (var number = 0x80; number <= 0xFF; number += 0x15)
         {
@@ -72,7 +72,7 @@ public sealed class WordTests(ITestOutputHelper output)
     [InlineData("kv set -? a", "an option for help")]
     [InlineData("kv set a --help", "an option for help")]
     [InlineData("event deploy -h", "an option for help")]
-    public async Task Options_that_there_are_not_and_stray_requests_for_help_become_no_keys_or_values(string line, string problem)
+    public async Task Unknown_options_and_misplaced_help_flags_are_not_taken_as_keys_or_values(string line, string problem)
     {
         // The command must fail before it sends a request: nothing listens at this address.
         var result = await KevaProcess.RunAsync([.. line.Split(' '), "--address", "http://127.0.0.1:9"]);
@@ -90,7 +90,7 @@ public sealed class WordTests(ITestOutputHelper output)
     [InlineData("kv get -?", "Usage: keva kv get <key>")]
     [InlineData("kv set --address http://127.0.0.1:9 -h", "Usage: keva kv set <key> <value>")]
     [InlineData("cluster remove host3 --help", "Usage: keva cluster remove <member>")]
-    public async Task Help_is_shown_where_nothing_else_can_be_meant(string line, string usage)
+    public async Task An_unambiguous_help_request_prints_the_usage(string line, string usage)
     {
         var result = await KevaProcess.RunAsync(line.Split(' '));
 

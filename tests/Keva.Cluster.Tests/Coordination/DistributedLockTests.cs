@@ -18,7 +18,7 @@ public sealed class DistributedLockTests(CoordinationFixture fixture) : IAsyncDi
     }
 
     [Fact]
-    public async Task One_at_a_time_is_in_it_of_all_tasks_of_two_applications()
+    public async Task A_lock_gives_mutual_exclusion_and_ordered_fences_across_two_applications()
     {
         var (inside, fences) = (0, new List<long>());
         await Task.WhenAll(Enumerable.Range(0, 20).Select(async number =>
@@ -53,7 +53,7 @@ public sealed class DistributedLockTests(CoordinationFixture fixture) : IAsyncDi
     }
 
     [Fact]
-    public async Task Who_stops_waiting_leaves_no_lock_behind()
+    public async Task A_cancelled_or_timed_out_wait_leaves_no_lock_behind()
     {
         var mutex = new KevaDistributedSynchronizationProvider(first).CreateLock("impatient");
         await using (await mutex.AcquireAsync())

@@ -39,7 +39,7 @@ public sealed class LeaseTests(CoordinationFixture fixture)
     }
 
     [Fact]
-    public async Task An_owner_whose_process_was_killed_has_its_lease_at_once_when_it_is_back()
+    public async Task A_restarted_owner_reacquires_its_lease_at_once()
     {
         using var other = await StartAsync();
         using (var killed = await StartAsync())

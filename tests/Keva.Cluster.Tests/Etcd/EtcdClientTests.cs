@@ -141,7 +141,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     [InlineData("/v3/kv/txn", """{"success":[{"requestPut":{"key":"YQ=="}},{"requestRange":{"key":"YQ==","revision":1}}]}""", 12)]
     [InlineData("/v3/maintenance/alarm", """{"action":"DEACTIVATE"}""", 12)]
     [InlineData("/v3/maintenance/snapshot", "", 12)]
-    public async Task The_gateway_refuses_with_a_code(string path, string body, int code) =>
+    public async Task The_JSON_gateway_returns_gRPC_error_codes(string path, string body, int code) =>
         Assert.Equal(code, (await PostAsync(path, body)).Json.GetProperty("code").GetInt32());
 
     [Theory]

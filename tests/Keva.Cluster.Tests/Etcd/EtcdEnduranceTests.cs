@@ -35,7 +35,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
 
     [FactIfProgram("etcdctl")]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task A_waiting_lock_an_observer_and_a_quiet_watch_go_on_through_a_rolling_restart()
+    public async Task A_waiting_lock_an_observer_and_an_idle_watch_survive_a_rolling_restart()
     {
         await using var cluster = await StartClusterAsync(output, size: 3);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);

@@ -64,7 +64,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_small_node_sends_all_its_data_in_one_page_refuses_more_and_keeps_a_range_deletion_over_a_restart()
+    public async Task A_small_node_enforces_its_size_limits_and_a_range_deletion_survives_a_restart()
     {
         await using var cluster = await StartSmallNodeAsync();
         var node = cluster.Nodes[0];
@@ -104,7 +104,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Watchers_that_never_read_do_not_keep_a_long_value_from_one_that_does()
+    public async Task Stalled_watchers_do_not_block_a_large_value_for_an_active_watcher()
     {
         await using var cluster = await StartSmallNodeAsync();
         using var idle = new EtcdConnection(cluster.Nodes[0].EtcdAddress);

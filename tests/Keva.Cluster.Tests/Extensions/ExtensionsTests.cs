@@ -12,7 +12,7 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
     private NodeUnderTest[] Nodes => fixture.Cluster.Nodes;
 
     [Fact]
-    public async Task What_one_application_has_made_the_other_finds_in_the_cache()
+    public async Task Two_applications_share_cache_entries()
     {
         using var first = new ApplicationUnderTest(Nodes[0]);
         using var second = new ApplicationUnderTest(Nodes[1]);
@@ -28,7 +28,7 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
     }
 
     [Fact]
-    public async Task Applications_that_start_together_read_what_the_others_protect()
+    public async Task Applications_that_start_together_share_their_data_protection_keys()
     {
         using var first = new ApplicationUnderTest(Nodes[0]);
         using var second = new ApplicationUnderTest(Nodes[1]);
@@ -42,7 +42,7 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
     }
 
     [Fact]
-    public async Task A_running_application_has_new_settings_and_its_cache_though_its_node_is_killed()
+    public async Task Settings_reloads_and_the_cache_survive_the_death_of_a_node()
     {
         await using var client = new KevaClient(Nodes[1].Url);
         await client.SetAsync("app/Feature/Limit", "1");

@@ -25,12 +25,12 @@ public sealed class OneOrderTests(ITestOutputHelper output)
 
     [FactIfCommit(WithoutCursors)]
     [Trait(Tier.Name, Tier.Release)]
-    public Task The_same_holds_for_a_million_keys_on_nine_nodes_and_for_the_client_without_cursors() =>
+    public Task Watches_miss_and_repeat_nothing_with_a_million_keys_on_nine_nodes_and_with_older_clients() =>
         SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, WithoutOneOrder, WithoutCursors);
 
     [FactIfCommit(WithoutOneOrder)]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task A_cluster_that_an_older_release_has_spread_gets_one_order_with_its_upgrade_and_its_cursors_go_on()
+    public async Task Upgrading_a_spread_cluster_enables_one_order_and_keeps_old_cursors_valid()
     {
         var older = await ProgramOfAsync(WithoutOneOrder);
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, program: older);

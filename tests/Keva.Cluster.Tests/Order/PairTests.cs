@@ -35,7 +35,7 @@ public sealed class PairTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_cluster_that_was_repaired_from_one_survivor_has_one_order_and_refuses_a_watch_from_before()
+    public async Task A_cluster_repaired_from_one_survivor_keeps_one_order_and_refuses_old_watch_revisions()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var survivor = cluster.Nodes[0];

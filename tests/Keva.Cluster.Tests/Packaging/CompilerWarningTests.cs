@@ -16,7 +16,7 @@ public sealed class CompilerWarningTests : IDisposable
     public async Task A_reviewed_warning_passes() => Assert.Equal(0, (await CompareAsync(Known)).ExitCode);
 
     [FactOnLinux]
-    public async Task Another_code_another_member_and_a_warning_without_a_member_fail()
+    public async Task A_warning_fails_the_check_unless_its_code_and_member_were_reviewed()
     {
         var result = await CompareAsync(
             Known,

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.Packaging;
 public sealed class ConsumerTests(PackedPackages packed)
 {
     [FactOnLinux]
-    public async Task The_example_of_the_packages_page_can_be_built_beside_every_library()
+    public async Task The_package_readme_example_compiles_with_all_libraries_referenced()
     {
         using var directory = new TemporaryDirectory();
         Directory.CreateDirectory(directory.Sub("consumer"));

@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Packaging;
 public sealed class DeploymentFileTests
 {
     [Fact]
-    public async Task Every_node_is_started_with_options_and_settings_that_there_are()
+    public async Task Every_deployment_file_starts_its_nodes_with_valid_settings()
     {
         var starts = DeploymentFiles.AllStarts().ToArray();
         Assert.Equal(6, starts.Length);
@@ -26,7 +26,7 @@ public sealed class DeploymentFileTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public void The_image_asks_for_its_health_with_a_command_that_there_is()
+    public void The_health_check_of_the_image_is_a_valid_command()
     {
         const string Before = " CMD [\"keva\", ";
         var line = DeploymentFiles.InstructionsOf("ordinary").Single(line => line.StartsWith("HEALTHCHECK", StringComparison.Ordinal));
@@ -62,7 +62,7 @@ public sealed class DeploymentFileTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public void Of_services_with_one_image_a_single_one_builds_it_and_none_looks_for_it_elsewhere()
+    public void One_compose_service_builds_each_image_and_no_service_pulls_it()
     {
         var services = DeploymentFiles.ComposeServices().Select(service => (YamlMappingNode)service.Value).ToArray();
         Assert.All(services, service => Assert.Equal("never", service["pull_policy"].ToString()));
@@ -73,7 +73,7 @@ public sealed class DeploymentFileTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public void The_image_is_made_of_files_that_there_are()
+    public void The_Containerfile_copies_only_existing_files()
     {
         var sources = File.ReadLines(DeploymentFiles.PathOf("Containerfile"))
             .Where(line => line.StartsWith("COPY ", StringComparison.Ordinal) && !line.Contains("--from", StringComparison.Ordinal))
@@ -86,7 +86,7 @@ public sealed class DeploymentFileTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public void Probes_ask_for_what_nodes_serve()
+    public void Kubernetes_probes_use_documented_routes()
     {
         using var described = JsonDocument.Parse(
             File.ReadAllText(Repository.PathOf("src", "Keva.Node", "Fronts", "Http", "Routes", "Cluster", "openapi.json")));

@@ -31,7 +31,7 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     }
 
     [FactIfNative]
-    public async Task It_takes_a_limit_of_the_heap_in_each_form_that_the_ordinary_build_takes()
+    public async Task The_native_build_reads_heap_limits_like_the_ordinary_build()
     {
         (string Variable, string Value)[] limits =
         [
@@ -46,7 +46,7 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     }
 
     [FactIfNative]
-    public async Task It_has_the_sources_of_SQLite_that_the_ordinary_build_has()
+    public async Task The_native_and_ordinary_builds_have_the_same_SQLite_version()
     {
         SQLitePCL.Batteries_V2.Init();
         var source = Encoding.ASCII.GetBytes(SQLitePCL.raw.sqlite3_sourceid().utf8_to_string());
@@ -59,7 +59,7 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     }
 
     [FactIfNative]
-    public async Task It_shares_a_cluster_and_its_files_with_ordinary_nodes_of_this_release_and_of_the_last()
+    public async Task Native_nodes_share_a_cluster_and_data_files_with_ordinary_nodes_of_two_releases()
     {
         var released = await ReleasedBuild.OfAsync(Releases.Neighbour, Repository.Root, CancellationToken.None);
         string[] programs = [Native, KevaProcess.OrdinaryPath, released.Program];

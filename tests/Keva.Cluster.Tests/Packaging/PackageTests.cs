@@ -36,7 +36,7 @@ public sealed class PackageTests(PackedPackages packed)
     }
 
     [FactOnLinux]
-    public void Each_says_what_it_is_whose_it_is_and_where_it_comes_from()
+    public void Each_package_has_a_license_a_description_a_repository_and_a_readme()
     {
         Assert.All(packed.Files, file =>
         {
@@ -54,7 +54,7 @@ public sealed class PackageTests(PackedPackages packed)
     }
 
     [FactOnLinux]
-    public void Each_library_tells_editors_what_its_members_do_and_debuggers_where_they_are()
+    public void Each_library_ships_XML_docs_and_debug_symbols()
     {
         Assert.All(packed.Files, file =>
         {

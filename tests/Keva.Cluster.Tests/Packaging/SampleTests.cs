@@ -13,7 +13,7 @@ namespace Keva.Cluster.Tests.Packaging;
 public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task They_go_on_when_a_node_is_killed_and_when_one_of_their_own_instances_ends()
+    public async Task The_samples_survive_the_loss_of_a_node_and_of_a_sample_instance()
     {
         using var directory = new TemporaryDirectory();
         var building = BuildAsync(directory);

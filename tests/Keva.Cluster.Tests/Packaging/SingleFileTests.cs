@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests.Packaging;
 public sealed class SingleFileTests
 {
     [FactOnLinux]
-    public async Task It_starts_nodes_that_serve()
+    public async Task The_single_file_program_starts_a_working_node()
     {
         using var directory = new TemporaryDirectory();
         var system = $"linux-{RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant()}";

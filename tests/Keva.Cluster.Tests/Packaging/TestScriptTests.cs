@@ -43,7 +43,7 @@ public sealed class TestScriptTests : IDisposable
     }
 
     [FactIfCommit("HEAD")]
-    public async Task A_result_counts_only_for_all_tests_of_an_unchanged_commit()
+    public async Task A_cached_result_is_reused_only_for_a_full_run_of_an_unchanged_commit()
     {
         await PrepareAsync();
         await RunAsync($"{Release} --filter One");

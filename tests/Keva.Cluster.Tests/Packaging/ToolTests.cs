@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.Packaging;
 public sealed class ToolTests(PackedPackages packed)
 {
     [FactOnLinux]
-    public async Task It_starts_nodes_that_serve()
+    public async Task The_installed_dotnet_tool_starts_a_working_node()
     {
         using var directory = new TemporaryDirectory();
         directory.WriteFile("nuget.config", packed.OnlySource);

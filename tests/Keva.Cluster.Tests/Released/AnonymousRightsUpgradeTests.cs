@@ -12,7 +12,7 @@ public sealed class AnonymousRightsUpgradeTests(ITestOutputHelper output)
     private const string Former = "1fd2c0e";
 
     [FactIfCommit(Former)]
-    public async Task Requests_without_a_token_get_rights_only_when_all_members_know_of_them_and_a_member_that_goes_back_refuses_them()
+    public async Task Anonymous_rights_need_all_members_upgraded_and_a_downgraded_member_returns_401()
     {
         var former = (await ReleasedBuild.OfAsync(Former, Repository.Root, CancellationToken.None)).Program;
         await using var cluster = new ClusterUnderTest(output);

@@ -12,7 +12,7 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task A_cluster_goes_on_with_all_that_a_release_had_acknowledged(string release)
+    public async Task A_cluster_opens_the_data_of_each_release_with_all_acknowledged_writes(string release)
     {
         var directory = Releases.DirectoriesWithWritten.Single(directory => Path.GetFileName(directory) == release);
         var archive = Path.Combine(directory, ReleasedData.FileName);

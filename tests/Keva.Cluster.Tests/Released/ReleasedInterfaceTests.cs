@@ -21,20 +21,20 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public Task Every_request_command_and_metric_of_a_running_node_is_as_it_was() => AssertNodeIsAsItWasAsync(space: null);
+    public Task Requests_commands_and_metrics_stay_compatible_with_the_releases() => AssertNodeIsAsItWasAsync(space: null);
 
     /// <summary>No released list has an exception for spaces. <see cref="SpaceExceptionTests"/> lists the requests that differ.</summary>
     [Fact]
-    public Task Every_request_command_and_metric_is_as_it_was_if_the_keys_are_in_a_space() => AssertNodeIsAsItWasAsync("app/");
+    public Task Requests_commands_and_metrics_stay_compatible_for_keys_in_a_space() => AssertNodeIsAsItWasAsync("app/");
 
     /// <summary><see cref="SpreadExceptionTests"/> lists the requests that differ.</summary>
     [Fact]
-    public Task Every_request_command_and_metric_is_as_it_was_if_the_keys_are_spread() =>
+    public Task Requests_commands_and_metrics_stay_compatible_for_spread_keys() =>
         AssertNodeIsAsItWasAsync(space: null, isSpread: true);
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public void Every_command_is_there_with_its_arguments_and_options() =>
+    public void Every_released_command_keeps_its_arguments_and_options() =>
         Releases.AssertKept("commands.txt", CommandList.Of(ProgramInternals.CreateRootCommand()));
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public void Every_public_type_keeps_its_base_types_and_asks_no_more_of_a_program() =>
+    public void Every_public_type_keeps_its_base_types_and_adds_no_member_to_implement() =>
         Releases.AssertKept("types.txt", TypeList.Today());
 
     private async Task AssertNodeIsAsItWasAsync(string? space, bool isSpread = false)

@@ -7,12 +7,12 @@ public sealed class ReleasesTests
     private static readonly string[] Released = ["keva get", "keva get --stale", "keva get needs <key>"];
 
     [Fact]
-    public void New_things_may_come_and_needs_may_go() =>
+    public void The_compatibility_check_allows_additions_and_dropped_requirements() =>
         Assert.Empty(Releases.Broken(
             Released, new HashSet<string> { "keva get", "keva get --stale", "keva get --fast", "keva watch", "keva watch needs <key>" }));
 
     [Fact]
-    public void What_is_gone_or_has_changed_and_what_is_newly_needed_is_said() =>
+    public void The_compatibility_check_reports_removals_and_new_requirements() =>
         Assert.Equal(
             ["gone: keva get --stale", "new:  keva get needs --force"],
             Releases.Broken(

@@ -12,16 +12,17 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
     private const string FirstWithSpaces = "332313e";
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task The_status_lets_a_rolling_upgrade_of_five_spaces_go_on_and_no_write_is_lost() => UpgradeAsync(Releases.Neighbour, count: 5);
+    public Task A_rolling_upgrade_of_five_spaces_loses_no_write() => UpgradeAsync(Releases.Neighbour, count: 5);
 
     [FactIfCommit(Releases.Neighbour)]
     [Trait(Tier.Name, Tier.Release)]
-    public Task A_cluster_with_spread_keys_and_one_order_is_upgraded_in_the_same_way() =>
+    public Task A_rolling_upgrade_with_spread_keys_and_one_order_loses_no_write() =>
         UpgradeAsync(Releases.Neighbour, count: 2, spread: "users/");
 
     [FactIfCommit(FirstWithSpaces)]
     [Trait(Tier.Name, Tier.Release)]
-    public Task Twenty_spaces_of_the_first_release_with_spaces_are_upgraded_in_the_same_way() => UpgradeAsync(FirstWithSpaces, count: 20);
+    public Task A_rolling_upgrade_of_twenty_spaces_from_the_first_release_with_spaces_loses_no_write() =>
+        UpgradeAsync(FirstWithSpaces, count: 20);
 
     private async Task UpgradeAsync(string release, int count, string? spread = null)
     {

@@ -17,7 +17,7 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => place.Dispose();
 
     [Fact]
-    public async Task A_repair_keeps_the_replica_and_a_later_restore_gives_out_higher_fences()
+    public async Task A_repair_prefers_the_replica_to_a_foreign_backup_and_a_later_restore_issues_higher_fences()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: Elections.Quick);
         var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);
@@ -39,7 +39,7 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Only_its_cluster_id_lets_the_backup_replace_the_replica_which_is_set_aside()
+    public async Task A_foreign_backup_replaces_a_replica_only_if_its_cluster_id_is_given_and_the_replica_is_saved()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: Elections.Quick);
         var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);

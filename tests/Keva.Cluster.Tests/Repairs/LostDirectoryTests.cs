@@ -26,7 +26,7 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
     [Theory]
     [Trait(Tier.Name, Tier.Release)]
     [MemberData(nameof(FurtherSeeds))]
-    public Task That_holds_whichever_directories_are_lost(int seed) => LoseAndRepairAsync(seed);
+    public Task After_a_repair_of_random_lost_directories_no_key_is_older_than_the_backup(int seed) => LoseAndRepairAsync(seed);
 
     /// <summary>The rule of GROWING.md: a jump consistent hash of the key's SHA-256.</summary>
     private static string PartOf(string key)

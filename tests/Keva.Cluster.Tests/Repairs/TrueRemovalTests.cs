@@ -12,7 +12,7 @@ public sealed class TrueRemovalTests(ITestOutputHelper output)
     private const string WithoutPossibleVoters = "3c5bb33";
 
     [Fact]
-    public async Task A_removal_that_waits_in_the_log_of_a_leader_without_a_majority_is_not_called_refused()
+    public async Task A_removal_that_takes_effect_after_a_lost_quorum_is_not_reported_as_refused()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. Elections.Quick, NotUpgraded.Setting]);
         var leader = await cluster.LeaderAsync();
@@ -28,7 +28,7 @@ public sealed class TrueRemovalTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_first_spread_beside_two_removals_founds_no_part_without_a_majority()
+    public async Task A_spread_concurrent_with_two_removals_creates_no_part_without_a_majority()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6);
         var nodes = cluster.Nodes;
@@ -73,7 +73,7 @@ public sealed class TrueRemovalTests(ITestOutputHelper output)
 
     [FactIfCommit(WithoutPossibleVoters)]
     [Trait(Tier.Name, Tier.Release)]
-    public Task A_removal_does_the_same_beside_a_release_that_records_no_possible_voters() => RemoveBesideAsync(WithoutPossibleVoters);
+    public Task A_removal_moves_replicas_beside_a_release_that_records_no_possible_voters() => RemoveBesideAsync(WithoutPossibleVoters);
 
     private async Task RemoveBesideAsync(string release)
     {

@@ -11,7 +11,7 @@ public sealed class CertCommandTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public async Task What_it_makes_works_at_once_for_nodes_and_users()
+    public async Task Created_certificates_work_for_nodes_and_clients()
     {
         var ports = Enumerable.Range(0, 6).Select(_ => FreePorts.Next()).ToArray();
         var file = directory.Sub("keva.toml");
@@ -66,7 +66,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_program_that_expects_TLS_of_a_node_in_clear_says_what_to_do()
+    public async Task An_HTTPS_request_to_a_plaintext_node_suggests_HTTP()
     {
         await SucceedsAsync("cert", "create", "certs", "host1");
         var (peers, users) = (FreePorts.Next(), FreePorts.Next());
@@ -85,7 +85,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Called_again_it_adds_and_renews_and_keeps_authority_key_and_names()
+    public async Task A_second_cert_create_adds_and_renews_certificates_and_keeps_the_authority_and_host_names()
     {
         await SucceedsAsync("cert", "create", "certs", "host1,10.0.0.1");
         var before = Contents();
@@ -116,7 +116,7 @@ public sealed class CertCommandTests : IDisposable
     [InlineData("there is no such file", "host1", "--config-file", "nowhere.toml")]
     [InlineData("--days is from 1 to 3650", "host1", "--days", "0")]
     [InlineData("name the nodes")]
-    public async Task What_cannot_be_made_is_told(string expected, params string[] arguments)
+    public async Task Cert_create_refuses_invalid_arguments_and_writes_nothing(string expected, params string[] arguments)
     {
         var result = await RunAsync(
             [

@@ -16,7 +16,7 @@ public sealed class HealthWithCertificatesTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public async Task Nobody_needs_to_name_an_authority_or_a_scheme_to_ask_for_the_health_of_a_node_on_the_same_machine()
+    public async Task A_local_health_check_needs_neither_the_authority_nor_the_right_scheme()
     {
         var settings = SettingsWithCertificate("host1");
         var (peers, users) = (FreePorts.Next(), FreePorts.Next());

@@ -18,7 +18,7 @@ public sealed class TlsProgressTests
     [InlineData("send send send", "all nodes are ready for the next step: restart them one by one without transition in [security]")]
     [InlineData("required send required", "restart b without transition in [security]; no other node may go further until then")]
     [InlineData("send - send", "go no further until b answers")]
-    public void It_says_who_is_left_and_when_all_are_ready(string steps, string? expected)
+    public void TLS_migration_advice_names_the_remaining_nodes_or_the_next_step(string steps, string? expected)
     {
         var members = steps.Split(' ').Select((step, i) => (Name: $"{(char)('a' + i)}", Step: step == "-" ? null : step)).ToArray();
 

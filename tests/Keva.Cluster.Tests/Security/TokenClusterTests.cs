@@ -11,7 +11,7 @@ public sealed class TokenClusterTests(ITestOutputHelper output)
     private static readonly TimeSpan RevocationLimit = TimeLimit.OfSeconds(2);
 
     [Fact]
-    public async Task Every_node_asks_from_the_first_token_on_also_new_ones_and_those_that_start_alone()
+    public async Task After_the_first_token_all_nodes_require_tokens_including_new_and_restarted_nodes()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         using var files = new TemporaryDirectory();

@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests.Security;
 public sealed class TokenCommandTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_token_goes_into_a_new_file_for_its_owner_alone_or_there_is_none()
+    public async Task Token_create_writes_a_new_private_file_or_creates_no_token()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -59,7 +59,7 @@ public sealed class TokenCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task What_requests_without_a_token_may_do_is_set_shown_and_ended()
+    public async Task Anonymous_rights_can_be_set_shown_and_revoked()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -97,7 +97,7 @@ public sealed class TokenCommandTests(ITestOutputHelper output)
     [Theory]
     [InlineData("--anonymous works only with --bootstrap", "create", "ci", "--allow", "read:*", "--anonymous", "read:*")]
     [InlineData("--allow and --none exclude each other", "anonymous", "--allow", "read:*", "--none")]
-    public async Task What_does_not_go_together_is_refused(string sentence, params string[] arguments)
+    public async Task Conflicting_token_options_are_refused(string sentence, params string[] arguments)
     {
         var refused = await KevaProcess.RunAsync(["token", .. arguments]);
 

@@ -40,7 +40,7 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_starts_again_tells_nobody_that_a_token_is_missing_while_such_requests_have_rights()
+    public async Task A_restarting_node_never_returns_401_while_anonymous_requests_have_rights()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var node = cluster.Nodes[0];
@@ -74,7 +74,7 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_starts_without_a_majority_can_be_looked_at_with_the_tokens_that_it_has()
+    public async Task A_node_restarted_without_a_quorum_accepts_its_stored_tokens_for_status_and_stale_reads()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var node = cluster.Nodes[0];

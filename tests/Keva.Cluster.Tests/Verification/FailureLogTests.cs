@@ -24,7 +24,7 @@ public sealed class FailureLogTests
     }
 
     [Fact]
-    public void A_pause_that_has_not_ended_counts_from_the_last_acknowledged_write_while_others_are_under_way()
+    public void An_unfinished_pause_starts_at_the_last_acknowledged_write()
     {
         var pauses = new WritePauses();
         pauses.Begin(1000);
@@ -35,7 +35,7 @@ public sealed class FailureLogTests
     }
 
     [Fact]
-    public void A_pause_belongs_to_the_failure_that_was_noticed_before_it_ended_or_after_it()
+    public void A_write_pause_is_matched_to_its_failure_whichever_is_recorded_first()
     {
         var (killed, hung, later) = (Failure(10_000), Failure(20_000), Failure(40_000));
         log.Add(killed);
@@ -50,7 +50,7 @@ public sealed class FailureLogTests
     }
 
     [Fact]
-    public void A_long_run_keeps_only_so_many_failures_and_counts_all()
+    public void The_failure_log_is_bounded_but_counts_all_failures()
     {
         for (var i = 0; i < FailureLog.MaxKept + 5; i++)
         {

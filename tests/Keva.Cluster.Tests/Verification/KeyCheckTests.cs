@@ -10,13 +10,13 @@ public sealed class KeyCheckTests
     private const string Key = "k";
 
     [Fact]
-    public void A_right_history_breaks_nothing() =>
+    public void A_linearizable_history_passes() =>
         Assert.Equal(
             new KeyResult(Verdict.Ok),
             KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3), Read("a", 2, 4, 5)], [Read("a", 2, 6, 7), Read("b", 2, 6, 7)]));
 
     [Fact]
-    public void An_old_value_from_one_node_is_no_lost_write()
+    public void A_stale_read_on_one_node_breaks_linearizability_but_is_not_a_lost_write()
     {
         var result = KeyCheck.Check(
             [Set(1, 0, 1), Set(2, 2, 3), Read("b", 1, 4, 5), Read("b", 1, 6, 7)], [Read("a", 2, 8, 9), Read("b", 2, 8, 9)]);
@@ -26,17 +26,17 @@ public sealed class KeyCheckTests
     }
 
     [Fact]
-    public void A_write_that_no_node_shows_in_the_end_is_lost() =>
+    public void A_write_missing_from_all_final_reads_counts_as_lost() =>
         Assert.Equal(
             BrokenPromise.AcknowledgedWrites,
             KeyCheck.Check([Set(1, 0, 1), Set(2, 2, 3)], [Read("a", 1, 4, 5), Read("b", 1, 4, 5)]).Broken);
 
     [Fact]
-    public void A_write_that_was_seen_and_is_gone_in_the_end_is_lost() =>
+    public void A_write_that_was_read_and_later_vanishes_counts_as_lost() =>
         Assert.Equal(BrokenPromise.AcknowledgedWrites, KeyCheck.Check([Set(1, 0, 1), Read("a", 1, 2, 3)], [Read("a", null, 4, 5)]).Broken);
 
     [Fact]
-    public void A_write_that_two_nodes_do_not_show_is_lost_also_if_a_later_one_is_there() =>
+    public void A_write_missing_on_two_nodes_counts_as_lost_even_if_later_overwritten() =>
         Assert.Equal(
             BrokenPromise.AcknowledgedWrites,
             KeyCheck.Check(

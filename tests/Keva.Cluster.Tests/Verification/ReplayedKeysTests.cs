@@ -22,7 +22,7 @@ public sealed class ReplayedKeysTests
     }
 
     [Fact]
-    public void A_change_that_the_watch_has_missed_is_found()
+    public void The_replay_detects_a_change_that_the_watch_missed()
     {
         keys.Add(Set("c", 30));
         keys.Add(ListAt(30, ("a", 5), ("b", 20), ("c", 30)));
@@ -31,7 +31,7 @@ public sealed class ReplayedKeysTests
     }
 
     [Fact]
-    public void A_list_with_the_second_write_but_not_the_first_is_found()
+    public void The_replay_detects_a_list_that_skips_an_earlier_write()
     {
         keys.Add(Set("b", 20));
         keys.Add(Set("c", 30));
@@ -43,7 +43,7 @@ public sealed class ReplayedKeysTests
     [Theory]
     [InlineData(20)]
     [InlineData(15)]
-    public void A_repeated_or_late_change_is_found(long revision)
+    public void The_replay_detects_duplicate_and_out_of_order_events(long revision)
     {
         keys.Add(Set("b", 20));
         keys.Add(Set("b", revision));

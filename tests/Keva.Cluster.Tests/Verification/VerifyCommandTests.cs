@@ -19,28 +19,28 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         HttpStatusCode.OK, """{"revision":1}"""u8.ToArray(), new Dictionary<string, string> { ["Keva-Node"] = "host1" });
 
     [FactOnLinux]
-    public async Task Everything_holds_while_the_leader_is_killed_and_no_key_is_left()
+    public async Task Verify_passes_when_the_leader_is_killed_and_deletes_its_keys()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await AssertHoldsAsync(cluster, leader => leader.KillAsync(), leader => leader.Start());
     }
 
     [FactOnLinux]
-    public async Task Everything_holds_while_the_leader_hangs()
+    public async Task Verify_passes_when_the_leader_hangs()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await AssertHoldsAsync(cluster, leader => Task.Run(leader.Pause), leader => leader.Resume());
     }
 
     [FactOnLinux]
-    public async Task Everything_holds_while_the_leader_is_cut_off_from_the_other_nodes()
+    public async Task Verify_passes_when_the_leader_is_isolated()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true, settings: Elections.Quick);
         await AssertHoldsAsync(cluster, leader => Task.Run(() => cluster.Network.Isolate(leader)), _ => cluster.Network.Heal());
     }
 
     [FactOnLinux]
-    public async Task A_node_that_returns_old_values_is_found()
+    public async Task Verify_detects_stale_reads()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var lies = 0;
@@ -77,7 +77,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task A_write_that_is_acknowledged_and_lost_is_found()
+    public async Task Verify_detects_a_lost_acknowledged_write()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var lies = 0;
@@ -107,7 +107,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task A_list_that_contradicts_the_watch_is_found()
+    public async Task Verify_detects_a_list_that_contradicts_the_watch()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var lists = 0;
@@ -135,7 +135,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Without_the_last_reads_nothing_is_called_certain()
+    public async Task The_verdict_is_uncertain_without_the_final_reads()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         await using var run = KevaProcess.Start(["verify", "--address", cluster.Nodes[0].Url]);
@@ -221,7 +221,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false, Undecided, "NOT CERTAIN: the last reads were not answered by")]
     [InlineData(true, 0, "everything held")]
-    public async Task A_member_that_is_missing_at_the_end_is_a_doubt_until_it_is_removed(bool isRemoved, int exitCode, string verdict)
+    public async Task A_missing_member_makes_the_verdict_uncertain_unless_it_is_removed(bool isRemoved, int exitCode, string verdict)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
         var leader = await cluster.LeaderAsync();

@@ -33,7 +33,7 @@ public sealed class VerifyReportTests
     }
 
     [Fact]
-    public void Each_gap_makes_the_run_uncertain_and_a_violation_wins_over_it()
+    public void Missing_evidence_makes_the_verdict_uncertain_unless_a_violation_was_found()
     {
         var gaps = new Dictionary<DoubtKind, RunEvidence>
         {
@@ -61,7 +61,7 @@ public sealed class VerifyReportTests
     }
 
     [Fact]
-    public void Without_answers_nothing_is_claimed()
+    public void The_report_claims_no_guarantee_if_all_requests_failed()
     {
         var report = ReportOf(new RunEvidence([new GroupCounts(Space: null, Failed: 12)]));
 
@@ -86,7 +86,7 @@ public sealed class VerifyReportTests
     }
 
     [Fact]
-    public void Spaces_that_nobody_asked_for_are_named_briefly_and_are_no_doubt()
+    public void Unrequested_spaces_are_listed_briefly_and_do_not_fail_the_run()
     {
         var report = ReportOf(new RunEvidence([Enough])
         {

@@ -22,7 +22,7 @@ public sealed class ClusterRecoveryTests
     private static readonly ClusterConfiguration Three = ClusterConfiguration.OfVoters([Host1, Host2, Host3]);
 
     [Fact]
-    public void The_new_cluster_of_this_node_alone_begins_behind_the_last_entry_in_a_term_that_nobody_had()
+    public void The_recovered_cluster_has_one_voter_and_starts_after_the_last_entry_in_a_new_term()
     {
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)));
 
@@ -34,7 +34,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void All_entries_of_the_log_count()
+    public void Recovery_applies_the_log_entries_after_the_checkpoint()
     {
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)), Checkpoint(1, 4, Three));
 
@@ -64,7 +64,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void What_the_directory_tells_is_shown()
+    public void The_plan_reports_the_identity_configuration_and_log_positions_of_the_survivor()
     {
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)), Checkpoint(1, 4, Three));
 
@@ -81,7 +81,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void The_latest_configuration_in_the_log_says_who_is_a_member_and_where_this_node_is()
+    public void Recovery_takes_members_and_addresses_from_the_latest_configuration_in_the_log()
     {
         var moved = Host1 with { PeerAddress = "elsewhere:370" };
         var latest = ClusterConfiguration.OfVoters([moved, Host2]);
@@ -93,7 +93,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void A_joint_configuration_ends_in_one_of_this_node_alone()
+    public void Recovery_turns_a_joint_configuration_into_a_single_voter()
     {
         var joint = ClusterConfiguration.OfVoters([Host2, Host3]).JointlyWith(Three);
 
@@ -104,7 +104,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void A_learner_becomes_the_voter()
+    public void Recovery_makes_a_surviving_learner_the_only_voter()
     {
         var withLearner = ClusterConfiguration.Create([Host1, Host2], [Host2.Id], learners: [Host1.Id]);
 
@@ -134,7 +134,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void A_node_that_is_the_only_voter_already_is_told_from_one_that_needs_others()
+    public void The_plan_detects_that_the_survivor_is_already_the_only_voter()
     {
         var alone = ClusterConfiguration.Create([Host1, Host2], [Host1.Id], learners: [Host2.Id]);
 
@@ -142,7 +142,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void A_checkpoint_that_is_ahead_of_the_journal_counts()
+    public void Recovery_starts_from_the_checkpoint_if_it_is_ahead_of_the_journal()
     {
         var recovery = Plan(LogOf(term: 4, Three, Command(1, 4)), Checkpoint(20, 7, Three));
 
@@ -160,7 +160,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void A_journal_that_was_trimmed_further_than_the_checkpoint_goes_is_refused()
+    public void A_journal_trimmed_beyond_the_checkpoint_is_refused()
     {
         var trimmed = new RecoveredLog(new HardState(new Term(4), NodeId.None), new EntryId(new LogIndex(10), new Term(4)), Three, []);
 
@@ -192,7 +192,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void The_layout_is_in_doubt_and_the_copies_of_a_slice_stay_because_their_switch_may_have_been_committed()
+    public void Recovery_during_a_move_marks_the_layout_as_in_doubt_and_keeps_the_copied_slice()
     {
         var (spread, rules) = (Home.Spread(2), new LayoutRules([]));
         var closed = new Layout(7, HomeMap.AllInMain.With(KeyInterval.UserKeys, spread), rules)

@@ -25,7 +25,7 @@ public sealed class ClusterRestoreTests : IDisposable
     public void Dispose() => parent.Dispose();
 
     [Fact]
-    public async Task The_directory_is_that_of_the_only_node_of_a_new_cluster_with_all_that_the_backup_has()
+    public async Task A_restore_creates_a_single_node_cluster_with_all_keys_of_the_backup()
     {
         var before = SampleBackup.State();
         await RestoreAsync(SampleBackup.Of(before));
@@ -59,7 +59,7 @@ public sealed class ClusterRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_crash_at_any_step_leaves_a_directory_that_says_so_and_the_next_restore_begins_anew()
+    public async Task A_crash_at_any_step_marks_the_restore_as_unfinished_and_a_retry_succeeds()
     {
         var images = new List<string>();
         await RestoreAsync(
@@ -82,7 +82,7 @@ public sealed class ClusterRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_that_is_not_whole_leaves_nothing_behind()
+    public async Task Restoring_a_truncated_backup_leaves_no_files()
     {
         var backup = SampleBackup.Of(SampleBackup.State());
         await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(backup[..^1]));
@@ -94,7 +94,7 @@ public sealed class ClusterRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_that_holds_anything_is_left_alone()
+    public async Task A_restore_refuses_a_non_empty_directory()
     {
         Directory.CreateDirectory(DirectoryPath);
         File.WriteAllText(Path.Combine(DirectoryPath, "letter.txt"), "dear");

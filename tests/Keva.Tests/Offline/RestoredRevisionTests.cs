@@ -9,7 +9,7 @@ public sealed class RestoredRevisionTests
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void A_later_restore_begins_above_all_that_an_earlier_one_can_have_given()
+    public void A_later_restore_starts_above_all_revisions_that_an_earlier_restore_can_have_issued()
     {
         var first = RestoredRevision.After(7, Now);
         var second = RestoredRevision.After(7, Now.AddHours(1));
@@ -24,7 +24,7 @@ public sealed class RestoredRevisionTests
     [InlineData(11)]
     [InlineData(12)]
     [InlineData(400)]
-    public void Each_restore_of_a_backup_of_a_restored_cluster_begins_above_the_one_before(int daysAfterRestore)
+    public void Repeated_restores_from_a_restored_cluster_start_at_increasing_revisions(int daysAfterRestore)
     {
         var (revision, taken) = (RestoredRevision.After(7, Now) + 500, Now.AddDays(daysAfterRestore));
 
@@ -69,7 +69,7 @@ public sealed class RestoredRevisionTests
     [InlineData(0, 5_000)]
     [InlineData(30, 50)]
     [InlineData(30, 5_000)]
-    public void A_restore_begins_above_quick_steps_of_a_repair_whose_clocks_differ(int daysAheadOfClock, int skewMilliseconds)
+    public void A_restore_starts_above_the_revisions_of_rapid_repair_steps_with_clock_skew(int daysAheadOfClock, int skewMilliseconds)
     {
         var saved = RestoredRevision.After(7, Now.AddDays(daysAheadOfClock).AddHours(-1));
         var revision = saved;

@@ -39,7 +39,7 @@ public sealed class RestoredSpacesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_space_that_is_left_out_or_missing_waits_for_its_keys_and_the_next_backup_does_not_call_it_empty()
+    public async Task A_skipped_or_missing_space_awaits_its_keys_and_the_next_backup_lists_it_as_missing()
     {
         var backup = BackupOf(2, Listed("b/"), Listed("c/") with { IsMissing = true }, Listed("e/"));
 

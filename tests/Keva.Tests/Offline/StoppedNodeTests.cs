@@ -42,7 +42,7 @@ public sealed class StoppedNodeTests : IDisposable
     public void Dispose() => parent.Dispose();
 
     [Fact]
-    public async Task Looking_changes_nothing()
+    public async Task Inspecting_a_stopped_node_changes_neither_its_identity_nor_its_journal()
     {
         MakeMember();
         var identity = File.ReadAllBytes(IdentityPath);
@@ -120,7 +120,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_replica_of_which_only_the_checkpoint_is_left_counts()
+    public async Task A_replica_with_only_a_checkpoint_counts_as_a_survivor()
     {
         MakeMember(isInSpace: false);
         using (var checkpoints = SqliteCheckpointStore.Open(Path.Combine(DirectoryPath, "space-1.db")))
@@ -135,7 +135,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Death_before_the_identity_is_in_place_changes_nothing_and_it_can_be_done_again()
+    public async Task A_recovery_that_fails_before_writing_the_identity_changes_nothing_and_can_be_retried()
     {
         MakeMember();
         var journal = ReadJournal();
@@ -153,7 +153,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Death_between_identity_and_checkpoint_leaves_a_node_that_nobody_talks_to_until_it_is_done_again()
+    public async Task A_recovery_that_crashes_before_the_checkpoint_has_the_new_cluster_id_and_can_be_retried()
     {
         MakeMember();
         var journal = ReadJournal();
@@ -171,7 +171,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Death_between_checkpoint_and_journal_leaves_a_recovered_node_and_it_can_be_done_again()
+    public async Task A_recovery_that_crashes_before_the_journal_write_takes_effect_and_can_be_retried()
     {
         MakeMember();
 
@@ -184,7 +184,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Death_before_the_journal_answers_leaves_a_recovered_node_and_it_can_be_done_again()
+    public async Task A_recovery_that_crashes_after_the_journal_write_takes_effect_and_can_be_retried()
     {
         MakeMember();
 
@@ -197,7 +197,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_full_disk_is_told_and_it_can_be_done_again()
+    public async Task A_recovery_reports_a_full_disk_and_can_be_retried()
     {
         MakeMember();
         using (var node = await StoppedNode.OpenAsync(
@@ -211,7 +211,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_runs_is_refused_and_a_node_that_is_looked_at_cannot_start()
+    public async Task A_running_node_cannot_be_inspected_and_an_inspected_node_cannot_start()
     {
         MakeMember();
         using (WorkingDirectory.Open(DirectoryPath, "host1", Self))
@@ -225,7 +225,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_was_never_part_of_a_cluster_is_refused_and_let_go()
+    public async Task A_node_that_never_joined_a_cluster_is_refused_and_its_directory_is_unlocked()
     {
         WorkingDirectory.Open(DirectoryPath, "host1", Self).Dispose();
 
@@ -236,7 +236,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_no_working_directory_is_refused_and_left_as_it_is()
+    public async Task An_empty_or_missing_directory_is_refused_and_left_unchanged()
     {
         Directory.CreateDirectory(DirectoryPath);
 
@@ -252,7 +252,7 @@ public sealed class StoppedNodeTests : IDisposable
     [InlineData("node.json")]
     [InlineData("journal.db")]
     [InlineData("checkpoint.db")]
-    public async Task A_damaged_file_is_refused_by_name(string file)
+    public async Task The_error_for_a_damaged_file_names_the_file(string file)
     {
         MakeMember();
         File.WriteAllText(Path.Combine(DirectoryPath, file), string.Concat(Enumerable.Repeat("this is no such file ", 500)));

@@ -9,7 +9,7 @@ public sealed class EntryBatchCodecTests
         new(new LogIndex(index), new Term(term), EntryKind.Command, System.Text.Encoding.UTF8.GetBytes(payload));
 
     [Fact]
-    public void A_batch_reads_back_as_it_was_written()
+    public void A_batch_round_trips()
     {
         var batch = new EntryBatch([Entry(7, 2, "a"), Entry(8, 2, ""), Entry(9, 5, "ccc")]);
 
@@ -20,7 +20,7 @@ public sealed class EntryBatchCodecTests
     }
 
     [Fact]
-    public void Every_shortened_batch_is_refused()
+    public void Every_truncated_batch_is_refused()
     {
         var bytes = new EntryBatch([Entry(7, 2, "abc"), Entry(8, 2, "d")]).Encoded;
 

@@ -27,14 +27,14 @@ public sealed class NodeIdTests
     [InlineData("0x0000000000000f")]
     [InlineData("00000000000000f\0")]
     [InlineData("f\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0")]
-    public void Anything_else_is_not_and_names_nobody(string? text)
+    public void Invalid_text_does_not_parse_as_a_node_id(string? text)
     {
         Assert.False(NodeId.TryParse(text, out var id));
         Assert.True(id.IsNone);
     }
 
     [Fact]
-    public void An_id_reads_back_as_it_was_written()
+    public void An_id_round_trips()
     {
         var random = new Random(1);
         for (var i = 0; i < 100; i++)

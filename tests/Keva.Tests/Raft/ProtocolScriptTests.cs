@@ -24,7 +24,7 @@ public sealed class ProtocolScriptTests
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void The_script_plays_as_it_is_written(string name)
+    public void A_protocol_script_produces_its_recorded_output(string name)
     {
         var isRewriting = Environment.GetEnvironmentVariable("KEVA_REWRITE") == "1";
         var path = isRewriting ? Repository.PathOf("tests", "Keva.Tests", "Raft", "Scripts", name) : Path.Combine(Built, name);
@@ -40,7 +40,7 @@ public sealed class ProtocolScriptTests
     }
 
     [Fact]
-    public void There_are_scripts()
+    public void At_least_twelve_protocol_scripts_are_found()
     {
         Assert.True(Scripts().Count >= 12);
     }

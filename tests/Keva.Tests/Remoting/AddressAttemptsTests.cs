@@ -12,7 +12,7 @@ public sealed class AddressAttemptsTests
     private static readonly IPAddress Second = IPAddress.Parse("10.0.0.2");
 
     [Fact]
-    public async Task An_address_that_is_silent_leaves_time_for_the_next_and_is_given_up_when_that_answers()
+    public async Task An_attempt_on_a_silent_address_is_cancelled_when_the_next_address_connects()
     {
         using var socket = NewSocket();
         var givenUp = new TaskCompletionSource();
@@ -33,7 +33,7 @@ public sealed class AddressAttemptsTests
     }
 
     [Fact]
-    public async Task A_slow_address_is_taken_if_the_next_is_silent()
+    public async Task A_slow_address_is_used_if_the_next_address_never_answers()
     {
         using var socket = NewSocket();
         var isNextTried = new TaskCompletionSource();
@@ -54,7 +54,7 @@ public sealed class AddressAttemptsTests
     }
 
     [Fact]
-    public async Task An_address_that_refuses_makes_way_at_once()
+    public async Task A_refused_connection_starts_the_next_attempt_at_once()
     {
         using var socket = NewSocket();
 
@@ -65,7 +65,7 @@ public sealed class AddressAttemptsTests
     }
 
     [Fact]
-    public async Task Of_two_that_answer_one_is_kept_and_the_other_is_hung_up_on()
+    public async Task If_two_addresses_connect_one_socket_is_closed()
     {
         using var one = NewSocket();
         using var other = NewSocket();
@@ -88,7 +88,7 @@ public sealed class AddressAttemptsTests
     }
 
     [Fact]
-    public async Task If_none_answers_it_is_said_what_became_of_each()
+    public async Task If_all_addresses_fail_the_error_lists_each_cause()
     {
         var refused = new SocketException((int)SocketError.ConnectionRefused);
 
@@ -101,7 +101,7 @@ public sealed class AddressAttemptsTests
     }
 
     [Fact]
-    public async Task Closing_ends_all_attempts()
+    public async Task Cancellation_aborts_a_pending_connection_attempt()
     {
         using var closing = new CancellationTokenSource();
 

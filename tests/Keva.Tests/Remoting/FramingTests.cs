@@ -14,7 +14,7 @@ public sealed class FramingTests
     private static readonly byte[] Small = Samples.BodyOf(new HeartbeatRequest(new Term(7), new LogIndex(43), 1000, StateHashMark.None));
 
     [Fact]
-    public void The_checksum_is_the_published_one()
+    public void CRC32C_matches_the_published_test_vectors()
     {
         // The check value of CRC-32C, and a vector of RFC 3720 appendix B.4.
         Assert.Equal(0xe3069283u, Crc32C.Append(0, "123456789"u8));
@@ -30,7 +30,7 @@ public sealed class FramingTests
     [InlineData(244, ConnectionKind.Gossip)]
     [InlineData(0x16, ConnectionKind.Tls)]
     [InlineData((byte)'G', ConnectionKind.Unknown)]
-    public void The_first_byte_tells_the_protocol(byte first, ConnectionKind kind)
+    public void The_first_byte_identifies_the_protocol(byte first, ConnectionKind kind)
     {
         Assert.Equal(kind, FirstByte.Classify(first));
         Assert.Equal(kind == ConnectionKind.Peer, FirstByte.WhyRefused(first) is null);
@@ -80,7 +80,7 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public void A_large_body_is_sent_from_where_it_lies()
+    public void A_large_body_is_sent_without_copying()
     {
         var large = RandomBytes(100_000);
         using var batch = new FrameBatch();
@@ -111,7 +111,7 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public async Task Every_single_flipped_bit_is_noticed()
+    public async Task Any_flipped_bit_in_a_frame_is_detected()
     {
         var good = Samples.FrameOf(FrameType.Payload, Small, version: 1);
         for (var bit = 0; bit < good.Length * 8; bit++)
@@ -124,7 +124,7 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public async Task A_frame_that_ends_early_is_a_problem_and_an_end_between_frames_is_none()
+    public async Task The_end_of_a_stream_is_an_error_only_inside_a_frame()
     {
         var good = Samples.FrameOf(FrameType.Payload, Small, version: 1);
         Assert.True((await ReadAsync([])).IsEnd);
@@ -183,7 +183,7 @@ public sealed class FramingTests
     [InlineData(16_383)]
     [InlineData(16_384)]
     [InlineData(3_000_000)]
-    public void A_tail_of_any_length_is_split_off_again(int length)
+    public void A_tail_field_of_any_length_is_split_from_the_message_head(int length)
     {
         var snapshot = (InstallSnapshotRequest)Samples.Messages.Single(sample => sample.Message is InstallSnapshotRequest).Message;
         var body = Samples.BodyOf(snapshot with { Data = new byte[length] });

@@ -25,7 +25,7 @@ public sealed class FuzzTests
         [.. Samples.Messages.Select(sample => (Samples.TypeOf(sample.Message), Samples.BodyOf(sample.Message)))];
 
     [Fact]
-    public void Spoilt_messages_are_refused_or_are_messages_and_cost_little()
+    public void Corrupted_messages_are_decoded_or_refused_with_bounded_allocation()
     {
         for (var seed = 0; seed < 30_000; seed++)
         {
@@ -42,7 +42,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public void Random_bytes_are_refused_or_are_messages_and_cost_little()
+    public void Random_bytes_are_decoded_or_refused_with_bounded_allocation()
     {
         for (var seed = 0; seed < 10_000; seed++)
         {
@@ -56,7 +56,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public void Spoilt_greetings_are_refused_or_are_greetings_and_cost_little()
+    public void Corrupted_greetings_are_decoded_or_refused_with_bounded_allocation()
     {
         var body = GreetingCodec.Encode(Samples.Formed, PeerLane.Bulk);
         for (var seed = 0; seed < 10_000; seed++)
@@ -73,7 +73,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public void A_message_made_of_nothing_but_small_parts_costs_no_more_than_its_bytes_allow()
+    public void A_message_of_many_tiny_elements_allocates_in_proportion_to_its_size()
     {
         // Inputs that create the most objects per byte: empty payloads, entries without payload, members without names.
         var columns = new Keva.Node.Platform.Remoting.Wire.ForwardProposals { Term = 1 };
@@ -90,7 +90,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public void Spoilt_streams_of_frames_end_in_a_refusal_or_an_end_and_cost_little()
+    public void Corrupted_frame_streams_are_read_or_refused_with_bounded_allocation()
     {
         using var batch = new FrameBatch();
         foreach (var (_, message) in Samples.Messages)

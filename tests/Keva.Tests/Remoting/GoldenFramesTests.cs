@@ -19,13 +19,13 @@ public sealed class GoldenFramesTests
     private const string ProtocolPage = "docs/development/PROTOCOL.md";
 
     [Fact]
-    public void The_bytes_on_the_wire_are_the_golden_ones() =>
+    public void The_bytes_on_the_wire_match_the_golden_frames() =>
         Assert.Equal(
             File.ReadAllText(Repository.PathOf(GoldenFile)),
             string.Concat(AllFrames().Select(frame => $"{frame.Name}: {Hex(frame.Bytes)}\n")));
 
     [Fact]
-    public void The_dumps_in_the_protocol_page_are_what_the_code_sends()
+    public void The_dumps_on_the_protocol_page_match_the_encoded_frames()
     {
         var frames = AllFrames().ToDictionary(frame => frame.Name, frame => frame.Bytes, StringComparer.Ordinal);
         var dumps = ReadDumps(File.ReadAllText(Repository.PathOf(ProtocolPage)));

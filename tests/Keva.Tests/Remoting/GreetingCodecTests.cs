@@ -11,7 +11,7 @@ public sealed class GreetingCodecTests
     [InlineData(PeerLane.Control)]
     [InlineData(PeerLane.Bulk)]
     [InlineData(PeerLane.Actors)]
-    public void A_greeting_reads_back_as_it_was_written(PeerLane lane)
+    public void A_greeting_round_trips(PeerLane lane)
     {
         foreach (var hello in new[] { Samples.Unformed, Samples.Formed })
         {
@@ -37,7 +37,7 @@ public sealed class GreetingCodecTests
     }
 
     [Fact]
-    public void A_greeting_of_a_later_version_may_say_more()
+    public void A_greeting_may_contain_unknown_fields()
     {
         byte[] body = [.. GreetingCodec.Encode(Samples.Formed, PeerLane.Control), (15 << 3) | 0, 1];
 
@@ -63,7 +63,7 @@ public sealed class GreetingCodecTests
     }
 
     [Fact]
-    public void Text_that_is_no_UTF8_is_refused()
+    public void Text_that_is_not_UTF8_is_refused()
     {
         var body = GreetingCodec.Encode(Samples.Unformed, PeerLane.Control);
         body[body.AsSpan().IndexOf("host1"u8)] = 0xff;

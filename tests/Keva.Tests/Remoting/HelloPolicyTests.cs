@@ -13,11 +13,11 @@ public sealed class HelloPolicyTests
     private static readonly PeerHello FormedHost1 = Form(Host1);
 
     [Fact]
-    public void Two_nodes_that_are_forming_a_cluster_may_talk() =>
+    public void Two_nodes_that_are_forming_a_cluster_may_connect() =>
         Assert.Null(WhyRefused(Host1, configuration: null, Host2));
 
     [Fact]
-    public void Two_members_of_one_cluster_may_talk() =>
+    public void Two_members_of_one_cluster_may_connect() =>
         Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, Form(Host2)));
 
     [Fact]
@@ -42,11 +42,11 @@ public sealed class HelloPolicyTests
         Assert.Contains("no node id", WhyRefused(Host1, configuration: null, Host2 with { Node = NodeId.None }), StringComparison.Ordinal);
 
     [Fact]
-    public void A_node_that_dials_itself_is_told_so() =>
+    public void A_node_that_dials_itself_is_refused() =>
         Assert.Contains("talks to itself", WhyRefused(Host1, configuration: null, Host1), StringComparison.Ordinal);
 
     [Fact]
-    public void An_identity_that_was_started_twice_is_refused_with_both_places()
+    public void The_refusal_of_a_duplicate_node_id_names_both_addresses()
     {
         var reason = WhyRefused(Host1, configuration: null, Host1 with { PeerAddress = "elsewhere:3700" });
 
@@ -63,7 +63,7 @@ public sealed class HelloPolicyTests
             StringComparison.Ordinal);
 
     [Fact]
-    public void A_wiped_node_may_talk_while_its_old_self_is_gone()
+    public void A_wiped_node_may_connect_while_its_former_identity_is_offline()
     {
         var wiped = Host2 with { Node = new NodeId(3) };
 
@@ -84,11 +84,11 @@ public sealed class HelloPolicyTests
     }
 
     [Fact]
-    public void A_member_that_answers_already_may_call_again() =>
+    public void A_connected_member_may_connect_again_from_the_same_address() =>
         Assert.Null(HelloPolicy.WhyRefused(FormedHost1, Samples.Configuration, _ => Host2.PeerAddress, Form(Host2)));
 
     [Fact]
-    public void A_copy_of_a_member_that_answers_elsewhere_is_refused()
+    public void A_copy_of_a_connected_member_at_another_address_is_refused()
     {
         var copy = Form(Host2) with { PeerAddress = "elsewhere:3701" };
 
@@ -99,7 +99,7 @@ public sealed class HelloPolicyTests
     }
 
     [Fact]
-    public void A_newcomer_may_talk_formed_or_not()
+    public void A_new_node_may_connect_with_or_without_a_cluster_id()
     {
         Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, Stranger));
         Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, Form(Stranger)));

@@ -53,7 +53,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [InlineData("KEVOLUTION", "not a Keva node")]
     [InlineData("KEVA\u0000\u0000\u0000\u0000", "names no protocol version")]
     [InlineData("KEVA\u0003\u0002\u0000\u0000", "names no protocol version")]
-    public async Task Another_protocol_is_turned_away_by_name(string bytes, string expectedReason)
+    public async Task A_connection_with_another_protocol_is_rejected_with_the_reason(string bytes, string expectedReason)
     {
         using var stranger = await RawPeer.DialAsync(server);
         await stranger.SendAsync(Encoding.Latin1.GetBytes(bytes));
@@ -67,7 +67,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Random_bytes_are_turned_away()
+    public async Task Random_bytes_are_rejected()
     {
         var random = new Random(1);
         for (var i = 0; i < 20; i++)
@@ -84,7 +84,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_of_other_versions_is_told_both_ranges()
+    public async Task The_refusal_of_an_incompatible_peer_names_both_version_ranges()
     {
         using var stranger = await RawPeer.DialAsync(server);
         await stranger.SendAsync((byte[])[.. Samples.PrefaceBytes(new Preface(4, 5)), 1, 2, 3]);
@@ -98,7 +98,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_of_the_first_release_and_this_one_tell_each_other_that_all_must_be_stopped()
+    public async Task A_handshake_with_the_first_release_advises_stopping_all_nodes()
     {
         const string Advice = "stop all nodes, and start them with the newer one";
         using var old = await RawPeer.DialAsync(server);
@@ -175,7 +175,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nonsense_that_only_Akka_could_read_ends_that_connection_only()
+    public async Task An_invalid_Akka_payload_closes_only_its_own_connection()
     {
         using var stranger = await RawPeer.DialAsync(server);
         await stranger.SendAsync(
@@ -186,7 +186,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Somebody_who_connects_and_leaves_is_not_reported()
+    public async Task A_connection_that_closes_without_data_is_not_reported()
     {
         (await RawPeer.DialAsync(server)).Dispose();
         using var later = await RawPeer.DialAsync(server);
@@ -197,7 +197,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_does_not_introduce_himself_in_time_is_disconnected()
+    public async Task A_peer_that_sends_no_greeting_in_time_is_disconnected()
     {
         var impatientInbound = new RecordingPeers(Samples.Formed);
         await using var impatient = new TestNetwork(Impatient);
@@ -215,7 +215,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Silent_strangers_cannot_keep_peers_out()
+    public async Task Silent_connections_are_evicted_to_admit_a_peer()
     {
         var strangers = new List<RawPeer>();
         for (var i = 0; i < Impatient.MaxPendingConnections * 2; i++)
@@ -234,7 +234,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task There_is_a_limit_on_peers_and_who_comes_later_is_told_so()
+    public async Task A_peer_beyond_the_connection_limit_is_refused_with_the_reason()
     {
         var peers = new List<RawPeer>();
         for (var i = 1; i < Impatient.MaxConnections; i++)
@@ -260,7 +260,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [InlineData("KEVA\u0001\u0001\u0000\u0000", "it closed the connection")]
     [InlineData("KEVA\u0001\u0001\u0000\u0000noise", "ended inside a frame")]
     [InlineData("KEVA\u0001\u0001\u0000\u0000noise and more noise", "wrong checksum")]
-    public async Task A_dialled_stranger_is_recognised(string bytes, string expectedReason)
+    public async Task Dialling_a_server_of_another_protocol_fails_with_the_reason(string bytes, string expectedReason)
     {
         using var mute = new MuteServer();
         var events = new RecordingEvents();
@@ -294,7 +294,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_dialled_stranger_that_stays_silent_is_given_up()
+    public async Task Dialling_a_silent_server_times_out()
     {
         using var mute = new MuteServer();
         await using var impatient = new TestNetwork(Impatient);

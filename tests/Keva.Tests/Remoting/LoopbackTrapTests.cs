@@ -14,7 +14,7 @@ public sealed class LoopbackTrapTests
     private static readonly HostAndPort Own = new("kv1", 3700);
 
     [Fact]
-    public async Task A_node_whose_name_leads_to_itself_while_others_are_elsewhere_is_told_so()
+    public async Task A_node_warns_if_its_name_resolves_to_loopback_while_its_peers_are_remote()
     {
         IPEndPoint[] listening = [new(IPAddress.Parse("127.0.1.1"), 3700)];
 
@@ -25,7 +25,7 @@ public sealed class LoopbackTrapTests
     }
 
     [Fact]
-    public async Task Nodes_on_one_machine_and_nodes_that_listen_for_others_are_well()
+    public async Task A_local_cluster_or_an_external_listener_causes_no_loopback_warning()
     {
         Assert.Null(await LoopbackTrap.FindProblemAsync(
             [new(IPAddress.Loopback, 3700)], Own, [new HostAndPort("localhost", 3701), new HostAndPort("127.0.0.1", 3702)]));
@@ -34,7 +34,7 @@ public sealed class LoopbackTrapTests
     }
 
     [Fact]
-    public void What_is_wrong_is_in_every_view_of_a_node_that_is_not_ready()
+    public void Every_view_of_an_unready_node_includes_the_cause_of_its_isolation()
     {
         var ready = Views.Leading("host1");
         var views = new ClusterViewHolder(ready with { IsReady = false, NotReadyReason = "missing: host2" });

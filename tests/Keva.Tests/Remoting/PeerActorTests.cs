@@ -23,7 +23,7 @@ public sealed class PeerActorTests
     public PeerActorTests() => system = world.AddHost("n1").StartSystem("keva");
 
     [Fact]
-    public void What_was_meant_for_a_node_that_was_wiped_does_not_reach_the_one_that_took_its_place()
+    public void Messages_for_a_wiped_node_do_not_reach_its_replacement()
     {
         var peer = Connect();
         peer.Tell(new SendToPeer(Old, GroupId.Zero, new CommitNotice(new Term(3), new LogIndex(9))));
@@ -34,7 +34,7 @@ public sealed class PeerActorTests
     }
 
     [Fact]
-    public void A_node_hears_that_a_peer_is_gone_when_it_looks_for_it_no_more()
+    public void Stopping_a_peer_actor_reports_PeerDown()
     {
         // The peer's host may have died silently, which would go unnoticed for a long time.
         system.Stop(Connect());
@@ -44,7 +44,7 @@ public sealed class PeerActorTests
     }
 
     [Fact]
-    public void Only_answers_for_clients_of_the_peer_wait_until_the_connections_are_open()
+    public void Only_client_responses_are_queued_while_the_peer_connects()
     {
         var answer = new ClientAnswer(1, new byte[10]);
 

@@ -13,7 +13,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(MessageNames))]
-    public void A_message_reads_back_as_it_was_written(string name)
+    public void A_message_round_trips(string name)
     {
         var message = Find(name);
 
@@ -38,7 +38,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(MessageNames))]
-    public void A_shortened_message_is_refused_or_is_a_valid_shorter_one(string name)
+    public void A_truncated_message_is_refused_or_is_a_valid_shorter_one(string name)
     {
         var message = Find(name);
         var body = Samples.BodyOf(message);
@@ -79,7 +79,7 @@ public sealed class PeerMessageCodecTests
     }
 
     [Fact]
-    public void Entries_of_a_received_message_lie_in_the_received_body()
+    public void Decoded_entries_reference_the_received_buffer_without_copying()
     {
         var message = (AppendEntriesRequest)Find("AppendEntriesRequest");
         var body = Samples.BodyOf(message);
@@ -106,7 +106,7 @@ public sealed class PeerMessageCodecTests
     }
 
     [Fact]
-    public void An_unknown_field_is_refused_where_lists_of_one_element_are_written_shorter_to_make_room_for_it()
+    public void An_unknown_field_is_refused_even_if_unpacked_lists_offset_its_length()
     {
         byte[] sessions = [(2 << 3) | 1, 5, 0, 0, 0, 0, 0, 0, 0]; // not packed: 9 bytes where packed it would be 10
         byte[] sequences = [(3 << 3) | 1, 1, 0, 0, 0, 0, 0, 0, 0];
@@ -119,7 +119,7 @@ public sealed class PeerMessageCodecTests
     [Theory]
     [InlineData("CommitNotice", new byte[] { 2 << 3, 43, 1 << 3, 7 })] // the fields in another order
     [InlineData("VoteResponse", new byte[] { 1 << 3, 7, 2 << 3, 42 })] // 42 for true
-    public void A_message_written_in_another_way_of_the_same_length_is_refused(string name, byte[] body) =>
+    public void A_non_canonical_encoding_of_the_same_length_is_refused(string name, byte[] body) =>
         AssertRefused(Samples.TypeOf(Find(name)), body, "oddly");
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class PeerMessageCodecTests
         AssertRefused(Samples.TypeOf<TimeoutNow>(), [1 << 3, 0x85, 0x00], "oddly");
 
     [Fact]
-    public void Anything_behind_the_tail_is_refused()
+    public void Trailing_bytes_are_refused()
     {
         byte[] body = [.. Samples.BodyOf(Find("InstallSnapshotRequest")), 1 << 3, 7];
 
@@ -180,7 +180,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(Impossible), DisableDiscoveryEnumeration = true)]
-    public void What_no_correct_server_sends_is_refused(string expectedProblem, RaftMessage message) =>
+    public void A_message_with_impossible_field_values_is_refused(string expectedProblem, RaftMessage message) =>
         AssertRefused(Samples.TypeOf(message), Samples.BodyOf(message), expectedProblem);
 
     [Fact]
@@ -194,7 +194,7 @@ public sealed class PeerMessageCodecTests
     }
 
     [Fact]
-    public void No_entries_are_written_in_one_way_only()
+    public void A_non_canonical_encoding_of_an_empty_batch_is_refused()
     {
         var wire = new Wire.AppendEntriesRequest { Term = 1, Tail = ByteString.CopyFrom(EntryBatch.Empty.Encoded.Span) };
 

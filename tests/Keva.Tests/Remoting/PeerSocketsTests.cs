@@ -6,7 +6,7 @@ namespace Keva.Tests.Remoting;
 public sealed class PeerSocketsTests
 {
     [Fact]
-    public void The_operating_system_is_told_to_notice_a_dead_machine_in_time()
+    public void TCP_keepalive_options_match_the_dead_peer_timeout()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 

@@ -59,7 +59,7 @@ public sealed class PeerTrafficTests
     }
 
     [Fact]
-    public void Names_without_end_do_not_fill_the_memory()
+    public void The_number_of_tracked_peer_names_is_bounded()
     {
         var traffic = new PeerTraffic();
         for (var i = 0; i < 10_000; i++)

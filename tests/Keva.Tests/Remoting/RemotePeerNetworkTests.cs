@@ -86,7 +86,7 @@ public sealed class RemotePeerNetworkTests
     [InlineData("localhost", "127.0.0.1")]
     [InlineData("127.0.0.1", "localhost")]
     [InlineData("127.0.0.1", "127.0.0.1")]
-    public async Task A_node_is_reached_by_name_and_by_literal(string listenOn, string dial)
+    public async Task A_node_is_reachable_by_host_name_and_by_IP_address(string listenOn, string dial)
     {
         await using var server = new TestNetwork();
         server.Listen(listenOn, 0, new RecordingPeers(Samples.Formed));
@@ -114,7 +114,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task A_port_in_use_is_named()
+    public async Task The_listen_error_names_a_port_in_use()
     {
         await using var first = Serve(new RecordingPeers(Samples.Formed));
         await using var second = new TestNetwork();
@@ -128,7 +128,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task An_address_that_this_machine_does_not_have_is_named()
+    public async Task The_listen_error_names_an_address_that_is_not_local()
     {
         // No machine has an address in TEST-NET-1 (RFC 5737).
         await using var network = new TestNetwork();
@@ -146,7 +146,7 @@ public sealed class RemotePeerNetworkTests
     [InlineData("host:65536")]
     [InlineData("::1:3700")]
     [InlineData("[localhost]:3700")]
-    public async Task An_address_that_is_none_is_reported_as_every_other_failure(string address)
+    public async Task A_malformed_address_is_reported_as_a_connection_failure(string address)
     {
         await using var client = new TestNetwork();
         var events = new RecordingEvents();
@@ -157,7 +157,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task A_port_that_nobody_listens_on_is_reported_with_its_address()
+    public async Task The_error_for_a_closed_port_names_the_address()
     {
         await using var client = new TestNetwork();
         var events = new RecordingEvents();
@@ -169,7 +169,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task The_dialler_hears_of_it_when_the_peer_goes_away()
+    public async Task The_dialler_is_notified_when_the_peer_shuts_down()
     {
         var inbound = new RecordingPeers(Samples.Formed);
         var server = Serve(inbound);
@@ -213,7 +213,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task However_long_nodes_were_cut_off_from_each_other_they_talk_again_when_they_meet()
+    public async Task A_long_disconnection_does_not_quarantine_a_peer()
     {
         // If users could change this setting, Akka would quarantine a peer after 10 ms of silence.
         var settings = SettingsLoader.Load(new StartOptions { Set = ["akka.remote.quarantine-after-silence=10ms"] }).Settings!;
@@ -237,7 +237,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task A_peer_that_takes_no_bytes_fills_the_buffer_and_nothing_more_is_taken()
+    public async Task TrySend_fails_once_a_stalled_peer_has_filled_the_send_buffer()
     {
         using var deaf = new DeafServer();
         await using var client = new TestNetwork(TestNetwork.OptionsWith(settings => settings with { SendBufferBytes = 1_000_000 }));
@@ -255,7 +255,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task A_message_larger_than_the_whole_buffer_goes_if_it_is_alone()
+    public async Task An_empty_send_buffer_accepts_a_message_larger_than_its_limit()
     {
         var inbound = new RecordingPeers(Samples.Formed);
         await using var server = Serve(inbound);
@@ -269,7 +269,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task A_message_that_no_peer_would_take_ends_the_connection_and_says_which_setting_is_too_low()
+    public async Task A_message_over_the_frame_limit_closes_the_connection_and_names_the_setting()
     {
         await using var server = Serve(new RecordingPeers(Samples.Formed));
         await using var client = new TestNetwork(TestNetwork.OptionsWith(settings => settings with { MaxFrameBytes = 1000 }));
@@ -281,7 +281,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task Closing_ends_the_connection_once_and_says_who_did_it()
+    public async Task Close_is_idempotent_and_reports_a_local_close()
     {
         var inbound = new RecordingPeers(Samples.Formed);
         await using var server = Serve(inbound);
@@ -297,7 +297,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task Closing_while_dialling_ends_it()
+    public async Task Close_aborts_a_pending_handshake()
     {
         using var mute = new MuteServer();
         await using var client = new TestNetwork();
@@ -338,7 +338,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task What_has_ended_is_not_held_on_to()
+    public async Task Closed_connections_are_released()
     {
         await using var server = Serve(new RecordingPeers(Samples.Formed));
         await using var client = new TestNetwork();
@@ -354,7 +354,7 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
-    public async Task What_is_dialled_after_disposal_fails_at_once()
+    public async Task Connect_and_Listen_fail_after_disposal()
     {
         var client = new TestNetwork();
         await client.DisposeAsync();

@@ -9,7 +9,7 @@ public sealed class SendQueueTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Who_waits_goes_on_after_the_turn_with_all_that_it_added()
+    public async Task The_reader_gets_all_payloads_of_one_actor_turn_as_one_batch()
     {
         var queue = new SendQueue();
         var taken = TakeAllAsync(queue);
@@ -21,7 +21,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public async Task What_was_added_before_anybody_waited_or_outside_of_a_turn_is_not_missed()
+    public async Task Payloads_added_before_the_reader_waits_or_outside_an_actor_turn_are_delivered()
     {
         var queue = new SendQueue();
         queue.TryAdd(Payload);
@@ -32,7 +32,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public async Task Nothing_is_lost_however_many_add_at_the_same_time()
+    public async Task Concurrent_writers_lose_no_payload()
     {
         const int Each = 20_000;
         var queue = new SendQueue();

@@ -55,7 +55,7 @@ public sealed class AuthorityTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Nodes_and_clients_take_the_same_certificates_for_the_same_file_of_authorities(string name)
+    public void Nodes_and_clients_trust_the_same_certificates_for_the_same_CA_file(string name)
     {
         var (file, shown, between, problem) = Cases[name];
         var ca = directory.Write("ca.pem", string.Concat(file.Select(certificate => certificate.ExportCertificatePem() + "\n")));
@@ -68,7 +68,7 @@ public sealed class AuthorityTests : IDisposable
     }
 
     [Fact]
-    public void An_issuing_authority_is_enough_for_a_node_to_start_and_its_own_end_counts()
+    public void An_intermediate_CA_suffices_and_the_expiry_of_its_root_is_ignored()
     {
         var own = OfEndedRoot.Issue("host1");
 

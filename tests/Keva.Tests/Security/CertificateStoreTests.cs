@@ -27,7 +27,7 @@ public sealed class CertificateStoreTests : IDisposable
     }
 
     [Fact]
-    public void Renewed_files_are_taken()
+    public void A_renewed_certificate_is_reloaded()
     {
         var before = store.Current.Certificate.Thumbprint;
         store.Look();
@@ -41,7 +41,7 @@ public sealed class CertificateStoreTests : IDisposable
     }
 
     [Fact]
-    public void What_is_taken_is_logged_with_its_end()
+    public void Reloaded_certificates_and_authorities_are_logged_with_their_expiry()
     {
         var lines = new LogLines();
         store.Watch(new ManualTime(), new SecuredCluster.NamedLines(lines, "host1"));
@@ -64,7 +64,7 @@ public sealed class CertificateStoreTests : IDisposable
     }
 
     [Fact]
-    public void Half_written_files_change_nothing_and_are_named_only_if_they_stay_so()
+    public void A_half_written_file_is_ignored_and_reported_only_on_the_second_check()
     {
         var before = store.Current;
         var good = File.ReadAllText(CertificateFile);
@@ -132,7 +132,7 @@ public sealed class CertificateStoreTests : IDisposable
     }
 
     [Fact]
-    public void A_future_certificate_is_usable_from_its_beginning_until_its_end()
+    public void A_certificate_is_usable_only_within_its_validity_period()
     {
         var before = store.Current;
         var time = new ManualTime();

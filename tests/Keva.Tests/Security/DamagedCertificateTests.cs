@@ -8,7 +8,7 @@ public sealed class DamagedCertificateTests
     [Theory]
     [InlineData("host1.pem")]
     [InlineData("ca.pem")]
-    public void Whichever_tag_of_a_certificate_is_damaged_the_only_error_is_one_that_names_a_file(string damaged)
+    public void A_certificate_with_a_damaged_tag_throws_only_TlsFileException(string damaged)
     {
         using var folder = new CertificateFolder();
         folder.Issue("host1");

@@ -18,11 +18,11 @@ public sealed class MemberAddressTests
     [InlineData(TlsMode.Required, false, "https://")]
     [InlineData(null, false, "http://")]
     [InlineData(null, true, "https://")]
-    public void A_client_goes_on_as_it_came_wherever_the_member_takes_that(TlsMode? member, bool isSecured, string scheme) =>
+    public void A_member_URL_keeps_the_scheme_of_the_client_if_the_member_supports_it(TlsMode? member, bool isSecured, string scheme) =>
         Assert.Equal(scheme, MemberUrl.SchemeOf(member, isSecured));
 
     [Fact]
-    public void Only_the_pages_that_a_member_serves_are_a_members()
+    public void Member_origins_include_only_the_schemes_that_each_member_serves()
     {
         var service = new ScriptedKeyValueService { View = ViewOf(TlsMode.Required, TlsMode.Accept, TlsMode.Off) };
         var origins = new MemberOrigins(service);

@@ -15,7 +15,7 @@ public sealed class OwnAuthorityTests
     [InlineData("ECDSA", false)]
     [InlineData("RSA", true)]
     [InlineData("RSA", false)]
-    public void Whatever_key_and_issuer_the_authority_has_its_certificates_are_good_for_nodes(string algorithm, bool isRoot)
+    public void Root_and_intermediate_CAs_with_RSA_or_ECDSA_keys_issue_valid_node_certificates(string algorithm, bool isRoot)
     {
         AsymmetricAlgorithm key = algorithm == "RSA" ? RSA.Create(2048) : ECDsa.Create(ECCurve.NamedCurves.nistP384);
         var own = (isRoot ? TestAuthority.CreateRoot("Own", key: key) : TestAuthority.CreateRoot("Company").CreateIssuer("Own", key: key))
@@ -32,7 +32,7 @@ public sealed class OwnAuthorityTests
     }
 
     [Fact]
-    public void A_certificate_that_is_no_authority_is_refused()
+    public void A_non_CA_certificate_is_refused_as_an_authority()
     {
         var server = TestAuthority.CreateRoot("Company").CreateIssuer("server", isAuthority: false).Export();
 

@@ -31,7 +31,7 @@ public sealed class SavedCertificateTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Files_mean_the_same_however_they_were_saved(string form)
+    public void PEM_files_load_in_every_supported_text_format(string form)
     {
         var save = Forms[form];
 
@@ -53,7 +53,7 @@ public sealed class SavedCertificateTests : IDisposable
     }
 
     [Fact]
-    public void Certificates_count_though_a_line_end_between_them_is_missing()
+    public void Concatenated_certificates_load_without_a_newline_between_them()
     {
         var joined = new PemFile("ca", "a", Encoding.UTF8.GetBytes(TextOf("host1.pem").TrimEnd() + TextOf("ca.pem")));
 
@@ -63,7 +63,7 @@ public sealed class SavedCertificateTests : IDisposable
     }
 
     [Fact]
-    public void What_a_comment_says_of_a_block_is_none()
+    public void A_PEM_marker_inside_a_comment_is_ignored()
     {
         var text = $"# Everything from -----BEGIN CERTIFICATE----- to the end:\n{TextOf("host1.pem")}";
 

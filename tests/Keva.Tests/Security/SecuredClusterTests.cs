@@ -31,7 +31,7 @@ public sealed class SecuredClusterTests : IDisposable
     public void Dispose() => certificates.Dispose();
 
     [Fact]
-    public async Task A_running_cluster_comes_to_TLS_node_by_node_while_writes_go_on_and_none_is_lost()
+    public async Task A_rolling_migration_to_TLS_under_load_loses_no_write()
     {
         await using var cluster = new SecuredCluster();
         await cluster.StartAllAsync(_ => []);
@@ -89,7 +89,7 @@ public sealed class SecuredClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_with_an_expired_certificate_calls_no_stop_safe()
+    public async Task A_node_with_an_expired_certificate_advises_against_any_stop()
     {
         certificates.Issue("host1", age: TimeSpan.FromDays(100));
         await using var cluster = new SecuredCluster();
@@ -133,7 +133,7 @@ public sealed class SecuredClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_speaks_in_clear_where_only_TLS_is_taken_hears_what_to_do()
+    public async Task A_plaintext_request_to_a_TLS_only_node_gets_advice_to_use_HTTPS()
     {
         await using var cluster = new SecuredCluster();
         await cluster.StartAllAsync(name => certificates.SettingsOf(name));
@@ -151,7 +151,7 @@ public sealed class SecuredClusterTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Strangers))]
-    public async Task A_node_whose_certificate_does_not_make_it_one_is_refused_with_the_reason_while_the_others_serve(
+    public async Task A_node_without_a_valid_certificate_is_refused_with_the_reason_while_the_cluster_serves(
         string stranger, string reason)
     {
         using var others = new CertificateFolder();

@@ -16,7 +16,7 @@ public sealed class SecurityRuleTests
     [InlineData(3, 2, false)]
     [InlineData(3, 0.9, true)]
     [InlineData(365, -1, true)]
-    public void A_certificate_is_told_of_weeks_before_its_end_and_a_short_one_in_its_last_third(double days, double left, bool isTold)
+    public void The_expiry_warning_starts_weeks_ahead_or_in_the_last_third_of_a_short_validity(double days, double left, bool isTold)
     {
         var ends = Now.AddDays(left);
 
@@ -32,7 +32,7 @@ public sealed class SecurityRuleTests
         With(new SecuritySigns(OpenAt: null, IsInTransition: false, (Now.AddDays(1), Now.AddYears(1)), CertificateProblem: null))));
 
     [Fact]
-    public void A_node_that_others_reach_without_TLS_is_told()
+    public void A_node_that_is_reachable_without_TLS_raises_a_warning()
     {
         var rule = new OpenNodeRule();
         var open = new SecuritySigns("10.0.0.1:3700", IsInTransition: false, Certificate: null, CertificateProblem: null);
@@ -44,7 +44,7 @@ public sealed class SecurityRuleTests
     }
 
     [Fact]
-    public void Who_still_comes_without_a_token_is_told_while_such_requests_have_rights()
+    public void The_anonymous_rights_warning_lists_the_clients_without_a_token()
     {
         var since = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
         var signs = new AnonymousSigns(Requests: 0, ["write:*", "metrics"], since, []);
@@ -62,7 +62,7 @@ public sealed class SecurityRuleTests
     }
 
     [Fact]
-    public void Files_that_cannot_be_used_are_told()
+    public void An_unusable_certificate_file_raises_a_warning()
     {
         var signs = new SecuritySigns(
             OpenAt: null, IsInTransition: false, (Now, Now.AddYears(1)), "security.key: k.pem: it has no private key");

@@ -48,14 +48,14 @@ public sealed class SecuritySettingsTests : IDisposable
     [InlineData("[security]\nca=1\ncertificate=[]\n", "security.certificate must be text; it is an array")]
     [InlineData("[security]\ngossip_key='c2VjcmV0'\n", "security.gossip_key must be 16, 24 or 32 bytes in base 64, or empty")]
     [InlineData("security=1\n", "'security' must be a table, [security], not an integer")]
-    public void What_is_wrong_is_said_with_what_to_do(string section, string expected)
+    public void Invalid_security_settings_are_refused_with_advice(string section, string expected)
     {
         var text = section.StartsWith('[') ? Node + section : section + Node;
         Assert.Contains(expected, Load(text).Problems.Select(problem => problem.Message));
     }
 
     [Fact]
-    public void The_key_of_gossip_is_shown_to_nobody()
+    public void The_gossip_key_is_redacted_from_the_printed_settings()
     {
         var result = Load($"{Node}{Files}gossip_key='{Key}'\n");
 

@@ -106,13 +106,13 @@ public sealed class UnusableCertificateTests
     }
 
     [Fact]
-    public void The_list_of_an_operating_system_makes_nobody_a_node() => Assert.Equal(
+    public void A_system_CA_bundle_is_refused_as_the_cluster_authority() => Assert.Equal(
         "ca: ca.pem: it has 140 authorities, like the list of an operating system. "
         + "With a certificate from any of them, a stranger could act as a node. Name a file that has only the authority of this cluster",
         ProblemWith(ca: Text(string.Concat(Enumerable.Repeat(Ca, 140)))));
 
     [Fact]
-    public void A_certificate_that_TLS_does_not_take_is_refused_before_anybody_connects()
+    public void A_certificate_with_a_weak_key_is_refused_on_loading()
     {
         // Shorter than any system allows.
         using var key = RSA.Create(512);

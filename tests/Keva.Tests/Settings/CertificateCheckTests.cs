@@ -38,7 +38,7 @@ public sealed class CertificateCheckTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Fact]
-    public void Good_files_are_good_also_where_those_of_other_nodes_are_not()
+    public void The_check_passes_without_the_certificate_files_of_other_nodes()
     {
         folder.Issue("host1");
 
@@ -48,7 +48,7 @@ public sealed class CertificateCheckTests : IDisposable
     }
 
     [Fact]
-    public void Files_that_are_nowhere_are_told()
+    public void The_check_reports_missing_files_if_no_node_has_a_certificate()
     {
         Assert.Equal(
             [
@@ -59,7 +59,7 @@ public sealed class CertificateCheckTests : IDisposable
     }
 
     [Fact]
-    public void What_a_node_would_say_when_it_starts_is_told_with_the_line_that_names_the_file()
+    public void The_check_reports_an_invalid_CA_file_with_its_configuration_line()
     {
         folder.Issue("host1");
         File.WriteAllText(folder.Ca, "nothing");
@@ -69,7 +69,7 @@ public sealed class CertificateCheckTests : IDisposable
     }
 
     [Fact]
-    public void What_other_nodes_would_say_is_told()
+    public void The_check_reports_expired_certificates_and_wrong_host_names()
     {
         folder.Issue("host2", "host1");
         folder.Issue("host2", age: TimeSpan.FromDays(20), validity: TimeSpan.FromDays(10));
@@ -86,7 +86,7 @@ public sealed class CertificateCheckTests : IDisposable
     }
 
     [Fact]
-    public void A_node_without_others_may_have_a_certificate_for_its_users_names_alone()
+    public void The_certificate_of_a_single_node_need_not_contain_its_identity()
     {
         folder.Issue("db.example.com", "host1");
 

@@ -62,7 +62,7 @@ public sealed class ConfigurationProviderTests : IDisposable
     }
 
     [Fact]
-    public void An_optional_file_may_be_missing_and_another_may_not()
+    public void Only_an_optional_file_may_be_missing()
     {
         Assert.Empty(Builder().AddTomlFile("no.toml", optional: true).AddHoconFile("no.conf", optional: true).Build().GetChildren());
         Assert.Throws<FileNotFoundException>(() => Builder().AddTomlFile("no.toml").Build());
@@ -96,7 +96,7 @@ public sealed class ConfigurationProviderTests : IDisposable
     [Theory]
     [InlineData("x.toml", "[{0}]\n{1}")]
     [InlineData("x.conf", "{0} {{\n{1}}}")]
-    public void A_long_name_above_many_values_does_not_take_memory_with_the_square_of_the_file(string name, string format)
+    public void A_huge_section_name_with_many_values_is_refused(string name, string format)
     {
         var values = string.Concat(Enumerable.Range(0, 50_000).Select(i => $"k{i}=1\n"));
         directory.Write(name, string.Format(CultureInfo.InvariantCulture, format, new string('n', 500_000), values));

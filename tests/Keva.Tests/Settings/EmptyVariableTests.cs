@@ -14,7 +14,7 @@ public sealed class EmptyVariableTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void No_setting_is_refused_for_an_empty_variable_and_those_that_cannot_be_empty_keep_their_value()
+    public void Empty_variables_cause_no_error_and_leave_the_defaults_unchanged()
     {
         var settings = SettingsLoader.Load(new StartOptions()).Effective.Values
             .Where(value => !value.Path.StartsWith("node.", StringComparison.Ordinal))
@@ -39,7 +39,7 @@ public sealed class EmptyVariableTests : IDisposable
     }
 
     [Fact]
-    public void A_setting_that_may_be_empty_is_switched_off()
+    public void An_empty_variable_clears_only_an_optional_setting()
     {
         var file = directory.Write("mine.conf", """
             telemetry.otlp-endpoint = "http://127.0.0.1:4318"
@@ -58,7 +58,7 @@ public sealed class EmptyVariableTests : IDisposable
     }
 
     [Fact]
-    public void Later_layers_win_as_ever()
+    public void An_empty_variable_follows_the_usual_precedence_of_layers()
     {
         var hocon = directory.Write("mine.conf", "gossip.encrypt-key = ${?EMPTY}");
         var toml = directory.Write(
@@ -75,7 +75,7 @@ public sealed class EmptyVariableTests : IDisposable
     [InlineData("http.request-timeout = \"\"", "http.request-timeout must be a time")]
     [InlineData("http.request-timeout = ${EMPTY}", "http.request-timeout must be a time")]
     [InlineData("no.such-setting = ${EMPTY}", "unknown setting 'no.such-setting'")]
-    public void What_a_file_itself_leaves_empty_is_refused_where_nothing_can_be_empty(string line, string expected)
+    public void An_empty_literal_is_refused_for_a_setting_that_needs_a_value(string line, string expected)
     {
         var result = SettingsLoader.Load(new StartOptions { Hocon = [directory.Write("mine.conf", line)], Environment = Empty });
 

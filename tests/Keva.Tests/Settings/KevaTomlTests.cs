@@ -226,7 +226,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void A_wait_time_that_the_heartbeat_does_not_fit_into_is_refused_where_it_stands()
+    public void A_wait_time_too_short_for_the_heartbeat_is_refused_with_its_line()
     {
         var options = Options(OneNode + "wait_time = 0.15");
         var problem = Assert.Single(SettingsLoader.Load(options).Problems).ToString();
@@ -237,7 +237,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void A_doubled_identity_is_refused()
+    public void A_duplicate_identity_is_refused()
     {
         var options = Options(
             OneNode + OneNode.Replace("37", "47", StringComparison.Ordinal).Replace("38", "48", StringComparison.Ordinal));
@@ -251,7 +251,7 @@ public sealed class KevaTomlTests : IDisposable
     [InlineData("LOCALHOST", "4700", "3800", "LOCALHOST:3800 as the user_port of 'host2' is taken: it is the user_port of 'host1'")]
     [InlineData("127.0.0.1", "3800", "4800", "127.0.0.1:3800 as the keva_port of 'host2' is taken: it is the user_port of 'host1'")]
     [InlineData("::1", "4700", "3700", "[::1]:3700 as the user_port of 'host2' is taken: it is the keva_port of 'host1'")]
-    public void A_doubled_address_is_refused_whatever_it_is_called(string address, string kevaPort, string userPort, string message)
+    public void A_duplicate_address_is_refused_in_any_spelling(string address, string kevaPort, string userPort, string message)
     {
         var options = Options(OneNode + $"[[node]]\nidentity='host2'\naddress='{address}'\nkeva_port={kevaPort}\nuser_port={userPort}");
         Assert.Equal(
@@ -267,7 +267,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void An_identity_that_is_not_in_the_file_is_refused_with_those_that_are()
+    public void The_error_for_an_unknown_identity_lists_the_configured_nodes()
     {
         var options = Options(OneNode) with { NodeIdentity = "host2" };
         Assert.Equal(
@@ -294,7 +294,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_not_there_is_refused()
+    public void A_file_that_does_not_exist_is_refused()
     {
         var path = Path.Combine(directory.Path, "no.toml");
         Assert.Equal(
@@ -311,7 +311,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void A_file_without_end_is_refused()
+    public void A_file_over_1_MiB_is_refused()
     {
         var path = directory.Write("long.toml", new string('\n', 1024 * 1024 + 1));
         Assert.Equal(
@@ -348,7 +348,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void Very_many_problems_are_cut_off()
+    public void The_number_of_reported_problems_is_limited()
     {
         var text = new StringBuilder();
         for (var i = 0; i < 20_000; i++)

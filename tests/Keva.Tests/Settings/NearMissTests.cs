@@ -21,7 +21,7 @@ public sealed class NearMissTests
     }
 
     [Fact]
-    public void The_nearest_is_suggested_and_nothing_far_away()
+    public void Only_a_similar_name_is_suggested()
     {
         string[] candidates = ["keva_port", "user_port", "identity"];
         Assert.Equal("; did you mean 'user_port'?", NearMiss.Suggest("usr_port", candidates));

@@ -56,7 +56,7 @@ public sealed class PlacementTests
     }
 
     [Fact]
-    public void An_identity_alone_does_not_say_where_the_node_is()
+    public void An_identity_without_addresses_is_refused()
     {
         Assert.Equal(
             "--node-identity: the addresses of 'host1' are not known; "
@@ -65,7 +65,7 @@ public sealed class PlacementTests
     }
 
     [Fact]
-    public void A_joining_node_needs_a_name_and_a_place()
+    public void A_joining_node_needs_an_identity_and_addresses()
     {
         Assert.Equal(
             "--join: a node that joins needs a name of its own: --node-identity NAME",
@@ -93,7 +93,7 @@ public sealed class PlacementTests
     [InlineData("")]
     [InlineData("a/b")]
     [InlineData("ä")]
-    public void An_identity_is_a_name(string identity)
+    public void An_invalid_identity_is_refused(string identity)
     {
         Assert.StartsWith(
             $"--node-identity: '{identity}' is not a name",
@@ -102,7 +102,7 @@ public sealed class PlacementTests
     }
 
     [Fact]
-    public void An_unknown_profile_is_refused_with_those_that_there_are()
+    public void The_error_for_an_unknown_profile_lists_the_valid_profiles()
     {
         Assert.Equal(
             "--hocon nosuch: there is no such file; give a file, or a profile: local, lan, wan",
@@ -114,7 +114,7 @@ public sealed class PlacementTests
     [InlineData("h-1.example_x.org:65535", "h-1.example_x.org", 65535)]
     [InlineData("10.0.0.1:3700", "10.0.0.1", 3700)]
     [InlineData("[fe80::1%eth0]:3700", "fe80::1%eth0", 3700)]
-    public void An_address_reads_back_as_it_was_written(string text, string host, int port)
+    public void An_address_round_trips(string text, string host, int port)
     {
         Assert.True(HostAndPort.TryParse(text, out var address, out _));
         Assert.Equal(new HostAndPort(host, port), address);

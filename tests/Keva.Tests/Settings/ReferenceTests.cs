@@ -96,7 +96,7 @@ public sealed class ReferenceTests
     }
 
     [Fact]
-    public void Every_range_in_a_comment_is_the_one_that_is_checked()
+    public void Every_documented_range_is_enforced()
     {
         var lines = SettingLines();
         var section = "";
@@ -157,7 +157,7 @@ public sealed class ReferenceTests
     [InlineData("local")]
     [InlineData("lan")]
     [InlineData("wan")]
-    public void Every_profile_is_valid_alone_and_built_in_as_it_stands_in_the_repository(string profile)
+    public void Every_built_in_profile_is_valid_and_matches_its_file_in_the_repository(string profile)
     {
         var fromName = SettingsLoader.Load(new StartOptions { Hocon = [profile] });
         var fromFile = SettingsLoader.Load(new StartOptions { Hocon = [Repository.PathOf("hocon", profile + ".conf")] });

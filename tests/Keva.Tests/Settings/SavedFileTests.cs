@@ -80,7 +80,7 @@ public sealed class SavedFileTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Refusals))]
-    public void A_file_that_could_be_misread_is_refused_with_what_to_do(string refusal)
+    public void An_ambiguously_encoded_file_is_refused_with_advice(string refusal)
     {
         foreach (var options in Files(Unreadable[refusal]))
         {

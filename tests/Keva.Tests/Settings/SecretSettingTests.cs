@@ -7,7 +7,7 @@ public sealed class SecretSettingTests
     private const string Key = "AAECAwQFBgcICQoLDA0ODw==";
 
     [Fact]
-    public void A_secret_counts_and_is_not_shown()
+    public void A_secret_takes_effect_and_is_redacted()
     {
         var result = SettingsLoader.Load(new StartOptions { Set = [$"gossip.encrypt-key={Key}"] });
 

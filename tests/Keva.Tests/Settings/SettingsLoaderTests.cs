@@ -30,7 +30,7 @@ public sealed class SettingsLoaderTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void A_long_name_above_many_settings_does_not_take_memory_with_the_square_of_the_file()
+    public void A_huge_section_name_with_many_settings_is_refused()
     {
         var settings = string.Concat(Enumerable.Range(0, 50_000).Select(i => $"k{i}=1\n"));
         var file = directory.Write("my.conf", new string('n', 500_000) + " {\n" + settings + "}");
@@ -42,7 +42,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_given_is_a_cluster_of_one()
+    public void The_defaults_give_a_single_node_cluster()
     {
         var settings = Good(new StartOptions());
         Assert.Equal("keva", settings.Identity);
@@ -55,7 +55,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void The_file_of_the_first_node_gives_its_place_and_its_fellows_in_the_order_of_their_names()
+    public void The_file_gives_a_node_its_addresses_and_the_initial_members_sorted_by_name()
     {
         var settings = Good(File(ThreeNodes) with { NodeIdentity = "host2", WorkingDirectory = "./w2" });
         Assert.Equal("host2", settings.Identity);
@@ -102,7 +102,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void A_node_in_no_file_joins_through_seeds_and_begins_with_nobody()
+    public void An_unlisted_node_with_seeds_has_no_initial_members()
     {
         var settings = Good(new StartOptions
         {
@@ -128,7 +128,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void A_node_outside_the_file_may_join_with_the_file_s_settings()
+    public void A_node_outside_the_file_may_join_with_the_settings_of_the_file()
     {
         var settings = Good(File(ThreeNodes + "\n[cluster]\nname='blue'") with
         {
@@ -190,7 +190,7 @@ public sealed class SettingsLoaderTests : IDisposable
     [InlineData("local", 250)]
     [InlineData("lan", 500)]
     [InlineData("wan", 3000)]
-    public void A_profile_is_known_by_its_name(string profile, int electionTimeout)
+    public void A_profile_can_be_selected_by_name(string profile, int electionTimeout)
     {
         Assert.Equal(TimeSpan.FromMilliseconds(electionTimeout), Good(new StartOptions { Hocon = [profile] }).Raft.ElectionTimeout);
     }
@@ -261,7 +261,7 @@ public sealed class SettingsLoaderTests : IDisposable
     [InlineData(
         "cluster.name=a b",
         "--set cluster.name: cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is 'a b'")]
-    public void A_bad_setting_is_refused_by_name(string assignment, string expected)
+    public void The_error_for_a_bad_setting_names_the_setting(string assignment, string expected)
     {
         Assert.Equal(expected, Problem(new StartOptions { Set = [assignment] }));
     }
@@ -271,7 +271,7 @@ public sealed class SettingsLoaderTests : IDisposable
     [InlineData("http.forward-writes", "yes", true)]
     [InlineData("http.forward-writes", "False", false)]
     [InlineData("http.forward-writes", "ON", true)]
-    public void A_switch_knows_six_words_in_any_case(string path, string word, bool expected)
+    public void A_boolean_setting_accepts_six_words_in_any_letter_case(string path, string word, bool expected)
     {
         Assert.Equal(expected, Good(new StartOptions { Set = [$"{path}={word}"] }).Http.ForwardWrites);
     }
@@ -285,7 +285,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void Variables_that_are_not_settings_are_left_alone()
+    public void Variables_that_are_not_settings_are_ignored()
     {
         Good(new StartOptions { Environment = Variables(("KEVA_ADDRESS", "http://x"), ("PATH", "/bin"), ("KEVA", "1")) });
     }

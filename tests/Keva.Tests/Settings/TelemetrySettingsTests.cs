@@ -8,7 +8,7 @@ public sealed class TelemetrySettingsTests
     [Theory]
     [InlineData("http://127.0.0.1:4318")]
     [InlineData("https://collector.example/otlp")]
-    public void An_endpoint_is_an_address_of_HTTP(string address) =>
+    public void An_HTTP_URL_is_accepted_as_the_OTLP_endpoint(string address) =>
         Assert.Equal(new Uri(address), Load($"telemetry.otlp-endpoint={address}").Settings!.Telemetry.OtlpEndpoint);
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class TelemetrySettingsTests
     [InlineData("http://user:password@127.0.0.1:4318")]
     [InlineData("http://127.0.0.1:4318?x=1")]
     [InlineData("http://127.0.0.1:4318#x")]
-    public void Anything_else_is_refused_by_name(string address)
+    public void An_invalid_OTLP_endpoint_is_refused(string address)
     {
         var problem = Assert.Single(Load($"telemetry.otlp-endpoint={address}").Problems);
         Assert.StartsWith(
@@ -37,7 +37,7 @@ public sealed class TelemetrySettingsTests
         Assert.Equal(format, Load($"logging.format={word}").Settings!.Logging.Format);
 
     [Fact]
-    public void Another_format_is_refused_by_name() =>
+    public void An_unknown_log_format_is_refused() =>
         Assert.Equal("logging.format must be text or json; it is 'xml'", Assert.Single(Load("logging.format=xml").Problems).Message);
 
     private static SettingsLoadResult Load(string setting) => SettingsLoader.Load(new StartOptions { Set = [setting] });

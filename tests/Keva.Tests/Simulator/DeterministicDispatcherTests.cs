@@ -37,7 +37,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void The_dice_choose_who_runs_next_and_keep_the_order_of_each_pair()
+    public void The_seed_varies_the_actor_order_and_preserves_the_message_order_per_actor()
     {
         var orders = new HashSet<string>(StringComparer.Ordinal);
         for (ulong seed = 0; seed < 50; seed++)
@@ -65,7 +65,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void Time_goes_on_only_when_nothing_can_run()
+    public void Virtual_time_advances_only_when_all_actors_are_idle()
     {
         var world = new DeterministicDispatcher(1);
         var system = world.AddHost("host").StartSystem("test");
@@ -91,7 +91,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void What_is_due_at_one_time_comes_in_the_order_of_its_creation()
+    public void Actions_due_at_the_same_time_run_in_scheduling_order()
     {
         var world = new DeterministicDispatcher(1);
         var log = new List<int>();
@@ -121,7 +121,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void RunUntil_stops_at_the_turn_in_which_the_condition_comes_to_hold()
+    public void RunUntil_stops_as_soon_as_the_condition_holds()
     {
         var (world, _, counter) = Counter();
 
@@ -132,7 +132,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void RunUntil_says_so_when_the_time_is_over()
+    public void RunUntil_returns_false_on_timeout()
     {
         var (world, _, counter) = Counter();
 
@@ -143,7 +143,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void The_check_runs_after_every_turn_and_what_it_throws_ends_the_run()
+    public void AfterStep_runs_after_every_step_and_its_exception_ends_the_run()
     {
         var (world, _, counter) = Counter();
         var steps = new List<DeterministicStep>();
@@ -179,7 +179,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void The_others_go_on_when_a_host_is_aborted()
+    public void Aborting_a_host_leaves_other_hosts_running()
     {
         var world = new DeterministicDispatcher(1);
         var (dead, living) = (new Count(), new Count());
@@ -204,7 +204,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void A_paused_host_does_nothing_and_its_clock_goes_on()
+    public void A_paused_host_handles_no_messages_while_its_clock_advances()
     {
         var (world, host, counter) = Counter();
         world.AdvanceBy(1.5 * Second);
@@ -253,7 +253,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void Timers_of_the_host_s_clock_go_by_virtual_time_and_die_with_the_host()
+    public void Timers_of_the_host_clock_go_by_virtual_time_and_die_with_the_host()
     {
         var world = new DeterministicDispatcher(1);
         var host = world.AddHost("host");
@@ -268,7 +268,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void Code_that_awaits_goes_on_inside_of_the_run_and_not_inside_the_actor_that_it_waits_for()
+    public void An_await_resumes_on_the_simulator_thread_after_the_actor_turn_ends()
     {
         var world = new DeterministicDispatcher(1);
         var answer = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -293,7 +293,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void A_run_without_end_at_one_time_is_given_up_with_the_name_of_the_last_actor()
+    public void A_livelock_aborts_the_run_and_names_the_last_actor()
     {
         var world = new DeterministicDispatcher(1) { MaxStepsPerInstant = 1000 };
         var system = world.AddHost("host").StartSystem("test");

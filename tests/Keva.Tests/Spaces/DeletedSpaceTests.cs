@@ -11,18 +11,18 @@ public sealed class DeletedSpaceTests
     private const int MostStates = 50_000;
 
     [Fact]
-    public void Members_that_missed_the_change_of_the_table_serve_a_space_that_ended_only_there() =>
+    public void Stale_members_keep_serving_a_space_that_was_deleted_only_from_the_table() =>
         Assert.NotNull(FindWay(new EndingSpace(EndsInLogFirst: false)));
 
     [Fact]
-    public void Nobody_serves_a_space_that_ended_in_its_own_log_before_it_left_the_table()
+    public void No_member_serves_a_space_that_was_deleted_in_its_own_log_first()
     {
         var way = FindWay(new EndingSpace(EndsInLogFirst: true));
         Assert.True(way is null, $"There is a way: {string.Join("; ", way ?? [])}");
     }
 
     [Fact]
-    public void Old_revisions_fit_new_keys_unless_the_revision_of_group_0_jumps_above_those_of_the_space()
+    public void Revisions_are_reused_unless_group_0_jumps_above_the_deleted_space()
     {
         Assert.NotNull(FindWay(new ReusedKey(Jumps: false)));
         Assert.Null(FindWay(new ReusedKey(Jumps: true)));

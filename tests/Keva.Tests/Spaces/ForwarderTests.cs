@@ -109,7 +109,7 @@ public sealed class ForwarderTests
     }
 
     [Fact]
-    public void That_the_keys_are_elsewhere_crosses_the_network()
+    public void An_Elsewhere_refusal_reaches_the_forwarding_node()
     {
         refusals[3] = TransactionRefusals.Elsewhere;
 
@@ -156,7 +156,7 @@ public sealed class ForwarderTests
     }
 
     [Fact]
-    public void An_answer_that_comes_only_after_a_restart_is_not_taken_for_that_to_another_request()
+    public void A_response_from_before_a_restart_is_not_matched_to_a_new_request()
     {
         hung.Add(2);
         Ask(Read);

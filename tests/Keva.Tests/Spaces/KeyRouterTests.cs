@@ -97,7 +97,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task A_write_to_a_space_that_this_node_does_not_know_yet_gets_there_all_the_same()
+    public async Task A_write_reaches_a_space_that_the_node_does_not_know_yet()
     {
         await CreateAsync("a/");
         var cache = await CreateAsync("cache/", isKnown: false);
@@ -133,7 +133,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task A_write_that_group_0_did_before_the_space_existed_is_not_done_again_in_the_space()
+    public async Task A_retried_write_is_not_applied_again_in_a_space_created_after_it()
     {
         var job = Transaction.Of(Set("jobs/1")) with { IdempotencyKey = Bytes("client.1") };
         await CreateAsync("a/");
@@ -151,7 +151,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task A_transaction_that_was_done_before_a_space_separated_its_keys_gets_its_first_answer()
+    public async Task A_retried_transaction_gets_its_first_result_after_a_new_space_separates_its_keys()
     {
         var move = new Transaction([], [Set("done/1"), TransactionStep.Delete(Bytes("jobs/1"))], []) { IdempotencyKey = Bytes("client.1") };
         var first = await store.TransactAsync(move);
@@ -165,7 +165,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task Answers_that_a_client_no_longer_needs_are_forgotten_in_the_spaces_that_keep_them()
+    public async Task Released_idempotency_records_are_deleted_in_the_spaces_that_hold_them()
     {
         var (cache, unused) = (await CreateAsync("cache/"), await CreateAsync("unused/"));
         await store.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.1") });
@@ -185,7 +185,7 @@ public sealed class KeyRouterTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 1)]
-    public async Task Forgetting_an_answer_writes_only_to_the_group_that_keeps_it(bool wasSentByThisNode, int readsElsewhere)
+    public async Task Deleting_an_idempotency_record_writes_only_to_the_group_that_holds_it(bool wasSentByThisNode, int readsElsewhere)
     {
         var (cache, other) = (await CreateAsync("cache/"), await CreateAsync("other/"));
         await store.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.1") });
@@ -260,7 +260,7 @@ public sealed class KeyRouterTests
     [Theory]
     [InlineData("cache/")]
     [InlineData("other/")]
-    public async Task A_watch_from_a_revision_that_its_group_has_not_reached_is_told_to_list_again(string prefix)
+    public async Task A_watch_from_a_future_revision_fails_as_compacted(string prefix)
     {
         await CreateAsync("cache/");
         var revision = (await store.SetAsync(Bytes(prefix + "a"), default)).Revision;
@@ -307,7 +307,7 @@ public sealed class KeyRouterTests
     [InlineData("a/", "")]
     [InlineData("", "/")]
     [InlineData("b", "/")]
-    public async Task A_list_over_several_groups_is_as_if_all_keys_were_in_one(string prefix, string delimiter)
+    public async Task A_list_over_several_groups_equals_the_list_of_a_single_group(string prefix, string delimiter)
     {
         var one = new ScriptedKeyValueService();
         await CreateAsync("a/");

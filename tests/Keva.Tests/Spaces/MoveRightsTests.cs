@@ -18,7 +18,7 @@ public sealed class MoveRightsTests
     };
 
     [Fact]
-    public void A_reader_sees_no_numbers() => Assert.Equal(new MoveModel(0, 0, null), SeenWith("read:*"));
+    public void A_read_only_token_sees_no_progress_figures_of_a_move() => Assert.Equal(new MoveModel(0, 0, null), SeenWith("read:*"));
 
     [Fact]
     public void An_operator_sees_the_name_of_the_key_only_with_the_right_to_read_all_keys()

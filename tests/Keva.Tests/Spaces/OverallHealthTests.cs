@@ -58,7 +58,7 @@ public sealed partial class OverallHealthTests
     }
 
     [Fact]
-    public void A_space_that_nobody_has_heard_of_is_not_safe_and_has_no_count_of_keys()
+    public void A_space_without_reports_has_no_fault_tolerance_and_no_key_count()
     {
         var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
         cluster.Unheard.Add("a/");
@@ -69,7 +69,7 @@ public sealed partial class OverallHealthTests
     }
 
     [Fact]
-    public void A_space_without_a_majority_has_no_count_of_keys_and_nobody_is_told_to_remove_its_nodes()
+    public void A_space_without_a_majority_has_no_key_count_and_gets_no_advice_to_remove_nodes()
     {
         var view = new JudgedCluster(5).With("a/", 1, 2, 3).Without(1, 2).View;
         var advice = new HealthAdvice(view.JudgeAll());
@@ -89,7 +89,7 @@ public sealed partial class OverallHealthTests
     }
 
     [Fact]
-    public void A_node_is_needed_if_the_space_would_need_it_after_its_move()
+    public void Stop_advice_protects_nodes_that_a_space_needs_after_its_move()
     {
         var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
         cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Move(cluster.View, cluster.Table.All[0], Id(1), Id(4))));

@@ -51,7 +51,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task If_the_member_dies_the_rest_cannot_be_read_although_another_member_could_serve()
+    public async Task A_snapshot_read_fails_instead_of_switching_members_when_its_member_dies()
     {
         Connect(
             (2, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 7))), (3, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 8))));
@@ -66,7 +66,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_was_restarted_does_not_give_chunks_of_another_moment()
+    public async Task A_restarted_member_refuses_chunk_requests_for_its_earlier_snapshot()
     {
         Connect((2, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 7))));
         using var snapshot = await OpenAsync();
@@ -125,7 +125,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_has_only_a_few_snapshots_open_and_no_chunk_behind_the_last()
+    public async Task A_member_limits_open_snapshots_and_refuses_out_of_range_chunks()
     {
         var member = Member(_ => Task.FromResult(new BackupOpening(new ListedSnapshot(["s/1", "s/2"], chunk: 1, revision: 7), null)));
         var number = 0L;

@@ -129,7 +129,7 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
-    public void A_watch_of_quiet_keys_lets_its_client_know_that_it_works_and_how_far_it_is()
+    public void An_idle_watch_gets_progress_notifications()
     {
         Watch(since: null);
         Tell(members[0].Keys, new KeysChanged([Change("other", 1, 9)], 9));
@@ -142,7 +142,7 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
-    public void A_client_that_has_missed_forgotten_changes_is_told_so()
+    public void A_watch_from_before_the_retained_history_fails_as_compacted()
     {
         for (var i = 0; i < 100; i++)
         {
@@ -156,7 +156,7 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
-    public void If_the_watch_cannot_go_on_the_client_gets_the_end_of_the_stream()
+    public void A_failed_watch_page_ends_the_stream_of_the_client()
     {
         Watch(since: null);
 

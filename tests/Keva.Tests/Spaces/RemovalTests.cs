@@ -49,7 +49,7 @@ public sealed class RemovalTests
         Assert.IsType<RemovalStep.Remove>(Run(new JudgedCluster(5).With("a/", 1, 2, 3).Without(1, 4), Down(1)));
 
     [Fact]
-    public void A_failed_node_stays_if_nobody_knows_how_its_space_is()
+    public void A_failed_node_is_not_removed_while_the_health_of_its_space_is_unknown()
     {
         var cluster = new JudgedCluster(5).With("a/", 1, 2, 3).Without(1);
         cluster.Unheard.Add("a/");
@@ -71,7 +71,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A_running_node_stays_while_nobody_knows_the_members_of_a_space()
+    public void A_running_node_is_not_removed_while_the_members_of_a_space_are_unknown()
     {
         var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
         cluster.Unheard.Add("a/");
@@ -82,7 +82,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void Of_two_removals_at_the_same_time_the_later_one_waits_for_its_replica_to_move()
+    public void A_second_concurrent_removal_is_refused_while_a_replica_must_move()
     {
         var cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
 
@@ -143,7 +143,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void An_operator_may_abandon_a_space_whose_voters_are_unknown_and_is_told_its_name()
+    public void A_removal_can_abandon_a_space_with_unknown_voters_and_names_that_space()
     {
         var cluster = new JudgedCluster(7).With("a/", 1, 2, 3).With("b/", 4, 5, 6).Without(1, 2, 7);
         cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Configure(cluster.View, [Id(2), Id(3), Id(4)])));
@@ -157,7 +157,7 @@ public sealed class RemovalTests
         Assert.IsType<RemovalStep.Remove>(Run(new JudgedCluster(7).With("a/", 1, 2, 3).Without(1, 2, 7), Down(7)));
 
     [Fact]
-    public void A_node_that_may_not_know_all_spaces_removes_nobody()
+    public void A_node_without_the_space_table_refuses_removals()
     {
         var removal = new Removal(Down(1), TimeSpan.Zero);
 

@@ -38,7 +38,7 @@ public sealed class ReturningReplicaTests
     [Theory]
     [InlineData((int)Memory.TermVoteAndEnd)]
     [InlineData((int)Memory.Id)]
-    public void A_replica_does_no_harm_if_its_node_remembers_where_the_log_ended_or_if_it_returns_with_a_new_id(int memory)
+    public void A_returning_replica_is_safe_if_it_remembers_its_last_entry_or_has_a_new_id(int memory)
     {
         var way = FindWay((Memory)memory, group => group.IsBroken);
         Assert.True(way is null, $"There is a way: {string.Join("; ", way ?? [])}");

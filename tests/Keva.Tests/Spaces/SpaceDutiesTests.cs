@@ -81,7 +81,7 @@ public sealed class SpaceDutiesTests
     }
 
     [Fact]
-    public void A_leader_that_loses_its_place_hands_over_first()
+    public void A_leader_transfers_leadership_before_its_replica_is_removed()
     {
         serving.UnionWith([Id(1), Id(2), Id(3), Id(4)]);
         Want(2, 3, 4);
@@ -100,7 +100,7 @@ public sealed class SpaceDutiesTests
     [InlineData(1, 5, 6)]
     [InlineData(1, 2)]
     [InlineData(1, 2, 3, 4)]
-    public void Any_members_can_take_the_place_of_any_others(params int[] wanted)
+    public void Reconciliation_reaches_any_wanted_set_of_voters(params int[] wanted)
     {
         serving.UnionWith(Enumerable.Range(1, 6).Select(Id));
         Want(wanted);
@@ -115,7 +115,7 @@ public sealed class SpaceDutiesTests
     }
 
     [Fact]
-    public void A_learner_that_is_no_longer_wanted_goes_and_nothing_happens_while_a_change_is_under_way()
+    public void An_unwanted_learner_is_replaced_only_after_the_pending_change_commits()
     {
         serving.UnionWith([Id(1), Id(2), Id(3)]);
         Want(1, 2, 4);
@@ -129,7 +129,7 @@ public sealed class SpaceDutiesTests
     }
 
     [Fact]
-    public void A_member_that_the_leader_has_removed_comes_back_only_under_another_leader()
+    public void A_member_that_the_leader_has_removed_returns_only_under_another_leader()
     {
         serving.UnionWith([Id(1), Id(2), Id(3)]);
         removed.Add(Id(4));
@@ -152,7 +152,7 @@ public sealed class SpaceDutiesTests
     }
 
     [Fact]
-    public void A_space_that_is_being_deleted_ends_whoever_should_have_it()
+    public void Deleting_a_space_takes_priority_over_moving_its_replicas()
     {
         Want(4, 5, 6);
         space = space with { IsEnding = true };

@@ -115,7 +115,7 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
-    public void Without_a_substitute_a_removed_node_only_leaves_and_the_next_node_takes_its_place()
+    public void A_space_shrinks_without_a_spare_node_and_regrows_when_a_node_joins()
     {
         Enumerable.Range(1, 3).ToList().ForEach(number => Add(number));
         Create("a/");
@@ -151,7 +151,7 @@ public sealed class SpacePlacementTests
     [InlineData("aaaabc", 3)]
     [InlineData("aaabbb", 2)]
     [InlineData("aabbccdde", 3)]
-    public void Replicas_are_in_as_many_zones_as_possible_also_if_nodes_name_their_zones_later(string zones, int each)
+    public void Replicas_are_in_as_many_zones_as_possible_even_if_nodes_name_their_zones_later(string zones, int each)
     {
         Enumerable.Range(1, zones.Length).ToList().ForEach(number => Add(number));
         Enumerable.Range(1, 8).ToList().ForEach(number => Create($"old{number}/"));

@@ -100,7 +100,7 @@ public sealed class SpaceReadinessTests
     }
 
     [Fact]
-    public void A_new_node_waits_until_the_spaces_have_made_up_for_a_removed_member()
+    public void A_new_node_is_ready_only_after_the_spaces_have_replaced_a_removed_member()
     {
         var view = new JudgedCluster(4).Removing(4).View;
         var space = Create("a/", 2, 3, 4);

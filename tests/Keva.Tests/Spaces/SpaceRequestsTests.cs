@@ -61,7 +61,7 @@ public sealed class SpaceRequestsTests
 
     [Theory]
     [MemberData(nameof(Numbers))]
-    public void A_request_reads_back_as_it_was_written(int number)
+    public void A_request_round_trips(int number)
     {
         var bytes = SpaceRequests.Encode(Requests[number]);
 
@@ -72,7 +72,7 @@ public sealed class SpaceRequestsTests
     }
 
     [Fact]
-    public void Answers_read_back_as_they_were_written()
+    public void Answers_round_trip()
     {
         var ends = DateTimeOffset.FromUnixTimeMilliseconds(1_800_000_000_000);
         var write = (WriteOutcome)Exchange(0, new WriteOutcome(null, 7, true, Bytes("old")));
@@ -136,7 +136,7 @@ public sealed class SpaceRequestsTests
     }
 
     [Fact]
-    public void A_failure_arrives_with_all_that_its_client_is_told()
+    public void A_failure_round_trips_in_every_response_type()
     {
         var failure = new KevaFailure(KevaError.PreconditionFailed, "it has changed", Limit: 5) { Revision = 0 };
 
@@ -148,7 +148,7 @@ public sealed class SpaceRequestsTests
     }
 
     [Fact]
-    public void An_answer_that_is_too_large_for_the_connection_says_so_instead()
+    public void An_oversized_response_becomes_AnswerTooLarge()
     {
         var large = new ReadOutcome(null, true, new byte[10_000], 7, 7, ReadConsistency.Linearizable, null);
         var request = new ClientRead("a"u8.ToArray(), ReadConsistency.Linearizable);

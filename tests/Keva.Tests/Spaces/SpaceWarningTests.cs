@@ -54,7 +54,7 @@ public sealed class SpaceWarningTests
     }
 
     [Fact]
-    public void The_ten_seconds_begin_anew_for_a_space_that_is_created_again()
+    public void The_warning_delay_restarts_for_a_recreated_space()
     {
         var cluster = new JudgedCluster(3).With("cache/", 1, 2, 3).Without(1);
         JudgeAt(0, cluster);

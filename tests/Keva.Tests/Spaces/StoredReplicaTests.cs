@@ -35,7 +35,7 @@ public sealed class StoredReplicaTests
         AssertWaitsForSnapshot(Load(Created with { HasMoved = true }, NoRows));
 
     [Fact]
-    public void A_founder_that_has_given_its_replica_up_waits_for_a_snapshot()
+    public void A_founder_that_deleted_its_replica_waits_for_a_snapshot()
     {
         var end = new EntryId(new LogIndex(9), new Term(3));
 

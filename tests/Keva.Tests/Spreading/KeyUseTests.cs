@@ -13,7 +13,7 @@ public sealed class KeyUseTests
     [InlineData("order/42/a", "order/42/b", "order/42/")]
     [InlineData("job:1", "log/a/b", "job: log/")]
     [InlineData("a", "a", "")]
-    public void A_conditional_transaction_keeps_what_its_keys_share(string one, string other, string kept)
+    public void A_conditional_transaction_records_the_common_prefix_of_its_keys(string one, string other, string kept)
     {
         use.Note(Set(other) with { If = [Condition.Exists(Bytes(one))] });
 
@@ -21,7 +21,7 @@ public sealed class KeyUseTests
     }
 
     [Fact]
-    public void A_batch_of_single_writes_keeps_nothing()
+    public void A_batch_of_unconditional_writes_records_no_prefix()
     {
         use.Note(Set("a", "b"));
 
@@ -32,7 +32,7 @@ public sealed class KeyUseTests
     [InlineData("app/")]
     [InlineData("flat")]
     [InlineData("😀")]
-    public void Many_uses_become_few_prefixes_that_cover_them_all_and_no_unrelated_key(string beginning)
+    public void Many_recorded_prefixes_merge_into_a_few_that_cover_no_unrelated_key(string beginning)
     {
         var watched = Enumerable.Range(0, 2000).Select(number => $"{beginning}{number}😀").ToList();
 

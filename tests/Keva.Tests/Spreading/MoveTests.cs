@@ -56,7 +56,7 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void A_closed_key_is_neither_written_nor_expired()
+    public void A_key_in_a_closed_slice_is_neither_written_nor_expired()
     {
         cluster.Apply("", Transaction.Of(TransactionStep.Set(Bytes("a"), default) with { TimeToLive = 10 }));
         cluster.Spread(parts: 2);
@@ -93,7 +93,7 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void A_batch_is_refused_only_if_it_was_never_done_and_then_stays_refused()
+    public void A_retried_batch_keeps_its_first_result_or_refusal_after_a_move()
     {
         var done = Set("a", "b") with { IdempotencyKey = Bytes("1"), IsKeptInBrief = true };
         var refused = Set("c", "d") with { IdempotencyKey = Bytes("2"), IsKeptInBrief = true };

@@ -9,7 +9,7 @@ public sealed class MoverRetryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_slice_with_a_large_stem_or_with_many_answers_moves_at_the_second_attempt(bool hasAnswers)
+    public void A_slice_with_a_large_stem_or_many_idempotency_records_moves_at_the_second_attempt(bool hasAnswers)
     {
         const int Writes = 6000;
         var cluster = new MovingCluster();

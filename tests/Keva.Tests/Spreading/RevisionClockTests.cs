@@ -7,7 +7,7 @@ public sealed class RevisionClockTests
     private readonly ManualTime time = new();
 
     [Fact]
-    public void The_clock_goes_on_from_a_higher_revision_and_ignores_a_lower_one()
+    public void The_clock_jumps_to_a_higher_revision_and_ignores_a_lower_revision()
     {
         var clock = new RevisionClock(time);
         time.Advance(TimeSpan.FromSeconds(1));
@@ -41,7 +41,7 @@ public sealed class RevisionClockTests
     }
 
     [Fact]
-    public void A_busy_node_announces_its_reading_40_times_a_second()
+    public void A_busy_node_announces_its_revision_clock_40_times_a_second()
     {
         var clock = new RevisionClock(time);
         var announcements = 0;

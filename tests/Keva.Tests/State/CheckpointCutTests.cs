@@ -46,7 +46,7 @@ public sealed class CheckpointCutTests : IDisposable
     public void Dispose() => checkpoints.Dispose();
 
     [Fact]
-    public async Task Announced_cuts_get_their_revisions_however_much_changes_while_the_disk_is_busy()
+    public async Task A_checkpoint_cut_gets_its_exact_revision_despite_later_writes()
     {
         Apply(1, 10);
         CheckpointCut[] cuts = [Cut(15), Cut(15), Cut(998)];
@@ -87,7 +87,7 @@ public sealed class CheckpointCutTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failed_write_fails_the_cuts_behind_it_and_the_next_checkpoint_has_their_changes()
+    public async Task A_failed_checkpoint_write_fails_pending_cuts_and_the_next_checkpoint_has_all_changes()
     {
         disk.IsFull = true;
         Apply(1, 10);

@@ -21,7 +21,7 @@ public sealed class HelpedLoopTests
     }
 
     [Fact]
-    public void The_loop_ends_without_helpers_that_have_not_started_and_these_find_nothing_to_do()
+    public void The_loop_does_not_wait_for_late_helpers_and_they_run_no_step()
     {
         var (steps, late) = (new List<int>(), new List<Action>());
 

@@ -11,7 +11,7 @@ public sealed class KeyRangeTests
     private readonly StoreReplica replica = new();
 
     [Fact]
-    public void A_page_has_what_is_known_of_each_key_and_values_only_if_asked_for()
+    public void A_page_has_the_metadata_of_each_key_and_values_only_on_request()
     {
         replica.Set("a", "one");
         replica.Set("b", "");
@@ -37,7 +37,7 @@ public sealed class KeyRangeTests
     [InlineData("a/b/", "", "a/b/1 a/b/2/")]
     [InlineData("a", "", "a/")]
     [InlineData("a", "a/", "")]
-    public void What_is_below_a_delimiter_is_folded_and_a_page_behind_it_goes_on_behind_all_of_it(string prefix, string after, string names)
+    public void A_delimiter_folds_keys_into_prefixes_and_the_next_page_skips_the_folded_keys(string prefix, string after, string names)
     {
         foreach (var key in new[] { "a/", "a/1", "a/b/1", "a/b/2/3", "a/b/2/4", "a/c", "a/d/1", "c", "x/1", "x/2", "z" })
         {
@@ -70,7 +70,7 @@ public sealed class KeyRangeTests
     [InlineData(0, 1)]
     [InlineData(-1, 1)]
     [InlineData(2000, 1000)]
-    public void A_limit_that_no_page_has_counts_as_the_nearest(int limit, int count)
+    public void A_limit_out_of_range_is_clamped(int limit, int count)
     {
         for (var i = 0; i < 1001; i++)
         {
@@ -81,7 +81,7 @@ public sealed class KeyRangeTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_text_have_their_place_too()
+    public void Listing_supports_binary_keys_and_delimiters()
     {
         foreach (var key in new byte[][] { [0xFD], [0xFE], [0xFE, 0xFE], [0xFE, 0xFE, 1] })
         {
@@ -95,7 +95,7 @@ public sealed class KeyRangeTests
     }
 
     [Fact]
-    public void All_pages_together_are_what_a_naive_listing_has()
+    public void Paged_listing_matches_a_naive_implementation()
     {
         var random = new Random(11);
         for (var round = 0; round < 300; round++)

@@ -32,7 +32,7 @@ public sealed class SnapshotActorTests
     [Theory]
     [InlineData(StorageProblemKind.InputOutput)]
     [InlineData(StorageProblemKind.Corrupt)]
-    public void A_checkpoint_that_has_failed_for_good_ends_the_node_which_would_else_lag_for_ever(StorageProblemKind kind)
+    public void A_permanent_checkpoint_failure_stops_the_node(StorageProblemKind kind)
     {
         Receive(new StorageProblem(kind, "the disk failed"));
 
@@ -44,7 +44,7 @@ public sealed class SnapshotActorTests
     [InlineData(StorageProblemKind.DiskFull)]
     [InlineData(StorageProblemKind.ReadOnly)]
     [InlineData(StorageProblemKind.Closed)]
-    public void After_a_trouble_that_passes_the_snapshot_can_be_sent_again(StorageProblemKind kind)
+    public void A_transient_storage_error_fails_only_the_snapshot_transfer(StorageProblemKind kind)
     {
         Receive(new StorageProblem(kind, "not now"));
 

@@ -77,7 +77,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void A_snapshot_waits_for_the_checkpoint_that_is_under_way()
+    public void A_snapshot_waits_for_the_checkpoint_that_is_in_progress()
     {
         Apply(1);
         world.AdvanceBy(Settings.CheckpointInterval * 2);
@@ -89,7 +89,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void Reads_that_nobody_waits_for_any_more_are_forgotten()
+    public void Abandoned_reads_are_dropped()
     {
         Tell(new ReadKeys(1, new LogIndex(5), []));
         Tell(new ReadKeys(2, new LogIndex(5), []));
@@ -100,7 +100,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void A_checkpoint_is_begun_when_the_log_has_enough_entries_beyond_the_last()
+    public void A_checkpoint_starts_at_the_entry_threshold()
     {
         Apply(1, 9);
         Assert.Empty(checkpoints.Waiting);
@@ -114,7 +114,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void A_checkpoint_is_begun_when_the_log_has_enough_bytes_beyond_the_last_though_they_are_all_of_one_key()
+    public void A_checkpoint_starts_at_the_byte_threshold_even_for_a_single_key()
     {
         Apply(1, Write(600));
         Assert.Empty(checkpoints.Waiting);
@@ -128,7 +128,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void A_checkpoint_is_begun_after_the_interval_or_as_soon_as_nothing_is_written_any_more()
+    public void A_checkpoint_starts_after_the_interval_or_when_writes_stop()
     {
         var quiet = TimeSpan.FromSeconds(5);
         Apply(1);
@@ -149,7 +149,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void A_checkpoint_that_found_the_disk_full_counts_for_nothing_and_not_every_write_tries_again()
+    public void A_checkpoint_on_a_full_disk_is_retried_after_a_delay_and_not_on_every_write()
     {
         Apply(1, Write(1200));
         world.Execute(() => Assert.Single(checkpoints.Waiting)(new StorageProblem(StorageProblemKind.DiskFull, "full")));
@@ -180,7 +180,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void Who_wants_the_checkpoint_to_be_up_to_date_is_told_when_it_has_all_that_was_applied_by_then()
+    public void A_checkpoint_request_completes_once_all_previously_applied_entries_are_saved()
     {
         Tell(BringCheckpoint.Instance);
         Assert.Equal([new CheckpointBrought(null)], told.OfType<CheckpointBrought>());
@@ -198,7 +198,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void Who_wants_the_checkpoint_to_be_up_to_date_is_told_why_it_cannot_be()
+    public void A_checkpoint_request_reports_a_storage_error()
     {
         var full = new StorageProblem(StorageProblemKind.DiskFull, "full");
         Apply(1);

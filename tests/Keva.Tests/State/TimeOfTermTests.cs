@@ -12,7 +12,7 @@ public sealed class TimeOfTermTests
     [Theory]
     [InlineData(-7200)]
     [InlineData(7200)]
-    public void Within_a_term_time_goes_on_evenly_though_the_clock_is_set(int seconds)
+    public void Time_within_a_term_ignores_wall_clock_jumps(int seconds)
     {
         var began = clock.GetUtcNow();
         time.OnApplied(3, began.ToUnixTimeMilliseconds());
@@ -24,7 +24,7 @@ public sealed class TimeOfTermTests
     }
 
     [Fact]
-    public void What_the_leader_tells_of_its_time_counts_unless_a_command_of_its_term_was_later()
+    public void The_reported_leader_time_applies_unless_a_command_of_its_term_is_later()
     {
         var told = clock.GetUtcNow() + TimeSpan.FromHours(1);
         Assert.Equal(told, time.NowIn(3, told));
@@ -36,7 +36,7 @@ public sealed class TimeOfTermTests
     }
 
     [Fact]
-    public void A_command_that_came_late_does_not_turn_time_back_and_one_without_time_says_nothing()
+    public void A_late_or_unstamped_command_does_not_turn_time_back()
     {
         var began = clock.GetUtcNow();
         time.OnApplied(3, began.ToUnixTimeMilliseconds());

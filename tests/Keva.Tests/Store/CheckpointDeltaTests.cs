@@ -68,7 +68,7 @@ public sealed class CheckpointDeltaTests
     }
 
     [Fact]
-    public void A_delta_does_not_see_what_comes_after_it()
+    public void A_delta_excludes_later_writes()
     {
         replica.Set("a", "1");
         replica.Set("b", "1");
@@ -84,7 +84,7 @@ public sealed class CheckpointDeltaTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_copy_kept_up_by_deltas_is_equal_at_every_delta(int seed)
+    public void A_copy_equals_the_state_after_each_applied_delta(int seed)
     {
         var random = new Random(seed);
         for (var round = 0; round < 30; round++)
@@ -100,7 +100,7 @@ public sealed class CheckpointDeltaTests
     }
 
     [Fact]
-    public void A_delta_that_was_given_back_is_covered_by_the_next_one_with_the_newest_records()
+    public void The_next_delta_covers_a_returned_delta_with_the_newest_records()
     {
         replica.Set("a", "1");
         replica.Set("b", "1");
@@ -121,7 +121,7 @@ public sealed class CheckpointDeltaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Deltas_that_build_on_a_failed_one_come_back_with_it(bool newestFirst)
+    public void Returning_a_failed_delta_also_returns_the_deltas_that_build_on_it(bool newestFirst)
     {
         replica.Set("a", "1");
         Assert.True(copy.TryApply(replica.Machine.TakeDelta()));
@@ -149,7 +149,7 @@ public sealed class CheckpointDeltaTests
     }
 
     [Fact]
-    public void A_delta_that_was_written_although_it_was_given_back_does_no_harm()
+    public void Writing_a_delta_that_was_already_returned_keeps_the_copy_consistent()
     {
         replica.Set("a", "1");
         var uncertain = replica.Machine.TakeDelta();
@@ -188,7 +188,7 @@ public sealed class CheckpointDeltaTests
     [InlineData(12)]
     [InlineData(13)]
     [InlineData(14)]
-    public void Whatever_writes_fail_the_copy_is_never_wrong_and_catches_up(int seed)
+    public void A_copy_stays_consistent_and_catches_up_despite_failed_delta_writes(int seed)
     {
         var random = new Random(seed);
         var outstanding = new Queue<CheckpointDelta>();
@@ -231,7 +231,7 @@ public sealed class CheckpointDeltaTests
     }
 
     [Fact]
-    public void A_delta_of_another_state_machine_is_not_taken_back()
+    public void Returning_a_delta_of_another_state_machine_throws()
     {
         var stranger = new StoreReplica();
         stranger.Set("a", "1");

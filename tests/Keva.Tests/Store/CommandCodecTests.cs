@@ -13,7 +13,7 @@ public sealed class CommandCodecTests
     [InlineData("k", "")]
     [InlineData("ключ", "значение")]
     [InlineData("config/🔑", "x")]
-    public void A_set_reads_back_as_it_was_written(string key, string value)
+    public void A_set_round_trips(string key, string value)
     {
         var payload = CommandCodec.Encode(Origin, new SetCommand(Bytes(key), Bytes(value)));
 
@@ -26,7 +26,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void A_delete_reads_back_as_it_was_written()
+    public void A_delete_round_trips()
     {
         var payload = CommandCodec.Encode(Origin, new DeleteCommand(Bytes("gone")));
 
@@ -37,7 +37,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void The_bytes_are_those_that_old_journals_hold()
+    public void Commands_encode_to_the_golden_bytes()
     {
         Assert.Equal(
             "8877665544332211" + "0900000000000000" + "01" + "01" + "02000000" + "6b31" + "7631",
@@ -96,7 +96,7 @@ public sealed class CommandCodecTests
     }
 
     [Fact]
-    public void Random_bytes_never_make_it_throw()
+    public void The_codec_never_throws_on_random_bytes()
     {
         var random = new Random(3);
         for (var i = 0; i < 20_000; i++)

@@ -51,7 +51,7 @@ public sealed class CounterTests
     }
 
     [Fact]
-    public void Random_transactions_do_what_their_steps_do_one_after_the_other_or_nothing()
+    public void Random_transactions_match_a_sequential_all_or_nothing_model()
     {
         string[] values = ["0", "-5", "x", "9223372036854775800"];
         long[] amounts = [1, -7, long.MaxValue, long.MinValue];
@@ -122,7 +122,7 @@ public sealed class CounterTests
     }
 
     [Fact]
-    public void The_cluster_wants_the_version_for_counters_only_while_somebody_asks_for_it()
+    public void The_wanted_command_version_follows_its_system_key()
     {
         Apply(TransactionStep.Set(SystemKeys.WantedVersion, new byte[] { 7, 0 }));
         Assert.Equal(7, replica.Machine.WantedCommands);

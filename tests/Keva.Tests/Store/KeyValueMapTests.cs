@@ -103,7 +103,7 @@ public sealed class KeyValueMapTests
     }
 
     [Fact]
-    public void Emptied_from_the_right_the_map_stays_in_order()
+    public void Removing_keys_in_descending_order_keeps_the_map_valid()
     {
         // The right edge is where nodes may be nearly empty.
         var map = new KeyValueMap();
@@ -128,7 +128,7 @@ public sealed class KeyValueMapTests
     }
 
     [Fact]
-    public void Keys_are_ordered_by_unsigned_bytes_and_a_beginning_comes_first()
+    public void Keys_sort_by_unsigned_bytes_with_prefixes_first()
     {
         var map = new KeyValueMap();
         byte[][] keys = [[0x7f], [0x80], [0xff], [0x01], [0x01, 0x00], [0x01, 0x00, 0x00], Key("é"), Key("z"), Key("Z")];
@@ -141,7 +141,7 @@ public sealed class KeyValueMapTests
     }
 
     [Fact]
-    public void A_range_starts_at_the_key_or_at_the_next_one_and_goes_over_leaves()
+    public void A_range_starts_at_or_after_its_key_and_spans_leaves()
     {
         var map = new KeyValueMap();
         for (var i = 0; i < 1000; i++)
@@ -158,7 +158,7 @@ public sealed class KeyValueMapTests
     }
 
     [Fact]
-    public void A_change_ends_an_enumeration_that_is_under_way()
+    public void A_change_ends_an_enumeration_that_is_in_progress()
     {
         var map = new KeyValueMap();
         map.Put(Record(Key("a")));
@@ -169,7 +169,7 @@ public sealed class KeyValueMapTests
     }
 
     [Fact]
-    public void A_record_does_not_share_memory_with_what_it_was_made_of()
+    public void A_record_copies_its_key_and_value()
     {
         var key = Key("key");
         var value = Key("value");
@@ -184,7 +184,7 @@ public sealed class KeyValueMapTests
     }
 
     [Fact]
-    public void A_record_without_a_key_or_with_impossible_revisions_is_not_made()
+    public void Creating_a_record_with_an_empty_key_or_invalid_revisions_throws()
     {
         Assert.Throws<StoreInvariantException>(() => KeyValueRecord.Create(new RecordView([], [1], 1, 1, 1)));
         Assert.Throws<StoreInvariantException>(() => KeyValueRecord.Create(new RecordView([1], [], 0, 1, 1)));

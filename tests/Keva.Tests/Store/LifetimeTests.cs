@@ -25,7 +25,7 @@ public sealed class LifetimeTests
             .Select(record => Encoding.UTF8.GetString(record.Key.Span));
 
     [Fact]
-    public void A_key_ends_after_its_time_and_not_before()
+    public void A_key_expires_exactly_at_its_TTL()
     {
         Do(Set("a") with { TimeToLive = 5_000 });
         Do(Set("b"));
@@ -42,7 +42,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void A_write_without_a_time_makes_a_key_stay()
+    public void A_write_without_a_TTL_clears_the_expiry()
     {
         Do(Set("a") with { TimeToLive = 5_000 });
         Apply(new SetCommand(Bytes("a"), Bytes("2")).Encode(default));
@@ -51,7 +51,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void A_touch_begins_the_time_anew_and_leaves_value_and_revision()
+    public void A_touch_restarts_the_TTL_and_keeps_value_and_revision()
     {
         Do(Set("a", "value") with { TimeToLive = 5_000 });
         now += 4_000;
@@ -65,7 +65,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void Keys_end_with_their_session()
+    public void Keys_expire_with_their_session()
     {
         Open(Ann, 10_000);
         Do(Set("a") with { Session = Ann });
@@ -83,7 +83,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void After_a_change_of_leadership_sessions_have_their_whole_time_again_and_keys_keep_their_date()
+    public void A_leader_change_restarts_session_TTLs_and_keeps_key_deadlines()
     {
         Open(Ann, 10_000);
         Do(Set("a") with { Session = Ann });
@@ -99,7 +99,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void Sessions_are_given_their_time_while_the_memory_of_records_is_tidied()
+    public void Sessions_survive_leader_changes_while_record_memory_is_compacted()
     {
         const int Count = 9_000;
         for (var i = 1; i <= Count; i++)
@@ -124,7 +124,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void Who_joined_a_queue_first_is_first_until_its_session_ends()
+    public void The_first_session_in_a_lock_queue_stays_first_until_it_expires()
     {
         Open(Ann, 10_000);
         Open(Bob, 60_000);
@@ -144,7 +144,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void A_repeated_transaction_has_the_first_result_and_does_nothing()
+    public void A_retry_with_the_same_idempotency_key_returns_the_first_result_and_changes_nothing()
     {
         Do(Set("a", "1"));
         var taken = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 1), TransactionStep.Delete(Bytes("a"))) with
@@ -168,7 +168,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void Of_an_answer_in_brief_only_the_values_are_kept_that_clients_are_told()
+    public void A_brief_idempotency_record_keeps_only_the_values_that_clients_receive()
     {
         var large = new string('v', 600_000);
         Do(Set("a", large));
@@ -200,7 +200,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void An_answer_is_kept_for_its_whole_time_also_if_the_next_leader_has_another_clock()
+    public void An_idempotency_record_lasts_its_full_TTL_under_a_new_leader_with_another_clock()
     {
         var created = Transaction.Of(Set("a")) with { IdempotencyKey = Bytes("x") };
         Do(created);
@@ -213,7 +213,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void A_condition_that_did_not_hold_does_not_hold_when_the_transaction_is_repeated()
+    public void A_failed_conditional_transaction_fails_again_when_retried_after_a_reload()
     {
         var created = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 7), Set("a")) with { IdempotencyKey = Bytes("x") };
         Assert.False(Do(created).Transaction!.Succeeded);
@@ -222,7 +222,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void Much_that_is_due_ends_step_by_step()
+    public void Many_overdue_keys_expire_in_batches()
     {
         for (var i = 0; i < 12_000; i++)
         {
@@ -238,7 +238,7 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public void A_state_that_was_written_down_goes_on_as_it_was()
+    public void A_reloaded_state_keeps_its_sessions_and_deadlines()
     {
         Open(Ann, 10_000);
         Join(SystemKeys.Queue(Bytes("lock")), Ann);

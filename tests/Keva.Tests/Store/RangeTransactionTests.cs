@@ -49,7 +49,7 @@ public sealed class RangeTransactionTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_last_step_sees_what_the_transaction_leaves_and_a_later_read_of_that_revision_sees_it_again(int seed)
+    public void A_final_read_in_a_transaction_matches_a_later_read_at_that_revision(int seed)
     {
         var (random, states) = (new Random(seed), new Dictionary<long, KeyValueRecord[]>());
         state.KeepPreviousRecords();
@@ -107,7 +107,7 @@ public sealed class RangeTransactionTests
     }
 
     [Fact]
-    public void The_log_takes_no_step_on_the_records_of_the_store_itself() => Assert.All(
+    public void A_range_step_that_writes_system_keys_is_malformed() => Assert.All(
         (RangeStep[])[new RangeStep.Put(SystemKeys.Spaces, default), new RangeStep.Delete(Everything with { End = SystemKeys.Spaces })],
         step => Assert.False(CommandCodec.IsWellFormed(RangeTransaction.Of(step).Encode(default))));
 

@@ -13,7 +13,7 @@ public sealed class RecordMemoryTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Records_survive_that_others_are_replaced_and_removed_around_them(int seed)
+    public void Records_stay_intact_under_random_overwrites_and_removals(int seed)
     {
         var random = new Random(seed);
         for (var step = 0; step < 60_000; step++)
@@ -35,7 +35,7 @@ public sealed class RecordMemoryTests
     }
 
     [Fact]
-    public void Writing_the_same_keys_again_and_again_takes_no_more_than_some_half_again_of_their_size()
+    public void Overwrites_use_at_most_about_fifty_percent_more_memory()
     {
         var random = new Random(3);
         for (var key = 0; key < 10_000; key++)
@@ -52,7 +52,7 @@ public sealed class RecordMemoryTests
     }
 
     [Fact]
-    public void Removing_most_records_gives_their_room_back()
+    public void Removing_most_records_releases_their_memory()
     {
         for (var key = 0; key < 10_000; key++)
         {
@@ -73,7 +73,7 @@ public sealed class RecordMemoryTests
     }
 
     [Fact]
-    public void A_record_that_was_handed_out_stays_as_it_was_when_its_room_is_won_back()
+    public void A_returned_record_stays_unchanged_when_its_memory_is_reclaimed()
     {
         var random = new Random(4);
         for (var key = 0; key < 2000; key++)

@@ -73,7 +73,7 @@ public sealed class SnapshotChunkCodecTests
     [InlineData(100)]
     [InlineData(5000)]
     [InlineData(1_000_000)]
-    public void A_state_goes_through_chunks_of_any_size(int maxChunkBytes)
+    public void A_state_round_trips_through_chunks_of_any_size(int maxChunkBytes)
     {
         var original = Filled(1, 1500);
         var chunks = Pack(original, maxChunkBytes);
@@ -85,7 +85,7 @@ public sealed class SnapshotChunkCodecTests
     }
 
     [Fact]
-    public void Chunks_keep_to_the_bound_and_a_longer_record_goes_alone()
+    public void Chunks_respect_the_size_limit_and_an_oversized_record_gets_its_own_chunk()
     {
         var replica = new StoreReplica();
         for (var i = 0; i < 100; i++)
@@ -104,7 +104,7 @@ public sealed class SnapshotChunkCodecTests
     }
 
     [Fact]
-    public void The_bytes_are_those_that_other_nodes_read()
+    public void Chunks_and_headers_encode_to_the_golden_bytes()
     {
         var replica = new StoreReplica();
         replica.Set("k1", "v1");
@@ -144,7 +144,7 @@ public sealed class SnapshotChunkCodecTests
     [Theory]
     [InlineData(21)]
     [InlineData(22)]
-    public void A_mutated_chunk_is_refused_or_its_state_is(int seed)
+    public void A_corrupted_chunk_fails_to_decode_or_to_load(int seed)
     {
         var random = new Random(seed);
         var replica = new StoreReplica();
@@ -203,7 +203,7 @@ public sealed class SnapshotChunkCodecTests
     }
 
     [Fact]
-    public void A_chunk_that_comes_twice_or_in_the_wrong_place_does_not_make_a_state()
+    public void Duplicate_reordered_or_missing_chunks_fail_to_load()
     {
         var original = Filled(3, 800);
         var header = SnapshotChunkCodec.EncodeHeader(original.Describe());

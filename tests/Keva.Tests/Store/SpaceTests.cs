@@ -24,7 +24,7 @@ public sealed class SpaceTests
         replica.Machine.Spaces.Find(Bytes(key)) is { } space ? Encoding.UTF8.GetString(space.Prefix.Span) : null;
 
     [Fact]
-    public void A_space_begins_where_the_log_is_and_has_a_group_of_its_own()
+    public void A_new_space_gets_its_own_group_and_starts_at_the_current_log_position()
     {
         replica.Set("a", "1");
 
@@ -66,7 +66,7 @@ public sealed class SpaceTests
     [InlineData("k/", TransactionRefusal.SpaceHasKeys)]
     [InlineData("a/c/", TransactionRefusal.None)]
     [InlineData("l/", TransactionRefusal.None)]
-    public void A_space_has_no_keys_in_common_with_another_one_and_begins_empty(string prefix, TransactionRefusal refusal)
+    public void A_new_space_must_not_overlap_another_space_or_existing_keys(string prefix, TransactionRefusal refusal)
     {
         Create("a/b/");
         replica.Set("k/1", "1");
@@ -76,7 +76,7 @@ public sealed class SpaceTests
     }
 
     [Fact]
-    public void The_state_of_group_0_refuses_every_change_of_a_space_and_counts_no_revision()
+    public void Group_0_refuses_writes_to_the_keys_of_a_space_and_takes_no_revision()
     {
         Create("cache/");
         var revision = replica.Machine.Revision;
@@ -96,7 +96,7 @@ public sealed class SpaceTests
     }
 
     [Fact]
-    public void Whoever_changes_a_space_sees_whether_it_has_changed_meanwhile()
+    public void A_conditional_update_of_a_space_detects_a_concurrent_change()
     {
         Create("cache/");
         var space = replica.Machine.Spaces.All[0];
@@ -118,7 +118,7 @@ public sealed class SpaceTests
     }
 
     [Fact]
-    public void After_the_end_of_a_space_its_keys_are_back_in_group_0_above_all_revisions_of_the_space()
+    public void Dropping_a_space_returns_its_prefix_to_group_0_at_a_higher_revision()
     {
         Create("cache/");
 
@@ -162,7 +162,7 @@ public sealed class SpaceTests
     }
 
     [Fact]
-    public void The_state_of_a_space_continues_where_the_space_begins()
+    public void The_state_of_a_space_continues_from_its_start_index_and_revision()
     {
         var space = new StoreReplica(new StateMachine(new SpaceStart(Index: 7, Term: 3, Revision: 5)));
 
@@ -172,7 +172,7 @@ public sealed class SpaceTests
     }
 
     [Fact]
-    public void A_cluster_gets_the_commands_for_spaces_only_when_somebody_wants_them()
+    public void The_command_version_for_spaces_is_enabled_only_on_request()
     {
         Assert.Equal(CommandVersions.Automatic, replica.Machine.WantedCommands);
 

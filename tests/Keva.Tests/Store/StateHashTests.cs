@@ -54,7 +54,7 @@ public sealed class StateHashTests
     }
 
     [Fact]
-    public void Equal_states_have_equal_hashes_whatever_led_to_them()
+    public void Equal_states_have_equal_hashes_regardless_of_their_history()
     {
         // Both replicas end at revision 3 with only a:1@3. Their histories, including entries without effect, do not matter.
         replica.Set("x", "1");

@@ -34,7 +34,7 @@ public sealed class StateMachineLoaderTests
     [InlineData(1)]
     [InlineData(10)]
     [InlineData(5000)]
-    public void What_was_written_comes_back_equal_and_clean(int commands)
+    public void A_loaded_state_equals_the_saved_state_and_has_no_dirty_keys(int commands)
     {
         var original = Filled(1, commands);
         var loaded = Load(original.Describe(), original.From(default)).StateMachine!;
@@ -48,7 +48,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void Trees_of_every_size_around_those_of_nodes_are_built_in_order()
+    public void The_loader_builds_valid_trees_at_leaf_and_branch_size_boundaries()
     {
         // 56 records fill a leaf of a built tree, 56 leaves a branch.
         foreach (var size in new[] { 1, 55, 56, 57, 112, 113, 1000, (56 * 56) - 1, 56 * 56, (56 * 56) + 1, (56 * 57) + 1, 20_000 })
@@ -70,7 +70,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void A_loaded_state_machine_goes_on_as_if_it_had_never_stopped()
+    public void A_loaded_state_machine_applies_commands_like_the_original()
     {
         var original = new StoreReplica(Filled(3, 3000));
         var loaded = new StoreReplica(Load(original.Machine.Describe(), original.Machine.From(default)).StateMachine!);
@@ -88,7 +88,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void Loaded_at_a_marked_index_the_mark_is_there_again()
+    public void Loading_at_a_marked_index_restores_the_state_hash_mark()
     {
         var replica = new StoreReplica();
         replica.Set("a", "1");
@@ -102,7 +102,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void A_flipped_bit_anywhere_is_noticed()
+    public void The_loader_detects_a_flipped_bit_in_any_record()
     {
         var original = Filled(5, 40, "shared beginnings");
         var records = original.From(default).ToArray();
@@ -143,7 +143,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void A_missing_a_double_and_an_additional_record_are_noticed()
+    public void The_loader_detects_missing_duplicate_and_extra_records()
     {
         var original = Filled(6, 200);
         var records = original.From(default).ToArray();
@@ -156,7 +156,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void Wrong_metadata_are_noticed()
+    public void The_loader_detects_wrong_metadata()
     {
         var original = Filled(7, 200);
         var good = original.Describe();
@@ -195,7 +195,7 @@ public sealed class StateMachineLoaderTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(100_000)]
-    public void Many_taken_at_once_make_the_same_state_in_whichever_order_they_are_copied(int atOnce)
+    public void Batch_loading_gives_the_same_state_regardless_of_copy_order(int atOnce)
     {
         var original = Filled(9, 3000);
         var loader = new StateMachineLoader(original.Describe());
@@ -211,7 +211,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void Among_many_taken_at_once_a_malformed_and_a_double_one_are_noticed()
+    public void Batch_loading_detects_malformed_and_duplicate_records()
     {
         var original = Filled(10, 200);
         var records = original.From(default).ToArray();

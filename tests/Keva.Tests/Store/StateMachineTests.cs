@@ -11,7 +11,7 @@ public sealed class StateMachineTests
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
     [Fact]
-    public void Every_set_takes_one_revision_also_with_an_equal_value()
+    public void Every_set_takes_one_revision_even_with_an_equal_value()
     {
         Assert.Equal(1, replica.Set("a", "1").Revision);
         Assert.Equal(2, replica.Set("a", "1").Revision);
@@ -34,7 +34,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_record_knows_when_it_was_created_and_changed_and_how_often()
+    public void A_record_tracks_its_create_revision_mod_revision_and_version()
     {
         replica.Set("other", "");
         replica.Set("a", "1");
@@ -47,7 +47,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_key_that_was_deleted_starts_anew()
+    public void A_recreated_key_has_a_new_create_revision_and_version_1()
     {
         replica.Set("a", "1");
         replica.Set("a", "2");
@@ -60,7 +60,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_result_says_whose_command_it_was_and_what_it_did()
+    public void A_result_carries_the_origin_kind_and_effect_of_its_command()
     {
         var origin = new ProposalOrigin(12, 34);
         byte[] key = [1];
@@ -88,7 +88,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_value_that_was_handed_out_stays_as_it_was()
+    public void A_returned_value_is_unaffected_by_later_writes()
     {
         replica.Set("a", "before");
         var value = replica.Get("a")!.Value.Value;
@@ -110,7 +110,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void The_longest_keys_and_values_come_back_whole()
+    public void Keys_and_values_of_maximum_size_round_trip()
     {
         var random = new Random(1);
         var key = Encoding.UTF8.GetBytes(new string('k', 4095) + "1");

@@ -11,7 +11,7 @@ public sealed class StepFormTests
     public static TheoryData<StepKind> Kinds => [.. Enum.GetValues<StepKind>()];
 
     [Fact]
-    public void Each_step_has_one_row_at_the_place_of_its_number()
+    public void The_step_table_lists_every_step_kind_in_numeric_order()
     {
         Assert.Equal(Enum.GetValues<StepKind>(), StepForm.All.Select(form => form.Kind));
         Assert.Equal(Enumerable.Range(1, StepForm.All.Length), StepForm.All.Select(form => (int)form.Kind));
@@ -28,7 +28,13 @@ public sealed class StepFormTests
     [InlineData(8, StepKind.First, 3, StepTarget.Key, StepAnswer.Revision, true)]
     [InlineData(9, StepKind.CreateSpace, 6, StepTarget.Space, StepAnswer.Revision, false)]
     [InlineData(10, StepKind.DropSpace, 6, StepTarget.Space, StepAnswer.Revision, false)]
-    public void A_released_row_never_changes(int number, StepKind kind, int version, StepTarget target, StepAnswer answer, bool onlyReads)
+    public void The_definition_of_a_released_step_kind_never_changes(
+        int number,
+        StepKind kind,
+        int version,
+        StepTarget target,
+        StepAnswer answer,
+        bool onlyReads)
     {
         var form = StepForm.Of((StepKind)number);
 
@@ -53,7 +59,7 @@ public sealed class StepFormTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_step_needs_the_version_of_its_row_in_either_branch_and_has_an_effect(StepKind kind)
+    public void Each_step_kind_requires_its_command_version_in_either_branch_and_can_be_applied(StepKind kind)
     {
         var step = new TransactionStep(kind, Key, "1"u8.ToArray());
         var transaction = Transaction.Of(step);

@@ -16,7 +16,7 @@ public sealed class TransactionTests
     private string? this[string key] => replica.Machine.TryGet(Bytes(key), out var record) ? Text(record) : null;
 
     [Fact]
-    public void All_changes_have_one_revision_and_steps_see_those_before_them()
+    public void A_transaction_takes_one_revision_and_reads_its_own_writes()
     {
         replica.Set(Bytes("a"), Bytes("old"));
 
@@ -38,7 +38,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void All_keys_with_a_prefix_go_at_one_revision()
+    public void A_prefix_deletion_takes_one_revision()
     {
         foreach (var key in (string[])["a", "b/", "b/1", "b/2/x", "b0", "c"])
         {
@@ -56,7 +56,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void What_changes_nothing_takes_no_revision()
+    public void A_transaction_without_changes_takes_no_revision()
     {
         replica.Set(Bytes("a"), Bytes("1"));
 
@@ -76,7 +76,7 @@ public sealed class TransactionTests
     [InlineData("a", ConditionKind.ValueIs, 0, "1", true)]
     [InlineData("a", ConditionKind.ValueIs, 0, "2", false)]
     [InlineData("b", ConditionKind.ValueIs, 0, "", false)]
-    public void A_condition_decides_what_is_done(string key, ConditionKind kind, long revision, string value, bool holds)
+    public void The_conditions_select_the_then_or_else_branch(string key, ConditionKind kind, long revision, string value, bool holds)
     {
         replica.Set(Bytes("a"), Bytes("1"));
 
@@ -90,7 +90,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void The_bytes_of_a_transaction_never_change_and_only_whole_ones_are_read()
+    public void A_transaction_encodes_to_the_golden_bytes_and_truncated_bytes_are_refused()
     {
         var transaction = new Transaction(
             [Condition.RevisionIs(Bytes("k"), 7), Condition.ValueIs(Bytes("k"), Bytes("v"))],

@@ -7,7 +7,7 @@ namespace Keva.Tests.Telemetry;
 public sealed class DiskGaugeTests
 {
     [Fact]
-    public async Task A_disk_that_does_not_answer_holds_nobody_up_and_is_known_to_be_silent()
+    public async Task A_hung_disk_does_not_block_the_gauge_and_the_stall_time_is_reported()
     {
         var clock = new ManualTime();
         using var answer = new ManualResetEventSlim();
@@ -38,7 +38,7 @@ public sealed class DiskGaugeTests
     }
 
     [Fact]
-    public void A_disk_knows_its_space_and_what_our_files_take()
+    public void Disk_usage_reports_free_space_and_file_sizes()
     {
         using var directory = new TemporaryDirectory();
         directory.Write("journal.db", new string('x', 100));
@@ -50,7 +50,7 @@ public sealed class DiskGaugeTests
     }
 
     [Fact]
-    public void A_directory_that_is_not_there_has_no_usage_and_no_speed()
+    public void A_directory_that_does_not_exist_has_no_usage_and_no_speed()
     {
         var nowhere = Path.Combine(Path.GetTempPath(), $"keva-nowhere-{Guid.NewGuid():N}");
         Assert.Null(DiskUsage.Of(nowhere, nowhere, nowhere));

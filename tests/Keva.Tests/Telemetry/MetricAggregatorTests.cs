@@ -30,7 +30,7 @@ public sealed class MetricAggregatorTests : IDisposable
     }
 
     [Fact]
-    public void Equal_tags_are_one_series_whatever_objects_they_are()
+    public void Tags_with_equal_text_share_one_series()
     {
         var counter = meter.CreateCounter<long>("requests_total");
         for (var i = 0; i < 100; i++)
@@ -57,7 +57,7 @@ public sealed class MetricAggregatorTests : IDisposable
     }
 
     [Fact]
-    public void What_an_observable_instrument_does_not_mention_any_more_is_gone()
+    public void A_series_disappears_when_its_observable_instrument_stops_reporting_it()
     {
         var peers = new List<string> { "host1", "host2" };
         meter.CreateObservableGauge("connected", () => peers.Select(peer => new Measurement<int>(1, Tag("peer", peer))));
@@ -69,7 +69,7 @@ public sealed class MetricAggregatorTests : IDisposable
     }
 
     [Fact]
-    public void A_histogram_counts_a_value_in_the_bucket_whose_bound_is_not_below_it()
+    public void Histogram_bucket_bounds_are_inclusive()
     {
         var histogram = meter.CreateHistogram(
             "time_seconds", "s", null, null, new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1] });
@@ -85,7 +85,7 @@ public sealed class MetricAggregatorTests : IDisposable
     }
 
     [Fact]
-    public void A_value_that_is_no_number_does_not_spoil_a_histogram()
+    public void A_histogram_ignores_NaN()
     {
         var histogram = meter.CreateHistogram<double>("time_seconds", "s");
         histogram.Record(double.NaN);
@@ -114,7 +114,7 @@ public sealed class MetricAggregatorTests : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_lost_when_many_threads_record_while_others_read()
+    public async Task Concurrent_recording_and_scraping_lose_no_measurement()
     {
         const int Writers = 4;
         const int Each = 50_000;
@@ -145,7 +145,7 @@ public sealed class MetricAggregatorTests : IDisposable
     }
 
     [Fact]
-    public void Tags_without_end_are_counted_together_past_a_limit()
+    public void Series_beyond_the_cardinality_limit_merge_into_an_overflow_series()
     {
         var counter = meter.CreateCounter<long>("things_total");
         for (var i = 0; i < 3 * SeriesTable.MaxSeries; i++)
@@ -186,14 +186,14 @@ public sealed class MetricAggregatorTests : IDisposable
     [InlineData("keva_things_total", null, "keva_things_total")]
     [InlineData("keva_sent_bytes_total", "By", "keva_sent_bytes_total")]
     [InlineData("9lives", null, "_9lives_total")]
-    public void A_counter_is_called_as_Prometheus_would(string name, string? unit, string expected)
+    public void Counter_names_follow_Prometheus_conventions(string name, string? unit, string expected)
     {
         meter.CreateCounter<long>(name, unit).Add(1);
         Assert.True(Scrape().ContainsKey(expected));
     }
 
     [Fact]
-    public void Infinities_and_what_is_no_number_are_written_as_the_format_says()
+    public void Infinities_and_NaN_are_written_in_the_Prometheus_format()
     {
         meter.CreateObservableGauge("level", () => (Measurement<double>[])
         [

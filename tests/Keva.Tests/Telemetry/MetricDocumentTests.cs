@@ -27,7 +27,7 @@ public sealed partial class MetricDocumentTests : IDisposable
     public void Dispose() => temporary.Dispose();
 
     [Fact]
-    public async Task The_page_names_every_metric_and_each_metric_says_what_it_means()
+    public async Task Every_metric_is_documented_and_has_a_description()
     {
         var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "METRICS.md"));
         Assert.All(await InstrumentsAsync(), instrument =>

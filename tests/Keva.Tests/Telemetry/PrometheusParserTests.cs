@@ -25,10 +25,10 @@ public sealed class PrometheusParserTests
     [InlineData("# TYPE a histogram\na_bucket{le=\"1\"} 2\na_bucket{le=\"+Inf\"} 1\na_sum 1\na_count 1\n")]
     [InlineData("# TYPE a histogram\na_bucket{le=\"2\"} 1\na_bucket{le=\"1\"} 1\na_bucket{le=\"+Inf\"} 1\na_sum 1\na_count 1\n")]
     [InlineData("# TYPE a histogram\na_bucket{le=\"+Inf\"} 1\na_sum 1\na_count 2\n")]
-    public void What_is_not_of_the_format_is_refused(string text) => Assert.Throws<FormatException>(() => PrometheusParser.Parse(text));
+    public void The_parser_rejects_malformed_text(string text) => Assert.Throws<FormatException>(() => PrometheusParser.Parse(text));
 
     [Fact]
-    public void What_is_of_the_format_is_taken()
+    public void The_parser_reads_gauges_histograms_and_escaped_labels()
     {
         var metrics = PrometheusParser.Parse(
             "# HELP a what it is\n# TYPE a gauge\na{x=\"1\",y=\"\\\\ \\\" \\n\"} +Inf\na 1e-05\n"

@@ -13,7 +13,7 @@ public sealed class ServerInstrumentTests
     [Theory]
     [InlineData("keva_server_proposals_committed_total")]
     [InlineData("keva_server_proposals_applied_total")]
-    public void A_counter_of_the_log_does_not_fall_because_a_node_loads(string name)
+    public void Log_counters_are_omitted_until_the_node_is_first_ready(string name)
     {
         using var meter = new Meter("test");
         using var aggregator = new MetricAggregator(other => ReferenceEquals(other, meter));

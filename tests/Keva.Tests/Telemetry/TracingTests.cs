@@ -98,7 +98,7 @@ public sealed class TracingTests : IDisposable
     }
 
     [Fact]
-    public void An_answer_that_is_faster_than_the_end_of_the_sending_ends_the_span()
+    public void A_response_that_arrives_before_the_send_completes_ends_the_span()
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);
@@ -114,7 +114,7 @@ public sealed class TracingTests : IDisposable
     }
 
     [Fact]
-    public void A_forwarded_proposal_has_a_span_and_one_that_could_not_be_sent_failed()
+    public void A_forwarded_proposal_has_a_span_that_fails_if_sending_fails()
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);
@@ -128,7 +128,7 @@ public sealed class TracingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_not_traced_any_more_makes_no_spans()
+    public void A_write_whose_trace_has_ended_creates_no_peer_span()
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);
@@ -140,7 +140,7 @@ public sealed class TracingTests : IDisposable
     }
 
     [Fact]
-    public void A_span_that_ends_elsewhere_does_not_become_the_current_one()
+    public void StartElsewhere_does_not_change_the_current_activity()
     {
         var before = Activity.Current;
         using var span = KevaActivity.StartElsewhere("journal", ActivityKind.Internal, Parent);

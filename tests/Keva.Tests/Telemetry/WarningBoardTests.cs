@@ -13,7 +13,7 @@ public sealed class WarningBoardTests
     public WarningBoardTests() => board = new WarningBoard(lines);
 
     [Fact]
-    public void A_finding_is_shown_since_it_came_with_its_latest_words_and_logged_once()
+    public void A_warning_keeps_its_start_time_shows_its_latest_text_and_is_logged_once()
     {
         for (var second = 0; second < 100; second++)
         {
@@ -26,7 +26,7 @@ public sealed class WarningBoardTests
     }
 
     [Fact]
-    public void It_is_shown_as_long_as_it_is_found_and_logged_as_over_when_it_has_not_come_again_for_a_while()
+    public void A_warning_clears_at_once_and_its_end_is_logged_after_a_delay()
     {
         Update(0, "Little is free.");
         Update(10, "Little is free.");
@@ -40,7 +40,7 @@ public sealed class WarningBoardTests
     }
 
     [Fact]
-    public void Trouble_that_comes_and_goes_makes_few_lines()
+    public void A_flapping_warning_is_logged_and_counted_once()
     {
         for (var second = 0; second < 600; second++)
         {
@@ -52,7 +52,7 @@ public sealed class WarningBoardTests
     }
 
     [Fact]
-    public void What_never_came_is_counted_as_never()
+    public void A_warning_that_was_never_raised_has_a_count_of_zero()
     {
         Update(0, null);
         Assert.Equal(0, board.Raised["disk_low"]);
@@ -60,7 +60,7 @@ public sealed class WarningBoardTests
     }
 
     [Fact]
-    public void What_comes_again_is_counted_again()
+    public void A_warning_that_returns_after_its_end_is_counted_again()
     {
         Update(0, "Little is free.");
         Update(30, null);

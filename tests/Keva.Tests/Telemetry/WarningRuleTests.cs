@@ -39,7 +39,7 @@ public sealed class WarningRuleTests
     ];
 
     [Fact]
-    public void A_node_that_is_well_has_no_warning()
+    public void A_healthy_node_has_no_warning()
     {
         foreach (var rule in AllRules())
         {
@@ -51,7 +51,7 @@ public sealed class WarningRuleTests
     public void Every_rule_has_a_code_of_its_own() => Assert.Distinct(AllRules().Select(rule => rule.Code));
 
     [Fact]
-    public void A_slow_synchronisation_is_told_with_its_time()
+    public void A_slow_fsync_raises_a_warning_with_its_duration()
     {
         var rule = new SlowDiskRule(Slow);
         Assert.Contains(
@@ -60,7 +60,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_slow_synchronisation_is_told_long_enough_to_be_seen()
+    public void A_slow_fsync_warning_lasts_thirty_seconds()
     {
         var rule = new SlowDiskRule(Slow);
         rule.Judge(At(0, Well with { WorstSync = TimeSpan.FromMilliseconds(640) }));
@@ -69,7 +69,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_synchronisation_that_does_not_end_is_told_before_it_ends()
+    public void A_hung_fsync_raises_a_warning_before_it_returns()
     {
         var rule = new SlowDiskRule(Slow);
         Assert.Null(rule.Judge(At(0, Well with { Journal = new JournalStatistics { BusyFor = Slow / 2 } })));
@@ -81,7 +81,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_disk_that_was_slow_at_the_start_is_told_for_a_minute()
+    public void A_slow_disk_probe_at_startup_raises_a_warning_for_a_minute()
     {
         var slow = Well with { ProbeMedian = TimeSpan.FromMilliseconds(80) };
         var rule = new SlowDiskRule(Slow);
@@ -91,7 +91,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_full_disk_is_told()
+    public void A_full_disk_raises_a_warning()
     {
         var stalled = new JournalStatistics(3, 7, 0, 0, 0, 0, TimeSpan.Zero, IsStalled: true);
         Assert.NotNull(new FullDiskRule().Judge(Well with { Journal = stalled }));
@@ -99,7 +99,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void Little_free_space_is_told_with_what_is_left_and_what_we_take()
+    public void The_low_disk_warning_shows_free_and_used_space()
     {
         var finding = new LowDiskRule(1 << 30).Judge(Well with { Disk = new DiskUsage(500L << 20, 10L << 30, 2048L << 20, 100L << 20) });
         Assert.Contains("500 MiB are free", finding!.Text, StringComparison.Ordinal);
@@ -107,22 +107,22 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_file_system_that_does_not_answer_is_told() =>
+    public void A_hung_file_system_raises_a_warning() =>
         Assert.NotNull(new LowDiskRule(1 << 30).Judge(Well with { DiskSilence = TimeSpan.FromSeconds(10) }));
 
     [Fact]
-    public void A_checkpoint_that_cannot_be_written_is_told() =>
+    public void Failed_checkpoint_writes_raise_a_warning() =>
         Assert.Contains("3 times", new CheckpointRule().Judge(Well with { CheckpointFailures = 3 })!.Text, StringComparison.Ordinal);
 
     [Fact]
-    public void A_checkpoint_that_cannot_be_read_is_told_with_the_reason() =>
+    public void A_damaged_checkpoint_raises_a_warning_with_the_reason() =>
         Assert.Contains(
             "page 7 is damaged",
             new DamagedCheckpointRule().Judge(Well with { CheckpointDamage = "page 7 is damaged" })!.Text,
             StringComparison.Ordinal);
 
     [Fact]
-    public void A_mailbox_that_is_full_for_a_moment_is_none_and_one_that_stays_full_is_named()
+    public void A_mailbox_raises_a_warning_only_if_it_stays_full()
     {
         var full = Well with { Mailboxes = [("raft", 5_000), ("store", 2)] };
         var rule = new MailboxRule(1_000);
@@ -134,7 +134,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_peer_far_behind_is_named_by_the_leader_alone()
+    public void Only_the_leader_warns_of_a_lagging_peer()
     {
         var late = Well with { Consensus = Well.Consensus! with { LastIndex = 5_017 } };
         var rule = new LaggingPeerRule(1_000);
@@ -146,7 +146,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_member_that_is_gone_is_named_after_a_while_with_what_is_left()
+    public void A_missing_member_raises_a_delayed_warning_with_the_remaining_voter_count()
     {
         var rule = new MissingMemberRule();
         var down = Well with { View = Down("host2") };
@@ -158,7 +158,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void The_last_voter_that_may_not_fail_and_the_one_too_few_are_told_apart()
+    public void The_warning_distinguishes_a_quorum_at_risk_from_a_lost_quorum()
     {
         var rule = new QuorumRule();
         Assert.Contains(
@@ -169,7 +169,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_cluster_of_one_or_two_is_not_blamed_for_its_size()
+    public void A_cluster_of_one_or_two_nodes_raises_no_quorum_warning()
     {
         foreach (var size in (int[])[1, 2])
         {
@@ -179,7 +179,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void An_election_is_no_warning_and_a_lasting_lack_of_a_leader_is()
+    public void A_missing_leader_raises_a_warning_only_after_three_seconds()
     {
         var rule = new LeaderRule();
         var leaderless = Well with { View = Views.Leaderless with { NotReadyReason = "no leader is known" } };
@@ -192,7 +192,7 @@ public sealed class WarningRuleTests
     [Theory]
     [InlineData(90, "ahead by 90.0 s")]
     [InlineData(-2.5, "back by 2.5 s")]
-    public void A_clock_that_jumps_is_told_for_five_minutes(double seconds, string words)
+    public void A_clock_jump_raises_a_warning_for_five_minutes(double seconds, string words)
     {
         var rule = new ClockRule();
         Assert.Null(rule.Judge(At(0)));
@@ -206,7 +206,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_clock_that_is_slewed_is_none()
+    public void A_slewed_clock_raises_no_warning()
     {
         var rule = new ClockRule();
         Assert.Null(Last(
@@ -217,7 +217,7 @@ public sealed class WarningRuleTests
     [Theory]
     [InlineData(3600, "3600 s ahead of the leader's time")]
     [InlineData(-90, "90 s behind the leader's time")]
-    public void A_clock_that_differs_from_the_leaders_time_is_told_as_long_as_it_does(double seconds, string words)
+    public void Clock_skew_against_the_leader_raises_a_warning_while_it_lasts(double seconds, string words)
     {
         var rule = new ClockDifferenceRule();
         Assert.Null(rule.Judge(Off(0, seconds)));
@@ -229,7 +229,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void A_process_that_stood_still_is_told_with_how_long()
+    public void A_process_pause_raises_a_warning_with_its_duration()
     {
         var rule = new PauseRule();
         Assert.Null(Last(rule, [At(0), At(1), At(2.9)]));
@@ -261,7 +261,7 @@ public sealed class WarningRuleTests
     [InlineData("*", true)]
     [InlineData("cache/ tmp/", true)]
     [InlineData("\"cache/\"", true)]
-    public void A_prefix_that_probably_evicts_nothing_is_named_and_silences_no_warning(string prefix, bool warns)
+    public void A_suspicious_eviction_prefix_raises_a_warning_and_does_not_suppress_the_capacity_warning(string prefix, bool warns)
     {
         var signs = Well with { EvictPrefixes = [Encoding.UTF8.GetBytes(prefix)], Capacity = new NodeCapacity(8500, 10_000) };
 
@@ -284,7 +284,7 @@ public sealed class WarningRuleTests
         looks.Aggregate(default(Finding), (_, signs) => rule.Judge(signs));
 
     [Fact]
-    public void A_node_that_nobody_reaches_says_why()
+    public void An_unreachable_node_raises_a_warning_with_the_cause()
     {
         Assert.Contains(
             "'kv1' is 127.0.1.1 here",

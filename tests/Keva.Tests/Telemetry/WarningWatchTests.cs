@@ -24,7 +24,7 @@ public sealed class WarningWatchTests
     private readonly RecordingLogger log = new();
 
     [Fact]
-    public async Task It_shows_what_its_rules_find_at_its_first_look()
+    public async Task The_monitor_publishes_the_findings_of_its_rules_after_it_starts()
     {
         var board = new WarningBoard(log);
         using var watch = new WarningWatch(() => Signs, [new Always()], board, log);
@@ -35,7 +35,7 @@ public sealed class WarningWatchTests
     }
 
     [Fact]
-    public async Task A_watch_that_cannot_look_says_so_and_looks_no_more()
+    public async Task The_monitor_logs_an_error_and_stops_if_measuring_throws()
     {
         var looks = 0;
         var watch = new WarningWatch(
@@ -55,7 +55,7 @@ public sealed class WarningWatchTests
     }
 
     [Fact]
-    public void One_that_was_never_started_can_be_stopped()
+    public void The_monitor_can_be_disposed_without_being_started()
     {
         var watch = new WarningWatch(() => Signs, [], new WarningBoard(log), log);
         watch.Dispose();

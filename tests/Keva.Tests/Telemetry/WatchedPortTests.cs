@@ -36,7 +36,7 @@ public sealed class WatchedCheckpointStoreTests : CheckpointStoreContract, IDisp
     public void Dispose() => meter.Dispose();
 
     [Fact]
-    public void Passes_that_were_written_and_those_that_were_not_are_counted_apart()
+    public void Successful_and_failed_checkpoint_writes_are_counted_separately()
     {
         using var harness = CreateHarness();
         harness.Open();

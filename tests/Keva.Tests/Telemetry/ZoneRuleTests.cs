@@ -11,7 +11,7 @@ public sealed class ZoneRuleTests
     [InlineData("aabbc", false)]
     [InlineData("abc", false)]
     [InlineData("aab", false)]
-    public void One_of_three_or_more_zones_must_have_less_than_half_of_the_voters(string zones, bool warns)
+    public void With_three_or_more_zones_a_zone_with_half_of_the_voters_raises_a_warning(string zones, bool warns)
     {
         var (rule, view) = (new ZoneRule(), new JudgedCluster(zones.Length).View);
         view = view with { Members = [.. view.Members.Zip(zones, (member, zone) => member with { Zone = $"{zone}" })] };

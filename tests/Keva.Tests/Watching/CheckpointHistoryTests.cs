@@ -36,7 +36,7 @@ public sealed class CheckpointHistoryTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void No_change_is_missed_without_a_word_also_if_checkpoints_fail_or_lack_their_history(int seed)
+    public void A_resumed_watch_never_skips_changes_even_if_checkpoints_fail_or_lack_history(int seed)
     {
         var dice = new Random(seed);
         var resumed = 0;

@@ -11,7 +11,7 @@ public sealed class KeyHistoryTests
     private readonly List<(string Key, long Revision)> written = [];
 
     [Fact]
-    public void Watchers_of_unchanged_keys_have_missed_nothing_however_much_others_are_written()
+    public void A_watch_of_unchanged_keys_resumes_after_many_writes_to_other_keys()
     {
         Write("app/settings/color");
         var known = history.Revision;
@@ -29,7 +29,7 @@ public sealed class KeyHistoryTests
     }
 
     [Fact]
-    public void Keys_that_change_again_and_again_do_not_blur_what_is_known_of_their_neighbours()
+    public void Hot_keys_do_not_keep_watches_of_neighbouring_keys_from_resuming()
     {
         var known = history.Revision;
         for (var i = 0; i < 50_000; i++)
@@ -42,7 +42,7 @@ public sealed class KeyHistoryTests
     }
 
     [Fact]
-    public void No_change_is_ever_missed_without_a_word()
+    public void The_history_never_skips_a_change_silently()
     {
         var dice = new Random(1);
         var proved = 0;
@@ -73,7 +73,7 @@ public sealed class KeyHistoryTests
     }
 
     [Fact]
-    public void Nothing_is_known_of_the_time_before_the_history_began()
+    public void A_watch_cannot_resume_from_before_the_start_of_the_history()
     {
         history.Begin(100, []);
         Assert.Null(Since(99, "a"));
@@ -83,7 +83,7 @@ public sealed class KeyHistoryTests
     [Theory]
     [InlineData(0)]
     [InlineData(1_000)]
-    public void Whoever_watched_keys_of_a_space_that_has_ended_must_list_them_again(int laterChanges)
+    public void A_watch_cannot_resume_across_the_deletion_of_its_space(int laterChanges)
     {
         Write("t");
         var known = history.Revision;

@@ -30,7 +30,7 @@ public sealed class KeyWatchActorTests
     }
 
     [Fact]
-    public void A_watcher_can_come_back_at_any_time_however_much_is_written_to_keys_that_begin_nearly_alike()
+    public void A_watch_can_resume_despite_heavy_writes_to_keys_with_a_similar_prefix()
     {
         var known = 0L;
         for (var i = 0; i < 1_000; i++)
@@ -56,7 +56,7 @@ public sealed class KeyWatchActorTests
     }
 
     [Fact]
-    public void A_watcher_that_hears_of_no_change_is_woken_each_ten_seconds_if_little_is_written()
+    public void An_idle_watcher_gets_progress_every_ten_seconds_under_light_load()
     {
         for (var i = 0; i < 60; i++)
         {
@@ -68,7 +68,7 @@ public sealed class KeyWatchActorTests
     }
 
     [Fact]
-    public void A_watcher_that_hears_of_no_change_is_woken_at_most_once_a_second_however_much_is_written_and_hears_how_far_it_went()
+    public void An_idle_watcher_gets_progress_at_most_once_a_second_under_heavy_load()
     {
         for (var i = 0; i < 500; i++)
         {

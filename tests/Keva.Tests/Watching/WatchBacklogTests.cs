@@ -13,7 +13,7 @@ public sealed class WatchBacklogTests
     private long revision;
 
     [Fact]
-    public void A_change_counts_once_however_many_watchers_wait_for_it_and_no_longer_when_they_are_gone()
+    public void The_backlog_counts_a_shared_change_once_and_frees_it_with_the_last_watcher()
     {
         var queues = Enumerable.Range(0, 100).Select(_ => backlog.Open(maxBatches: 10)).ToList();
         var batch = Change(ValueBytes);
@@ -26,7 +26,7 @@ public sealed class WatchBacklogTests
     }
 
     [Fact]
-    public void A_watcher_that_does_not_read_is_ended_without_a_gap_and_one_that_reads_gets_everything()
+    public void A_stalled_watcher_is_cancelled_and_an_active_watcher_gets_every_change()
     {
         using var slow = backlog.Open(maxBatches: 1000);
         using var quick = backlog.Open(maxBatches: 1000);

@@ -13,7 +13,7 @@ public sealed class ConfigurationRequestTests
     private static readonly ConfigurationChange WithoutThree = ConfigurationChange.ToRemove(ServerUnderTest.Node(3));
 
     [Fact]
-    public void A_follower_puts_the_request_to_the_leader_and_the_answer_alone_does_not_end_it()
+    public void A_follower_forwards_a_change_and_keeps_waiting_after_the_leader_accepts_it()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, WithoutThree));
@@ -39,7 +39,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_removed_server_that_missed_the_entry_learns_from_the_answer_that_it_is_done()
+    public void A_removed_server_completes_its_request_from_the_response_of_the_leader()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, ConfigurationChange.ToRemove(follower.Id)));
@@ -70,7 +70,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_request_is_put_to_the_next_leader_when_the_first_is_gone()
+    public void A_pending_change_is_forwarded_to_the_new_leader()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, WithoutThree));
@@ -82,7 +82,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_request_that_makes_no_sense_ends_at_once_with_the_reason()
+    public void An_invalid_change_fails_at_once_with_the_reason()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.RequestChange(7, ConfigurationChange.ToPromote(ServerUnderTest.Node(9))));
@@ -101,7 +101,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_change_that_was_begun_and_is_not_complete_in_time_is_said_to_be_open()
+    public void A_started_change_times_out_if_it_is_not_committed()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.RequestChange(7, WithoutThree));
@@ -121,7 +121,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_change_in_the_log_of_a_leader_that_has_stepped_down_is_said_to_be_open()
+    public void A_change_in_the_log_of_a_deposed_leader_times_out()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.RequestChange(7, WithoutThree));
@@ -137,7 +137,7 @@ public sealed class ConfigurationRequestTests
     [InlineData(ConfigurationRefusal.Stopping)]
     [InlineData(ConfigurationRefusal.DiskFull)]
     [InlineData(ConfigurationRefusal.Invalid)]
-    public void No_refusal_ends_a_request_while_another_attempt_has_no_answer(ConfigurationRefusal refusal)
+    public void A_refusal_does_not_fail_a_request_while_another_attempt_is_unanswered(ConfigurationRefusal refusal)
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, WithoutThree));
@@ -173,7 +173,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_server_that_missed_its_removal_believes_a_leader_that_has_committed_as_much_as_its_latest_configuration()
+    public void A_server_accepts_a_removal_notice_only_from_a_leader_that_is_up_to_date_with_its_configuration()
     {
         var named = new LogEntry(
             new LogIndex(1), new Term(3), EntryKind.Configuration, ClusterConfigurationCodec.Encode(ServerUnderTest.Voters(1, 2, 3)));
@@ -188,7 +188,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_leader_tells_a_former_member_how_far_its_log_is_committed()
+    public void A_leader_sends_its_last_committed_entry_to_a_former_member()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Receive(2, new AppendEntriesAccepted(leader.Term, leader.Log.LastIndex));

@@ -8,7 +8,7 @@ namespace Keva.Tests.Raft.Driver;
 public sealed class DriverDurabilityTests
 {
     [Fact]
-    public void A_refusal_that_speaks_of_a_new_term_waits_until_that_term_is_durable()
+    public void A_refusal_with_a_new_term_waits_until_the_term_is_durable()
     {
         var server = new ServerUnderTest(1) { HoldsWrites = true };
         server.Receive(2, new ForwardProposals(new Term(5), ServerUnderTest.ProposalsOf("a")));
@@ -20,7 +20,7 @@ public sealed class DriverDurabilityTests
     }
 
     [Fact]
-    public void An_answer_about_a_piece_of_a_snapshot_waits_until_its_term_is_durable()
+    public void A_snapshot_chunk_response_waits_until_its_term_is_durable()
     {
         var server = new ServerUnderTest(1);
         server.Machine.HoldsPieces = true;
@@ -36,7 +36,7 @@ public sealed class DriverDurabilityTests
     }
 
     [Fact]
-    public void A_piece_of_a_snapshot_that_is_read_after_leadership_is_lost_is_not_sent()
+    public void A_deposed_leader_sends_no_snapshot_chunk()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         leader.Machine.HoldsApplying = true;
@@ -50,7 +50,7 @@ public sealed class DriverDurabilityTests
     }
 
     [Fact]
-    public void A_server_is_not_heard_while_a_full_disk_keeps_a_new_term_from_being_stored()
+    public void A_server_sends_nothing_while_a_full_disk_keeps_it_from_persisting_a_new_term()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(2)).Receive(2, Heartbeat(2));
         server.HoldsWrites = true;

@@ -18,7 +18,7 @@ public sealed class ForwardBarrierTests
         new(First, [.. sequences.Select(sequence => new Proposal(Id(sequence), "x"u8.ToArray()))]);
 
     [Fact]
-    public void A_follower_asks_the_leader_of_the_term_that_the_proposals_were_made_for()
+    public void A_follower_requests_a_barrier_only_for_the_current_term()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
 
@@ -30,7 +30,7 @@ public sealed class ForwardBarrierTests
     }
 
     [Fact]
-    public void The_leader_names_an_index_in_front_of_which_is_all_that_it_has_accepted()
+    public void The_barrier_index_covers_all_proposals_that_the_leader_has_accepted()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Driver.Receive(ServerUnderTest.Node(2), Forward(1, 2), leader.Now);
@@ -69,7 +69,7 @@ public sealed class ForwardBarrierTests
     }
 
     [Fact]
-    public void The_clients_of_the_follower_are_told_of_the_barrier()
+    public void A_follower_notifies_its_clients_of_the_barrier()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Receive(2, new ForwardBarrierSet(new Term(3), Id(2), new LogIndex(9)));

@@ -11,7 +11,7 @@ public sealed class HeldMessagesTests
     private readonly List<long> sent = [];
 
     [Fact]
-    public void What_waited_for_a_write_leaves_in_order_when_it_is_durable()
+    public void Held_messages_are_sent_in_order_once_their_write_is_durable()
     {
         Hold(sequence: 1, term: 1);
         Hold(sequence: 2, term: 2);
@@ -24,7 +24,7 @@ public sealed class HeldMessagesTests
     }
 
     [Fact]
-    public void Nothing_leaves_twice()
+    public void A_held_message_is_sent_only_once()
     {
         Hold(sequence: 1, term: 1);
         Release(1);
@@ -34,7 +34,7 @@ public sealed class HeldMessagesTests
     }
 
     [Fact]
-    public void While_the_disk_takes_no_writes_only_so_many_are_kept_and_the_latest_of_them()
+    public void The_queue_of_held_messages_is_bounded_and_keeps_the_newest()
     {
         for (var term = 1; term <= 100_000; term++)
         {

@@ -132,7 +132,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_refused_forward_is_told_to_the_clients_that_made_it_whatever_its_term()
+    public void A_refusal_of_forwarded_proposals_reaches_the_clients_even_from_an_older_term()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Receive(2, new ForwardRefused(new Term(2), new Term(2), [ServerUnderTest.ProposalsOf("a")[0].Id], ProposalRefusal.Busy));
@@ -153,7 +153,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void What_waits_for_the_leaders_disk_or_for_its_state_machine_counts_too()
+    public void Committed_but_unapplied_entries_count_towards_the_proposal_limit()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 30, MaxUnappliedBytes = 1 });
         leader.HoldsWrites = true;
@@ -180,7 +180,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_small_proposal_under_way_keeps_no_large_one_out()
+    public void A_small_pending_proposal_does_not_block_a_large_proposal()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 30 });
 

@@ -16,7 +16,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void The_log_goes_on_behind_the_checkpoint()
+    public void The_recovered_log_continues_after_the_checkpoint()
     {
         var server = Combine(InTerm(2), EntryId.Zero, "1:a 1:b 2:c", Entry(2, 1));
 
@@ -25,7 +25,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_checkpoint_at_the_very_start_of_a_trimmed_journal_joins_it()
+    public void A_checkpoint_at_the_start_of_a_trimmed_journal_needs_no_reset()
     {
         var server = Combine(InTerm(2), Entry(2, 1), "2:c", Entry(2, 1));
 
@@ -34,7 +34,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_server_that_has_deleted_its_log_begins_anew_and_remembers_its_vote_and_where_the_log_ended()
+    public void A_server_that_deleted_its_log_remembers_its_vote_and_its_last_entry()
     {
         var journal = new RecoveredLog(InTerm(3, votedFor: 2), Entry(7, 3), ClusterConfiguration.Empty, []);
 
@@ -45,7 +45,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_checkpoint_that_ends_before_the_journal_begins_is_refused_with_what_to_do()
+    public void A_gap_between_checkpoint_and_journal_is_refused_with_advice_to_restore()
     {
         var problem = Assert.Throws<RecoveryException>(() => Combine(InTerm(2), Entry(3, 1), "2:d", Entry(2, 1)));
 
@@ -65,7 +65,7 @@ public sealed class RecoveryTests
     [InlineData("")]
     [InlineData("1:a 1:b")]
     [InlineData("1:a 1:x 1:x 1:x 1:x 1:x 1:x")]
-    public void A_snapshot_that_the_journal_does_not_know_of_counts_and_the_journal_is_told(string entries)
+    public void A_snapshot_that_is_missing_from_the_journal_resets_the_log(string entries)
     {
         var server = Combine(InTerm(2, votedFor: 3), EntryId.Zero, entries, Entry(5, 2));
 
@@ -75,13 +75,13 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_term_on_disk_that_is_older_than_the_snapshots_is_raised_without_a_vote()
+    public void Recovery_raises_the_term_to_the_snapshot_term_and_clears_the_vote()
     {
         Assert.Equal(InTerm(4), Combine(InTerm(2, votedFor: 3), EntryId.Zero, "1:a", Entry(5, 4)).HardState);
     }
 
     [Fact]
-    public void Nothing_leaves_the_server_before_the_journal_was_reset()
+    public void A_restart_during_a_snapshot_installation_resets_the_journal_and_the_server_answers()
     {
         var server = new ServerUnderTest(1);
         foreach (var number in Enumerable.Range(0, 2))

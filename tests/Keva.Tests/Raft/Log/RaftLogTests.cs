@@ -31,7 +31,11 @@ public sealed class RaftLogTests
     [InlineData(9, 4, 4, 6)]
     [InlineData(6, 3, 2, 5)]
     [InlineData(5, 0, 0, 0)]
-    public void The_last_entry_not_above_a_term_is_where_two_logs_may_agree(long index, long term, long expectedTerm, long expectedIndex)
+    public void LastEntryNotAbove_finds_the_last_entry_within_an_index_and_a_term(
+        long index,
+        long term,
+        long expectedTerm,
+        long expectedIndex)
     {
         var log = LogOf("1:a 1:b 1:c 2:d 2:e 4:f");
 
@@ -40,7 +44,7 @@ public sealed class RaftLogTests
     }
 
     [Fact]
-    public void Nothing_committed_is_ever_removed()
+    public void Overwriting_a_committed_entry_violates_an_invariant()
     {
         var log = LogOf("1:a 1:b");
         log.CommitTo(new LogIndex(2));
@@ -55,7 +59,7 @@ public sealed class RaftLogTests
     }
 
     [Fact]
-    public void Only_what_was_applied_is_trimmed()
+    public void Trimming_unapplied_entries_violates_an_invariant()
     {
         var log = LogOf("1:a 1:b");
 
@@ -63,7 +67,7 @@ public sealed class RaftLogTests
     }
 
     [Fact]
-    public void A_trim_point_keeps_what_is_asked_for_and_never_passes_the_checkpoint()
+    public void The_trim_point_respects_the_retention_limits_and_never_passes_the_checkpoint()
     {
         var log = LogOf("1:a 1:b 1:c 1:d 1:e");
         log.CommitTo(new LogIndex(5));
@@ -78,7 +82,7 @@ public sealed class RaftLogTests
     }
 
     [Fact]
-    public void What_is_not_durable_is_applied_only_when_that_is_allowed()
+    public void TakeCommitted_returns_unpersisted_entries_only_on_request()
     {
         var log = LogOf("1:a");
         log.Append(new EntryBatch(ServerUnderTest.EntriesOf("1:b", first: 2)));
@@ -90,7 +94,7 @@ public sealed class RaftLogTests
     }
 
     [Fact]
-    public void A_batch_just_appended_is_handed_out_as_it_is_and_so_encoded_once()
+    public void A_slice_reuses_the_batch_that_was_just_appended()
     {
         var log = LogOf("1:a");
         var batch = new EntryBatch(ServerUnderTest.EntriesOf("1:b 1:c", first: 2));
@@ -114,7 +118,7 @@ public sealed class RaftLogTests
     /// reports as durable must be on disk.
     /// </summary>
     [Fact]
-    public void A_log_behaves_like_a_list_and_knows_what_is_on_disk()
+    public void The_log_matches_a_list_model_under_random_operations()
     {
         for (var seed = 0; seed < 300; seed++)
         {

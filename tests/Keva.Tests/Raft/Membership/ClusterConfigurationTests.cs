@@ -31,7 +31,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void Equal_content_is_an_equal_configuration_whatever_the_order()
+    public void Configuration_equality_ignores_member_order()
     {
         Assert.Equal(ServerUnderTest.Voters(1, 2, 3), ServerUnderTest.Voters(3, 1, 2));
         Assert.NotEqual(ServerUnderTest.Voters(1, 2, 3), ServerUnderTest.Voters(1, 2));
@@ -41,7 +41,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void What_makes_no_sense_is_refused()
+    public void An_invalid_configuration_is_refused()
     {
         Assert.Throws<ArgumentException>(() => ServerUnderTest.Voters(1, 1));
         Assert.Throws<ArgumentException>(() => ServerUnderTest.Voters(0));
@@ -55,7 +55,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void What_was_decided_about_the_actor_systems_outlives_a_change_of_the_voters()
+    public void A_change_of_voters_keeps_the_actor_cluster_state()
     {
         var joint = ServerUnderTest.Voters(1, 2).JointlyWith(With(Actors));
         Assert.Equal(ActorCluster.None, joint.Actors);
@@ -68,7 +68,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void Every_configuration_reads_back_as_it_was_written()
+    public void Every_configuration_round_trips()
     {
         foreach (var configuration in new[] { ClusterConfiguration.Empty, ServerUnderTest.Voters(1, 2, 3), Joint, With(Actors) })
         {
@@ -78,7 +78,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void The_bytes_are_those_that_the_format_says()
+    public void A_configuration_encodes_to_the_golden_bytes()
     {
         var configuration = ClusterConfiguration.OfVoters([new RaftMember(new NodeId(0x0102), "é", "h:1", "")]);
 
@@ -91,7 +91,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void Shortened_and_lengthened_bytes_are_refused()
+    public void Truncated_and_extended_bytes_are_refused()
     {
         var bytes = ClusterConfigurationCodec.Encode(Joint).ToArray();
         for (var length = 0; length < bytes.Length; length++)
@@ -124,7 +124,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void The_largest_configuration_is_read_and_written_in_time_in_proportion()
+    public void The_largest_configuration_round_trips()
     {
         var members = Enumerable.Range(1, ushort.MaxValue).Select(number => new RaftMember(Id(number), "", "", "")).ToArray();
         var largest = ClusterConfiguration.OfVoters(members); // a megabyte, which any peer can send
@@ -146,7 +146,7 @@ public sealed class ClusterConfigurationTests
     [InlineData("010100010000000000000008000000000000")]
     [InlineData("01020002000000000000000100000000000001000000000000000100000000000000")] // not in the order of ids
     [InlineData("01020001000000000000000100000000000001000000000000000100000000000000")] // one of them twice
-    public void Bytes_that_are_no_configuration_are_refused(string hex)
+    public void Malformed_configuration_bytes_are_refused(string hex)
     {
         Assert.False(ClusterConfigurationCodec.TryDecode(Convert.FromHexString(hex), out _));
     }

@@ -24,7 +24,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void Of_five_servers_three_are_needed()
+    public void A_commit_needs_three_of_five_servers()
     {
         var leader = Clusters.NewLeaderOfThree(new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4, 5) });
         leader.AnswerAppends(4);
@@ -50,7 +50,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void The_others_commit_an_entry_that_is_not_yet_on_the_leaders_own_disk()
+    public void Followers_can_commit_an_entry_before_the_leader_has_persisted_it()
     {
         var leader = Clusters.LeaderOfThree();
         leader.HoldsWrites = true;
@@ -65,7 +65,7 @@ public sealed class CommitmentTests
     /// While its disk works, a server applies only locally durable entries, so a checkpoint never runs ahead of the journal.
     /// </summary>
     [Fact]
-    public void A_committed_entry_is_applied_when_it_is_durable_here_too_unless_the_disk_is_full()
+    public void A_committed_entry_is_applied_only_once_locally_durable_unless_the_disk_is_full()
     {
         var leader = Clusters.LeaderOfThree();
         leader.HoldsWrites = true;
@@ -144,7 +144,7 @@ public sealed class CommitmentTests
 
     /// <summary>A heartbeat must not make a follower commit what it does not share with the leader.</summary>
     [Fact]
-    public void A_follower_is_told_of_no_commit_index_beyond_what_it_is_known_to_hold()
+    public void The_commit_index_sent_to_a_follower_never_exceeds_its_match_index()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").AnswerAppends(2).Forget().Tick(ServerUnderTest.Options.HeartbeatTicks);
@@ -158,7 +158,7 @@ public sealed class CommitmentTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public void A_follower_that_was_unreachable_is_told_the_whole_commit_index_or_none(bool hasMissedEntries, long expected)
+    public void A_follower_that_was_unreachable_gets_the_full_commit_index_or_zero(bool hasMissedEntries, long expected)
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.OnPeerUnreachable(new NodeId(3)));
@@ -174,7 +174,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void A_new_leader_tells_a_follower_of_no_commit_index_before_it_knows_its_log()
+    public void A_new_leader_sends_no_commit_index_before_it_knows_the_match_index()
     {
         var leader = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 1:b"));
         leader.Receive(2, new HeartbeatRequest(new Term(3), new LogIndex(2), 1, StateHashMark.None)).Elect();
@@ -202,7 +202,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void What_a_probe_does_not_prove_equal_is_not_committed()
+    public void A_probe_commits_no_entry_beyond_the_matched_prefix()
     {
         // The follower's second entry is not the leader's: an empty message after the first must not commit it.
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 2:x"));
@@ -214,7 +214,7 @@ public sealed class CommitmentTests
 
     /// <summary>§3.5: followers apply committed entries "in log order".</summary>
     [Fact]
-    public void A_follower_applies_what_is_committed_in_order()
+    public void A_follower_applies_committed_entries_in_order()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 2:b 3:c"));
         follower.Receive(
@@ -226,7 +226,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void A_late_message_does_not_take_the_commit_index_back()
+    public void A_delayed_message_does_not_lower_the_commit_index()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, "3:a 3:b"));
         follower.Receive(2, new CommitNotice(new Term(3), new LogIndex(2))).Receive(2, new CommitNotice(new Term(3), new LogIndex(1)));
@@ -235,7 +235,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void An_answer_that_comes_late_does_not_take_a_followers_progress_back()
+    public void A_delayed_response_does_not_lower_the_match_index()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").Receive(2, new AppendEntriesAccepted(new Term(1), new LogIndex(2)));
@@ -256,7 +256,7 @@ public sealed class CommitmentTests
 
     /// <summary>The state machine may be slow: only so many bytes are handed to it at a time.</summary>
     [Fact]
-    public void What_is_committed_waits_in_the_log_while_the_state_machine_has_enough_to_do()
+    public void Committed_entries_wait_in_the_log_while_the_apply_backlog_is_full()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUnappliedBytes = 20 });
         leader.Machine.HoldsApplying = true;

@@ -16,7 +16,7 @@ public sealed class CompetingPreCandidatesTests
     [Theory]
     [InlineData(2, 3, RoleKind.Follower)]
     [InlineData(2, 1, RoleKind.PreCandidate)]
-    public void Of_two_with_equal_logs_the_one_with_the_lower_id_gives_way(int self, int other, RoleKind expected)
+    public void With_equal_logs_the_pre_candidate_with_the_lower_id_yields(int self, int other, RoleKind expected)
     {
         var server = Asking(self);
         server.Receive(other, new PreVoteRequest(Four, Last));
@@ -26,7 +26,7 @@ public sealed class CompetingPreCandidatesTests
     }
 
     [Fact]
-    public void The_one_that_gave_way_votes_for_the_other()
+    public void A_pre_candidate_that_yielded_votes_for_its_rival()
     {
         var server = Asking(2).Receive(3, new PreVoteRequest(Four, Last)).Receive(3, new PreVoteResponse(Four, Granted: true));
         server.Receive(3, new VoteRequest(Four, Last, LeadershipTransfer: false));
@@ -35,7 +35,7 @@ public sealed class CompetingPreCandidatesTests
     }
 
     [Fact]
-    public void One_that_is_behind_gives_way_whatever_its_id()
+    public void A_pre_candidate_with_an_older_log_yields_regardless_of_its_id()
     {
         var server = Asking(2).Receive(1, new PreVoteRequest(Four, new EntryId(new LogIndex(2), new Term(2))));
 
@@ -43,7 +43,7 @@ public sealed class CompetingPreCandidatesTests
     }
 
     [Fact]
-    public void Nobody_gives_way_to_one_that_is_behind()
+    public void A_pre_candidate_does_not_yield_to_a_rival_with_an_older_log()
     {
         var server = Asking(2).Receive(3, new PreVoteRequest(Four, EntryId.Zero));
 

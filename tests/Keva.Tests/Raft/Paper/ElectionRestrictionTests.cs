@@ -39,7 +39,10 @@ public sealed class ElectionRestrictionTests
     [InlineData(9, 2, false)]
     [InlineData(7, 3, true)]
     [InlineData(1, 4, true)]
-    public void A_server_that_has_deleted_its_log_votes_only_for_who_has_all_of_it(long lastIndex, long lastTerm, bool granted)
+    public void A_server_that_deleted_its_log_votes_only_for_candidates_at_least_as_up_to_date_as_that_log(
+        long lastIndex,
+        long lastTerm,
+        bool granted)
     {
         var log = new RaftLog(EntryId.Zero, [], LogIndex.Zero) { Forgotten = new EntryId(new LogIndex(7), new Term(3)) };
         var core = new RaftCore(
@@ -77,7 +80,7 @@ public sealed class ElectionRestrictionTests
 
     /// <summary>The last entry counts even when the log before it was trimmed.</summary>
     [Fact]
-    public void A_trimmed_log_is_as_up_to_date_as_it_was()
+    public void A_server_with_a_compacted_log_compares_candidates_with_its_snapshot()
     {
         var server = new ServerUnderTest(1);
         foreach (var number in Enumerable.Range(0, 2))

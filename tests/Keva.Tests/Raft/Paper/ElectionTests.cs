@@ -25,7 +25,7 @@ public sealed class ElectionTests
     /// candidate: convert to candidate" (after pre-vote, §9.6).
     /// </summary>
     [Fact]
-    public void A_follower_that_hears_nothing_for_an_election_time_out_stands()
+    public void A_follower_campaigns_after_an_election_timeout()
     {
         var server = new ServerUnderTest(1).Tick(ServerUnderTest.Options.ElectionTicks - 1);
         Assert.Empty(server.Sent);
@@ -39,7 +39,7 @@ public sealed class ElectionTests
     [InlineData("append")]
     [InlineData("commit notice")]
     [InlineData("snapshot")]
-    public void A_follower_that_hears_from_its_leader_does_not_stand(string what)
+    public void A_follower_with_a_live_leader_does_not_campaign(string what)
     {
         var server = new ServerUnderTest(1);
         for (var i = 0; i < 10; i++)
@@ -60,7 +60,7 @@ public sealed class ElectionTests
 
     /// <summary>Figure 3.1: granting a vote restarts the election timer.</summary>
     [Fact]
-    public void A_follower_that_grants_a_vote_waits_anew()
+    public void Granting_a_vote_resets_the_election_timer()
     {
         var server = new ServerUnderTest(1).Tick(ServerUnderTest.Options.ElectionTicks - 1);
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
@@ -73,7 +73,7 @@ public sealed class ElectionTests
 
     /// <summary>§3.4: time-outs "are chosen randomly from a fixed interval", so that split votes are rare and soon resolved.</summary>
     [Fact]
-    public void Election_time_outs_are_spread_over_the_whole_interval()
+    public void Election_timeouts_are_spread_over_the_whole_interval()
     {
         var waits = new SortedSet<int>();
         for (var seed = 0; seed < 200; seed++)
@@ -115,7 +115,7 @@ public sealed class ElectionTests
 
     /// <summary>§3.4, figure 3.1: term and vote are on stable storage before anyone is asked.</summary>
     [Fact]
-    public void A_candidate_asks_nobody_before_its_own_vote_is_durable()
+    public void A_candidate_requests_votes_only_after_its_own_vote_is_durable()
     {
         var server = new ServerUnderTest(1) { HoldsWrites = true };
         server.Stand();
@@ -184,7 +184,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_candidate_that_a_majority_refuses_follows_again()
+    public void A_candidate_rejected_by_a_majority_becomes_a_follower()
     {
         var server = new ServerUnderTest(1).Stand();
         server.Receive(2, new VoteResponse(server.Term, Granted: false)).Receive(3, new VoteResponse(server.Term, Granted: false));
@@ -217,7 +217,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_server_answers_the_same_candidate_the_same_again()
+    public void A_server_grants_a_repeated_vote_request_from_the_same_candidate()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false)).Forget();
@@ -227,7 +227,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void In_a_later_term_a_server_has_a_vote_again()
+    public void A_server_may_vote_again_in_a_higher_term()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false)).Forget();
@@ -238,7 +238,7 @@ public sealed class ElectionTests
 
     /// <summary>Figure 3.1: "Persistent state … updated on stable storage before responding to RPCs".</summary>
     [Fact]
-    public void A_vote_leaves_only_when_it_is_durable()
+    public void A_vote_is_sent_only_once_it_is_durable()
     {
         var server = new ServerUnderTest(1) { HoldsWrites = true };
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
@@ -263,7 +263,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_vote_that_was_not_durable_was_not_given()
+    public void A_restart_forgets_an_unpersisted_vote()
     {
         var server = new ServerUnderTest(1) { HoldsWrites = true };
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false)).Restart();
@@ -292,7 +292,7 @@ public sealed class ElectionTests
     [InlineData("heartbeat response")]
     [InlineData("refused pre-vote")]
     [InlineData("heartbeat")]
-    public void Whoever_sees_a_later_term_follows_in_it(string what)
+    public void A_leader_becomes_a_follower_when_it_sees_a_higher_term(string what)
     {
         var leader = Clusters.LeaderOfThree();
         RaftMessage message = what switch
@@ -317,7 +317,7 @@ public sealed class ElectionTests
     [InlineData("append")]
     [InlineData("heartbeat")]
     [InlineData("snapshot")]
-    public void A_deposed_leader_learns_so_from_the_answer(string what)
+    public void A_server_answers_a_stale_leader_with_the_current_term(string what)
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(4, "1:a"));
         RaftMessage message = what switch
@@ -338,7 +338,7 @@ public sealed class ElectionTests
     /// returns to follower state".
     /// </summary>
     [Fact]
-    public void A_candidate_gives_way_to_the_leader_of_its_term()
+    public void A_candidate_follows_a_leader_of_the_same_term()
     {
         var server = new ServerUnderTest(1).Stand();
         server.Receive(2, new HeartbeatRequest(server.Term, LogIndex.Zero, 1, StateHashMark.None));
@@ -347,7 +347,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_candidate_takes_no_notice_of_a_leader_of_an_earlier_term()
+    public void A_candidate_ignores_a_leader_of_an_earlier_term()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Stand();
         server.Receive(2, new HeartbeatRequest(Three, LogIndex.Zero, 1, StateHashMark.None));
@@ -357,7 +357,7 @@ public sealed class ElectionTests
 
     /// <summary>§3.4: after a split vote "each candidate will time out and start a new election".</summary>
     [Fact]
-    public void After_a_split_vote_a_candidate_stands_again_in_a_later_term()
+    public void After_a_split_vote_a_candidate_campaigns_for_a_higher_term()
     {
         var server = new ServerUnderTest(1, new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4) }).Stand();
         server.Receive(2, new VoteResponse(server.Term, Granted: true)).Receive(3, new VoteResponse(server.Term, Granted: false)).Forget();
@@ -369,7 +369,7 @@ public sealed class ElectionTests
 
     /// <summary>§3.4: a new leader "sends heartbeat messages to all of the other servers to establish its authority".</summary>
     [Fact]
-    public void A_new_leader_announces_itself_at_once_and_goes_on_doing_so()
+    public void A_new_leader_sends_heartbeats_at_once_and_then_periodically()
     {
         var leader = Clusters.NewLeaderOfThree();
         Assert.NotNull(leader.TheOne<HeartbeatRequest>(to: 2));
@@ -402,7 +402,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_server_that_cannot_stand_forgets_a_leader_that_it_no_longer_hears_from()
+    public void A_server_that_cannot_campaign_still_forgets_a_silent_leader()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.OnJournalStalled()).Tick(2 * ServerUnderTest.Options.ElectionTicks).Propose("a");
@@ -413,7 +413,7 @@ public sealed class ElectionTests
 
     /// <summary>§4.2.1: learners do not vote and do not start elections.</summary>
     [Fact]
-    public void A_learner_neither_stands_nor_counts()
+    public void A_learner_never_campaigns_and_its_vote_does_not_count()
     {
         var members = Enumerable.Range(1, 3)
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();

@@ -9,7 +9,7 @@ namespace Keva.Tests.Raft.Paper;
 public sealed class LeadershipTransferTests
 {
     [Fact]
-    public void A_target_that_has_every_entry_is_told_to_stand_at_once()
+    public void An_up_to_date_target_gets_TimeoutNow_at_once()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.Core.TransferLeadership(ServerUnderTest.Node(3)));
@@ -20,7 +20,9 @@ public sealed class LeadershipTransferTests
     [Theory]
     [InlineData(true, 3)]
     [InlineData(false, 2)]
-    public void The_last_choice_takes_over_only_if_no_other_follower_has_answered_in_this_term(bool hasOtherAnswered, int successor)
+    public void The_least_preferred_successor_is_chosen_only_if_no_other_follower_has_answered_in_this_term(
+        bool hasOtherAnswered,
+        int successor)
     {
         var leader = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         leader.LastChoice = ServerUnderTest.Node(2);
@@ -49,7 +51,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_target_that_is_told_to_stand_does_so_without_waiting_and_without_asking_first()
+    public void TimeoutNow_starts_an_election_without_a_pre_vote()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Receive(2, new TimeoutNow(new Term(1)));
@@ -60,7 +62,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_server_that_hears_from_the_leader_votes_all_the_same_when_leadership_is_handed_over()
+    public void A_vote_request_for_a_transfer_overrides_leader_stickiness()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Receive(3, new VoteRequest(new Term(2), EntryId.Zero, LeadershipTransfer: true));
@@ -69,7 +71,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_transfer_that_does_not_succeed_in_an_election_time_out_is_given_up()
+    public void A_transfer_is_aborted_after_an_election_timeout()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.Core.TransferLeadership(ServerUnderTest.Node(3))).Propose("a");
@@ -100,7 +102,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void Without_a_named_target_the_follower_that_is_furthest_is_chosen()
+    public void A_transfer_without_a_target_chooses_the_most_up_to_date_follower()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").AnswerAppends(3).Do(driver => driver.Core.TransferLeadership(null));
@@ -130,7 +132,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_is_full_leads_on_when_nobody_could_win_without_its_vote()
+    public void A_leader_with_a_full_disk_stays_leader_if_no_follower_can_win_without_its_vote()
     {
         // As leader, the server still serves reads. If it stepped down, it could not even vote.
         var leader = Clusters.LeaderOfThree();
@@ -154,7 +156,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_server_whose_disk_is_full_does_not_stand_not_even_when_told_to()
+    public void A_server_with_a_full_disk_does_not_campaign_even_on_TimeoutNow()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Do(driver => driver.OnJournalStalled());
@@ -165,7 +167,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_server_whose_disk_has_room_again_stands()
+    public void A_server_campaigns_again_once_its_disk_has_space()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Do(driver => driver.OnJournalStalled()).Tick(50);
@@ -175,7 +177,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_leader_whose_checkpoint_is_damaged_hands_over_to_one_that_can_help_followers_that_are_far_behind()
+    public void A_leader_with_a_damaged_checkpoint_transfers_leadership()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.OnSnapshotFailed(ServerUnderTest.Node(2))).Tick();
@@ -195,7 +197,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_leader_that_finds_no_successor_looks_again_soon_whenever_its_disk_filled_up()
+    public void A_leader_with_a_full_disk_finds_a_successor_within_three_ticks()
     {
         for (var phase = 0; phase < ServerUnderTest.Options.ElectionTicks; phase++)
         {
@@ -216,7 +218,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_leader_asks_its_successor_with_each_heartbeat_until_it_gives_up()
+    public void A_leader_repeats_TimeoutNow_with_each_heartbeat_until_the_transfer_times_out()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.Core.TransferLeadership(ServerUnderTest.Node(2)));
@@ -232,7 +234,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_server_that_stops_hands_over_as_soon_as_there_is_somebody_to_hand_over_to()
+    public void A_stopping_leader_transfers_leadership_as_soon_as_a_follower_answers()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Tick(ServerUnderTest.Options.ElectionTicks + 1).Do(driver => driver.BeginStop());

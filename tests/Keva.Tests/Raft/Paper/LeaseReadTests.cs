@@ -18,7 +18,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_lease_ends_before_those_who_back_it_may_elect_another()
+    public void A_lease_expires_before_the_followers_can_elect_another_leader()
     {
         var leader = LeaderWithLease();
         leader.Tick((int)(0.8 * (ServerUnderTest.Options.ElectionTicks - 1)) + 1).Read(lease: true);
@@ -43,7 +43,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_lease_lasts_no_longer_than_the_most_impatient_of_those_who_back_it_waits_for_a_leader()
+    public void A_lease_is_limited_by_the_shortest_lease_time_in_its_quorum()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Tick(2);
@@ -59,7 +59,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_follower_says_how_long_it_backs_a_lease()
+    public void A_heartbeat_response_carries_the_lease_time_of_the_follower()
     {
         var follower = new ServerUnderTest(
             1, new ServerSetup { Options = ServerUnderTest.Options with { ElectionTicks = 21, LeaseFraction = 0.5 } });
@@ -96,7 +96,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_leader_that_told_another_to_stand_has_no_lease_any_more_not_even_when_the_transfer_failed()
+    public void A_leader_serves_no_lease_read_after_TimeoutNow_even_if_the_transfer_fails()
     {
         // The target may be slow. Whenever the message arrives, the target starts an election without waiting for this leader's lease to
         // expire.
@@ -114,7 +114,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_server_that_has_just_started_votes_for_nobody_while_a_lease_that_it_may_have_backed_can_last()
+    public void A_restarted_server_grants_no_vote_for_one_election_timeout()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3));
         server.Receive(2, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: false));
@@ -128,7 +128,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_server_that_was_restarted_with_a_shorter_election_timeout_backs_the_lease_that_it_backed_before()
+    public void A_restarted_server_withholds_its_vote_for_its_former_longer_election_timeout()
     {
         const int Former = 50;
         var options = ServerUnderTest.Options with { FormerElectionTicks = Former };
@@ -142,7 +142,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_server_that_was_never_at_work_votes_at_once()
+    public void A_server_on_its_first_start_votes_at_once()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, new VoteRequest(new Term(1), EntryId.Zero, LeadershipTransfer: false));
@@ -151,7 +151,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_server_that_learns_of_a_later_term_still_backs_the_leader_that_it_heard_from()
+    public void A_follower_honours_the_lease_of_its_leader_even_after_it_sees_a_higher_term()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Receive(3, new ForwardRefused(new Term(4), new Term(4), [], ProposalRefusal.NotLeader));

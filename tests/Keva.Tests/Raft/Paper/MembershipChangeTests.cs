@@ -29,7 +29,7 @@ public sealed class MembershipChangeTests
     }
 
     [Fact]
-    public void The_first_configuration_is_written_into_the_log_once_when_that_is_asked_for()
+    public void The_initial_configuration_is_appended_once_on_request()
     {
         var leader = Clusters.LeaderOfThree();
         var first = leader.Core.Configuration;
@@ -60,7 +60,7 @@ public sealed class MembershipChangeTests
 
     /// <summary>§4.1: "A server always uses the latest configuration in its log, regardless of whether the entry is committed".</summary>
     [Fact]
-    public void A_follower_uses_a_configuration_as_soon_as_it_is_in_its_log_and_the_one_before_when_it_is_removed()
+    public void A_follower_uses_an_appended_configuration_at_once_and_reverts_it_on_truncation()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1, "1:a"));
         var larger = ServerUnderTest.Voters(1, 2, 3, 4);
@@ -108,7 +108,7 @@ public sealed class MembershipChangeTests
 
     /// <summary>§4.3: "Once C_old,new has been committed … the leader can create a log entry describing C_new".</summary>
     [Fact]
-    public void The_new_configuration_alone_commits_itself()
+    public void Only_the_new_voters_commit_the_final_configuration()
     {
         var leader = LeaderWithLearners(4, 5);
         Change(leader, new ConfigurationChange([], [Node(4), Node(5)], [Node(2), Node(3)]));
@@ -205,7 +205,7 @@ public sealed class MembershipChangeTests
     /// §4.2.2: the other servers should not have to wait for an election time-out. Under load, no follower is ever fully caught up.
     /// </summary>
     [Fact]
-    public void A_leader_that_is_removed_under_load_asks_another_to_stand_all_the_same()
+    public void A_leader_that_is_removed_under_load_still_sends_TimeoutNow()
     {
         var leader = Clusters.LeaderOfThree();
         Change(leader, ConfigurationChange.ToRemove(Node(1)));
@@ -222,7 +222,7 @@ public sealed class MembershipChangeTests
 
     /// <summary>§4.2.2: a server that does not learn of its removal would disrupt the cluster.</summary>
     [Fact]
-    public void A_removed_member_is_told_and_then_left_alone()
+    public void A_removed_member_gets_the_commit_of_its_removal_and_no_further_messages()
     {
         var leader = Clusters.LeaderOfThree();
         Change(leader, ConfigurationChange.ToRemove(Node(3)));
@@ -237,7 +237,7 @@ public sealed class MembershipChangeTests
     }
 
     [Fact]
-    public void A_removed_member_that_never_answers_is_given_up()
+    public void A_leader_stops_contacting_a_removed_member_that_never_answers()
     {
         var leader = Clusters.LeaderOfThree();
         Change(leader, ConfigurationChange.ToRemove(Node(3)));
@@ -258,7 +258,7 @@ public sealed class MembershipChangeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Who_is_no_voter_never_stands(bool isLearner)
+    public void A_non_voter_never_campaigns(bool isLearner)
     {
         var server = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         RaftMember[] members = isLearner ? [MemberOf(1), MemberOf(2), MemberOf(3)] : [MemberOf(2), MemberOf(3)];
@@ -273,7 +273,7 @@ public sealed class MembershipChangeTests
     /// be needed until the C_new entry is committed. It does not count its own vote".
     /// </summary>
     [Fact]
-    public void Who_is_being_removed_stands_until_that_is_committed_and_does_not_count_its_own_vote()
+    public void A_server_whose_removal_is_uncommitted_campaigns_without_counting_its_own_vote()
     {
         var server = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         server.Receive(2, AppendOf(1, EntryId.Zero, ServerUnderTest.Voters(2, 3))).Tick(20);
@@ -285,7 +285,7 @@ public sealed class MembershipChangeTests
     }
 
     [Fact]
-    public void Other_addresses_need_no_joint_configuration()
+    public void An_address_change_needs_no_joint_configuration()
     {
         var leader = Clusters.LeaderOfThree();
         Change(leader, ConfigurationChange.ToPut(MemberOf(2) with { PeerAddress = "elsewhere:1" }));
@@ -295,7 +295,7 @@ public sealed class MembershipChangeTests
     }
 
     [Fact]
-    public void A_change_that_makes_no_sense_is_refused_with_the_reason()
+    public void An_invalid_change_is_refused_with_the_reason()
     {
         var leader = Clusters.LeaderOfThree();
         AssertInvalid(ConfigurationChange.ToRemove(Node(9)), "is not a member");
@@ -323,13 +323,13 @@ public sealed class MembershipChangeTests
     }
 
     [Fact]
-    public void A_change_is_refused_by_who_does_not_lead() =>
+    public void A_follower_refuses_a_configuration_change() =>
         Assert.Equal(
             ConfigurationRefusal.NotLeader, Change(Clusters.FollowerOf2(ServerSetup.InTerm(1)), ConfigurationChange.ToRemove(Node(3))));
 
     /// <summary>A trim keeps the configuration that was in force at the new start of the log.</summary>
     [Fact]
-    public void The_configuration_outlives_the_entry_that_brought_it()
+    public void The_configuration_survives_log_compaction_and_a_restart()
     {
         var leader = Clusters.LeaderOfThree(
             ServerUnderTest.Options with { RetainedLogEntries = 0, RetainedLogBytes = 0, RetainedLogBytesForFollowers = 0 });

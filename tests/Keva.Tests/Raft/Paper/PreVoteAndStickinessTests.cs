@@ -16,7 +16,7 @@ public sealed class PreVoteAndStickinessTests
     /// the candidate their votes".
     /// </summary>
     [Fact]
-    public void A_server_asks_before_it_raises_its_term()
+    public void A_server_requests_pre_votes_before_it_raises_its_term()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a"));
         server.Tick(ServerUnderTest.Options.ElectionTicks);
@@ -27,7 +27,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void Without_a_majority_it_goes_on_asking_in_the_same_term()
+    public void A_pre_candidate_without_a_majority_retries_in_the_same_term()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Tick(100);
 
@@ -36,7 +36,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void With_a_majority_it_stands()
+    public void A_majority_of_pre_votes_starts_an_election()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Tick(ServerUnderTest.Options.ElectionTicks);
         server.Receive(2, new PreVoteResponse(Four, Granted: true));
@@ -45,7 +45,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void An_answer_to_a_question_of_an_earlier_term_does_not_count()
+    public void A_pre_vote_for_an_earlier_term_is_ignored()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Tick(ServerUnderTest.Options.ElectionTicks);
         server.Receive(2, new PreVoteResponse(Three, Granted: true));
@@ -54,7 +54,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void A_refusal_of_a_server_in_a_later_term_brings_that_term()
+    public void A_pre_candidate_adopts_the_higher_term_of_a_rejection()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Tick(ServerUnderTest.Options.ElectionTicks);
         server.Receive(2, new PreVoteResponse(new Term(9), Granted: false));
@@ -63,7 +63,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void Being_asked_changes_nobodys_term_or_vote()
+    public void A_pre_vote_request_changes_neither_term_nor_vote()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Tick(ServerUnderTest.Options.ElectionTicks - 1);
         server.Receive(2, new PreVoteRequest(new Term(8), EntryId.Zero));
@@ -72,7 +72,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void A_pre_vote_may_be_given_to_several()
+    public void A_server_may_grant_pre_votes_to_several_candidates()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, new PreVoteRequest(Four, EntryId.Zero)).Receive(3, new PreVoteRequest(Four, EntryId.Zero));
@@ -83,7 +83,7 @@ public sealed class PreVoteAndStickinessTests
 
     /// <summary>§9.6: with pre-vote a server that was cut off comes back without deposing anyone.</summary>
     [Fact]
-    public void A_server_that_hears_from_a_leader_encourages_nobody()
+    public void A_follower_with_a_live_leader_rejects_pre_votes()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Receive(3, new PreVoteRequest(Four, new EntryId(new LogIndex(9), Three)));
@@ -106,7 +106,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void Once_the_leader_is_silent_for_an_election_time_out_candidates_are_heard()
+    public void A_follower_grants_votes_after_an_election_timeout_without_a_leader()
     {
         var follower = Clusters.FollowerOf2(new ServerSetup { HardState = new HardState(Three, NodeId.None), ElectionDelay = 9 });
         follower.Tick(ServerUnderTest.Options.ElectionTicks);
@@ -130,7 +130,7 @@ public sealed class PreVoteAndStickinessTests
     /// A server with a later term that wins no election must not be shut out for ever. Its answer raises the leader's term.
     /// </summary>
     [Fact]
-    public void A_server_in_a_later_term_lets_the_leader_know()
+    public void A_heartbeat_response_with_a_higher_term_deposes_the_leader()
     {
         var stranded = new ServerUnderTest(3, ServerSetup.InTerm(7));
         var leader = Clusters.LeaderOfThree();
@@ -156,7 +156,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void A_leader_that_hears_from_a_quorum_stays()
+    public void A_leader_that_hears_from_a_quorum_stays_leader()
     {
         var leader = Clusters.LeaderOfThree();
         for (var i = 0; i < 10; i++)
@@ -168,7 +168,7 @@ public sealed class PreVoteAndStickinessTests
     }
 
     [Fact]
-    public void Learners_do_not_keep_a_leader_in_office()
+    public void Learners_do_not_count_in_the_quorum_check()
     {
         var members = Enumerable.Range(1, 4)
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();
@@ -205,7 +205,7 @@ public sealed class PreVoteAndStickinessTests
 
     /// <summary>A cluster that was just formed need not wait.</summary>
     [Fact]
-    public void A_server_that_is_told_to_campaign_stands_at_once_unless_it_knows_a_leader()
+    public void Campaign_starts_a_pre_vote_at_once_unless_a_leader_is_known()
     {
         var server = new ServerUnderTest(1).Do(driver => driver.Core.Campaign());
         Assert.Equal(RoleKind.PreCandidate, server.Core.Role);

@@ -12,7 +12,7 @@ public sealed class QuietLeaderTests
     private static readonly RaftOptions Patient = ServerUnderTest.Options with { ElectionTicks = 40, HeartbeatTicks = 4 };
 
     [Fact]
-    public void Followers_that_have_all_there_is_hear_of_it_twice_in_a_lease()
+    public void An_idle_leader_sends_two_heartbeats_per_lease()
     {
         var leader = QuietLeader();
 
@@ -20,7 +20,7 @@ public sealed class QuietLeaderTests
     }
 
     [Fact]
-    public void It_sleeps_until_the_next_heartbeat()
+    public void An_idle_leader_sleeps_until_the_next_heartbeat()
     {
         var leader = QuietLeader();
 
@@ -31,7 +31,7 @@ public sealed class QuietLeaderTests
     [InlineData(0)]
     [InlineData(4)]
     [InlineData(13)]
-    public void Leaders_of_several_groups_on_a_node_can_beat_at_the_same_moments(int ticksBetweenTheirBeginnings)
+    public void Leaders_of_several_groups_can_align_their_heartbeats(int ticksBetweenTheirBeginnings)
     {
         var leader = QuietLeader(Patient with { SharesHeartbeats = true });
         leader.Tick(ticksBetweenTheirBeginnings);
@@ -43,7 +43,7 @@ public sealed class QuietLeaderTests
     }
 
     [Fact]
-    public void A_follower_with_less_patience_hears_it_more_often()
+    public void A_shorter_follower_lease_makes_heartbeats_more_frequent()
     {
         var leader = QuietLeader();
         leader.Tick(QuietInterval);
@@ -53,7 +53,7 @@ public sealed class QuietLeaderTests
     }
 
     [Fact]
-    public void An_answer_that_is_missing_is_asked_for_at_the_usual_pace()
+    public void An_unanswered_heartbeat_restores_the_normal_interval()
     {
         var leader = QuietLeader();
         leader.Tick(QuietInterval).Forget().Tick(QuietInterval).Forget();
@@ -64,7 +64,7 @@ public sealed class QuietLeaderTests
     }
 
     [Fact]
-    public void A_read_or_an_entry_is_not_held_up()
+    public void The_idle_interval_delays_neither_reads_nor_writes()
     {
         var leader = QuietLeader();
         leader.Forget().Read();
@@ -77,7 +77,7 @@ public sealed class QuietLeaderTests
     }
 
     [Fact]
-    public void Whose_disk_takes_no_writes_is_asked_at_the_usual_pace()
+    public void A_follower_that_cannot_persist_gets_heartbeats_at_the_normal_interval()
     {
         var leader = QuietLeader();
         leader.Tick(QuietInterval);
@@ -87,7 +87,7 @@ public sealed class QuietLeaderTests
     }
 
     [Fact]
-    public void At_any_time_it_knows_to_whom_it_could_hand_over()
+    public void Followers_of_an_idle_leader_stay_active_and_eligible_for_a_transfer()
     {
         var leader = QuietLeader();
         for (var tick = 0; tick < 3 * Patient.ElectionTicks; tick++)
@@ -101,7 +101,7 @@ public sealed class QuietLeaderTests
     }
 
     [Fact]
-    public void Who_has_not_answered_for_an_election_time_out_is_no_successor()
+    public void A_follower_becomes_inactive_after_an_election_timeout_of_silence()
     {
         var leader = QuietLeader();
         for (var tick = 0; tick < Patient.ElectionTicks; tick++)

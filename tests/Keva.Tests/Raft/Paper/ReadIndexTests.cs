@@ -74,7 +74,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_asks_as_many_as_a_majority_needs_and_of_those_who_answered_last()
+    public void A_read_sends_heartbeats_only_to_the_quorum_that_answered_last()
     {
         var leader = Clusters.NewLeaderOfThree(new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4, 5) });
         leader.AnswerAppends(2).AnswerAppends(3).Tick(ServerUnderTest.Options.HeartbeatTicks).AnswerHeartbeats(3).AnswerHeartbeats(5);
@@ -84,7 +84,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_whose_question_is_not_answered_asks_everybody_at_the_next_tick()
+    public void An_unconfirmed_read_sends_heartbeats_to_all_followers_at_the_next_tick()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Tick(ServerUnderTest.Options.HeartbeatTicks).AnswerHeartbeats(2);
@@ -96,7 +96,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void Reads_without_an_end_keep_no_follower_from_hearing_of_its_leader()
+    public void Continuous_reads_starve_no_follower_of_heartbeats()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Forget();
@@ -111,7 +111,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_follower_whose_disk_is_full_confirms_a_read_all_the_same()
+    public void A_follower_whose_disk_is_full_confirms_a_read()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Read();
@@ -122,7 +122,7 @@ public sealed class ReadIndexTests
 
     /// <summary>§6.4: "the leader can use a single round of heartbeat messages for any number of read-only queries".</summary>
     [Fact]
-    public void Reads_that_arrive_while_rounds_are_under_way_share_the_next()
+    public void Reads_that_arrive_during_pending_rounds_share_the_next_round()
     {
         var leader = Clusters.LeaderOfThree();
         for (var i = 0; i < 10; i++)
@@ -172,7 +172,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_follower_that_is_a_quorum_with_the_leader_confirms_its_read_by_asking()
+    public void A_read_index_request_is_confirmed_at_once_if_its_sender_and_the_leader_form_a_quorum()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Receive(2, new ReadIndexRequest(new Term(1), 42));
@@ -181,7 +181,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_question_confirms_nothing_before_the_leader_has_committed_in_its_term()
+    public void A_read_index_request_waits_until_the_leader_has_committed_in_its_term()
     {
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(3, "1:a"));
         leader.Receive(2, new ReadIndexRequest(leader.Term, 42));
@@ -192,7 +192,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void The_question_of_a_learner_confirms_nothing()
+    public void A_read_index_request_from_a_learner_does_not_count_towards_the_quorum()
     {
         var configuration = ClusterConfiguration.Create(
             Enumerable.Range(1, 4).Select(number => new RaftMember(ServerUnderTest.Node(number), "", "", "")),
@@ -207,7 +207,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void Who_does_not_lead_confirms_nothing()
+    public void A_follower_refuses_read_index_requests()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Receive(3, new ReadIndexRequest(new Term(3), 42)).Receive(3, new ReadIndexRequest(new Term(2), 43));
@@ -232,7 +232,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_outlives_its_leader_and_is_asked_of_the_next()
+    public void A_pending_read_is_resent_to_the_new_leader()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Read();
@@ -242,7 +242,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_that_no_leader_could_be_asked_for_is_confirmed_by_this_server_once_it_leads()
+    public void A_server_confirms_its_pending_read_once_it_becomes_leader()
     {
         var server = new ServerUnderTest(1);
         server.Read();
@@ -283,7 +283,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_that_nobody_confirms_is_forgotten_after_a_while()
+    public void An_unconfirmed_read_is_dropped_after_the_read_timeout()
     {
         var server = new ServerUnderTest(1, new ServerSetup { Options = ServerUnderTest.Options with { ReadTimeoutTicks = 5 } });
         server.Read();
@@ -297,7 +297,7 @@ public sealed class ReadIndexTests
     /// A restarted server numbers its reads from the start again. The leader's late answers must not confirm the new reads.
     /// </summary>
     [Fact]
-    public void An_answer_to_what_was_asked_before_a_restart_confirms_no_later_read()
+    public void A_response_from_before_a_restart_confirms_no_later_read()
     {
         var before = CoreOf(seed: 1);
         before.RequestRead(1, lease: false);

@@ -9,7 +9,7 @@ namespace Keva.Tests.Raft.Paper;
 public sealed class ReplicationLivenessTests
 {
     [Fact]
-    public void A_window_full_of_lost_messages_is_found_out_by_the_next_heartbeat()
+    public void A_heartbeat_response_recovers_from_a_full_window_of_lost_messages()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxInflightAppends = 2 });
         leader.Propose("a").Propose("b").Propose("c");
@@ -27,7 +27,7 @@ public sealed class ReplicationLivenessTests
     }
 
     [Fact]
-    public void A_last_message_that_was_lost_is_found_out_by_the_next_heartbeat()
+    public void A_heartbeat_response_triggers_a_probe_for_a_lost_last_message()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").Forget().AnswerHeartbeats(from: 2);
@@ -48,7 +48,7 @@ public sealed class ReplicationLivenessTests
     }
 
     [Fact]
-    public void A_follower_that_has_everything_is_asked_nothing()
+    public void An_up_to_date_follower_gets_no_AppendEntries()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Forget().Tick(2).AnswerHeartbeats(from: 2);

@@ -43,7 +43,7 @@ public sealed class ReplicationTests
 
     /// <summary>§10.2.1: followers pipeline; the leader need not wait for the answer to one message before it sends the next.</summary>
     [Fact]
-    public void Entries_are_sent_ahead_of_the_answers_as_far_as_the_window_goes()
+    public void A_leader_pipelines_entries_up_to_the_inflight_limit()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxInflightAppends = 3 });
         leader.Propose("a").Propose("b").Propose("c").Propose("d");
@@ -63,7 +63,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void What_is_proposed_together_travels_together_up_to_the_limit_of_a_message()
+    public void Proposals_are_batched_up_to_the_message_size_limit()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxAppendBytes = 30 });
         leader.Propose("a", "b", "c");
@@ -73,7 +73,7 @@ public sealed class ReplicationTests
 
     /// <summary>Figure 3.1: nextIndex is "initialized to leader last log index + 1".</summary>
     [Fact]
-    public void A_new_leader_first_tries_the_end_of_its_log()
+    public void A_new_leader_first_probes_at_the_end_of_its_log()
     {
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(2, "1:a 2:b"));
 
@@ -87,7 +87,7 @@ public sealed class ReplicationTests
     [InlineData("1:a", 2, 1)]
     [InlineData("1:a 1:b", 2, 2)]
     [InlineData("", 1, 1)]
-    public void A_follower_without_the_previous_entry_refuses(string log, long previousIndex, long previousTerm)
+    public void A_follower_rejects_entries_if_it_lacks_the_previous_entry(string log, long previousIndex, long previousTerm)
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, log));
         follower.Receive(2, Append(previousIndex, previousTerm, "3:x"));
@@ -106,7 +106,12 @@ public sealed class ReplicationTests
     [InlineData("1:x 1:y", 0, 0, "2:a 2:b 2:c", "2:a 2:b 2:c")]
     [InlineData("1:a", 1, 1, "", "1:a")]
     [InlineData("1:a 2:b", 1, 1, "", "1:a 2:b")]
-    public void A_follower_makes_its_log_like_the_leaders(string log, long previousIndex, long previousTerm, string entries, string result)
+    public void A_follower_overwrites_conflicting_entries_and_appends_new_entries(
+        string log,
+        long previousIndex,
+        long previousTerm,
+        string entries,
+        string result)
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, log));
         follower.Receive(2, Append(previousIndex, previousTerm, entries));
@@ -120,7 +125,7 @@ public sealed class ReplicationTests
 
     /// <summary>§3.5: a delayed request must not shorten the log, because the later entries may have been acknowledged.</summary>
     [Fact]
-    public void A_late_message_of_the_same_leader_takes_nothing_away()
+    public void A_delayed_AppendEntries_does_not_truncate_the_log()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3));
         follower.Receive(2, Append(0, 0, "3:a")).Receive(2, Append(1, 3, "3:b 3:c")).Receive(2, Append(0, 0, "3:a"));
@@ -141,7 +146,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void Entries_that_came_again_are_not_acknowledged_before_the_first_write_of_them_is_durable()
+    public void Duplicate_entries_are_not_acknowledged_before_they_are_durable()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3)) { HoldsWrites = true };
         follower.Receive(2, Append(0, 0, "3:a")).Receive(2, Append(0, 0, "3:a")).Receive(2, Append(1, 3, ""));
@@ -152,7 +157,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void Acknowledgements_wait_each_for_its_own_write()
+    public void Each_acknowledgement_waits_for_its_own_write()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3)) { HoldsWrites = true };
         follower.Receive(2, Append(0, 0, "3:a")).Receive(2, Append(1, 3, "3:b"));
@@ -165,7 +170,7 @@ public sealed class ReplicationTests
 
     /// <summary>If entries are removed and appended again, only the later write makes them durable.</summary>
     [Fact]
-    public void An_entry_that_was_removed_while_its_write_was_under_way_is_not_durable_when_that_write_is()
+    public void The_write_of_a_truncated_entry_does_not_make_its_replacement_durable()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3)) { HoldsWrites = true };
         follower.Receive(2, Append(0, 0, "1:a 1:b"));
@@ -284,7 +289,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public void While_its_disk_is_full_a_follower_keeps_only_so_much_in_memory()
+    public void A_follower_with_a_full_disk_bounds_the_entries_in_memory()
     {
         var follower = new ServerUnderTest(1, new ServerSetup
         {

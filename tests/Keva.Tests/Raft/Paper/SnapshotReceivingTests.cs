@@ -11,7 +11,7 @@ public sealed class SnapshotReceivingTests
     private const string Five = "1:a 1:b 1:c 1:d 1:e";
 
     [Fact]
-    public void Each_piece_is_answered_with_the_number_of_the_next_once_it_is_kept()
+    public void A_follower_requests_the_next_chunk_only_after_storing_the_current_chunk()
     {
         var server = new ServerUnderTest(1);
         server.Machine.HoldsPieces = true;
@@ -25,7 +25,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void The_last_piece_puts_the_snapshot_in_place_and_resets_the_log()
+    public void The_last_chunk_installs_the_snapshot_and_resets_the_log()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(1, "1:x"));
         Deliver(server, Five);
@@ -66,7 +66,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void A_piece_that_came_twice_is_answered_with_what_is_wanted_next()
+    public void A_duplicate_chunk_is_answered_with_the_next_expected_chunk_number()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Piece(1, Five, 0)).Receive(2, Snapshots.Piece(1, Five, 1)).Forget();
@@ -76,7 +76,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void A_piece_out_of_the_middle_of_an_unknown_snapshot_is_answered_with_begin_again()
+    public void A_middle_chunk_of_an_unknown_snapshot_restarts_the_transfer()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Piece(1, Five, 1));
@@ -86,7 +86,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void A_newer_snapshot_takes_the_place_of_one_that_was_not_complete()
+    public void A_newer_snapshot_replaces_a_partial_snapshot()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Piece(1, Five, 0));
@@ -96,7 +96,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void The_same_snapshot_begun_anew_by_its_sender_is_taken_from_the_start()
+    public void A_follower_starts_over_when_the_leader_restarts_the_same_snapshot()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Piece(1, Five, 0)).Receive(2, Snapshots.Piece(1, Five, 1)).Forget();
@@ -107,7 +107,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void Pieces_of_the_same_snapshot_from_two_leaders_are_never_mixed()
+    public void Chunks_of_the_same_snapshot_from_two_leaders_are_never_mixed()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Piece(1, Five, 0, perPiece: 3)).Forget();
@@ -121,7 +121,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void A_snapshot_of_what_is_committed_here_is_not_taken_in()
+    public void A_snapshot_of_already_committed_entries_is_acknowledged_but_not_installed()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(1, Five));
         server.Receive(2, new HeartbeatRequest(new Term(1), new LogIndex(5), 1, StateHashMark.None)).Forget();
@@ -132,7 +132,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void What_follows_the_snapshots_last_entry_is_retained_if_the_log_holds_that_entry()
+    public void A_log_that_contains_the_last_entry_of_the_snapshot_keeps_its_later_entries()
     {
         // Figure 5.3, step 6. This server may have acknowledged entry 6, and a leader may have committed the entry on that basis.
         var server = new ServerUnderTest(1, ServerSetup.InTerm(1, Five + " 1:f"));
@@ -168,7 +168,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void A_snapshot_is_given_up_when_the_log_overtakes_it_while_its_last_piece_is_written()
+    public void A_snapshot_is_discarded_if_the_log_overtakes_it_during_the_last_chunk()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Piece(1, Five, 0)).Receive(2, Snapshots.Piece(1, Five, 1));
@@ -185,7 +185,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void What_was_taken_in_of_a_snapshot_is_given_up_when_another_leader_sends_the_entries_themselves()
+    public void A_partial_snapshot_is_discarded_when_a_new_leader_sends_the_entries()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Piece(1, Five, 0));
@@ -198,7 +198,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void Nothing_is_appended_while_a_snapshot_is_put_in_place()
+    public void A_follower_appends_no_entries_while_it_installs_a_snapshot()
     {
         var server = new ServerUnderTest(1);
         server.Machine.HoldsInstallation = true;
@@ -214,7 +214,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void A_server_that_puts_a_snapshot_in_place_does_not_stand_for_election()
+    public void A_server_does_not_campaign_while_it_installs_a_snapshot()
     {
         var server = new ServerUnderTest(1);
         server.Machine.HoldsInstallation = true;
@@ -225,7 +225,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void A_sender_that_asks_again_during_the_installation_learns_that_all_has_arrived()
+    public void A_chunk_resent_during_the_installation_is_acknowledged_as_received()
     {
         var server = new ServerUnderTest(1);
         server.Machine.HoldsInstallation = true;
@@ -238,7 +238,7 @@ public sealed class SnapshotReceivingTests
     }
 
     [Fact]
-    public void After_a_failed_installation_the_old_state_stands_and_the_snapshot_may_come_again()
+    public void A_failed_installation_keeps_the_old_log_and_can_be_retried()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(1, "1:a"));
         server.Machine.HoldsInstallation = true;

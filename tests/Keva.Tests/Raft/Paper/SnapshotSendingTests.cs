@@ -12,7 +12,7 @@ public sealed class SnapshotSendingTests
     private static readonly EntryId Snapshot = new(new LogIndex(5), new Term(1));
 
     [Fact]
-    public void A_follower_that_needs_trimmed_entries_gets_the_first_piece_of_a_snapshot()
+    public void A_follower_that_needs_trimmed_entries_gets_the_first_snapshot_chunk()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
 
@@ -22,7 +22,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void The_next_piece_is_sent_when_the_one_before_it_is_kept()
+    public void The_next_chunk_is_sent_when_the_previous_chunk_is_acknowledged()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         leader.Forget();
@@ -42,7 +42,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void Heartbeats_go_on_while_a_snapshot_is_sent()
+    public void Heartbeats_continue_during_a_snapshot_transfer()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         leader.Forget().Tick(2);
@@ -51,7 +51,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void After_the_snapshot_the_entries_behind_it_follow()
+    public void Replication_resumes_after_the_installed_snapshot()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         leader.Forget();
@@ -72,7 +72,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_piece_without_an_answer_is_sent_again()
+    public void An_unanswered_chunk_is_resent()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         leader.Forget().Tick(ServerUnderTest.Options.SnapshotRetryTicks);
@@ -81,7 +81,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_follower_that_lost_pieces_gets_them_again_from_where_it_says()
+    public void The_leader_resends_from_the_chunk_that_the_follower_requests()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         Answer(leader, next: 1);
@@ -93,7 +93,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_lost_connection_does_not_begin_the_snapshot_anew()
+    public void A_snapshot_transfer_resumes_after_a_lost_connection()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         Answer(leader, next: 1);
@@ -104,7 +104,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_follower_that_answers_of_an_earlier_transfer_gets_the_snapshot_from_the_start()
+    public void A_response_from_an_earlier_transfer_restarts_the_snapshot()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         Answer(leader, next: 1);
@@ -115,7 +115,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_transfer_without_progress_is_given_up_and_begun_anew_when_the_follower_gives_a_sign_of_life()
+    public void A_stalled_transfer_is_aborted_and_restarts_when_the_follower_answers_a_heartbeat()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         Answer(leader, next: 1);
@@ -130,7 +130,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_snapshot_that_opens_after_its_transfer_was_given_up_is_closed()
+    public void A_snapshot_that_opens_after_its_transfer_was_aborted_is_closed()
     {
         var follower = ServerUnderTest.Node(2);
         var leader = Snapshots.LeaderWithTrimmedLog();
@@ -143,7 +143,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_follower_that_has_all_pieces_and_is_long_at_work_is_not_given_up()
+    public void A_slow_installation_does_not_time_out_the_transfer()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         Answer(leader, next: 1);
@@ -166,7 +166,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_checkpoint_leaves_what_follows_a_snapshot_that_is_on_its_way()
+    public void A_checkpoint_keeps_the_entries_after_a_snapshot_in_flight()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         leader.Propose("f").Propose("g").AnswerAppends(3);
@@ -186,7 +186,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void Beyond_the_bound_the_log_is_trimmed_although_a_snapshot_is_on_its_way()
+    public void The_retention_limit_applies_even_during_a_snapshot_transfer()
     {
         var leader = Snapshots.LeaderWithTrimmedLog(ServerUnderTest.Options with { RetainedLogBytesForFollowers = 20 });
         leader.Propose("f").Propose("g").AnswerAppends(3);
@@ -196,7 +196,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void As_much_of_the_log_as_the_snapshot_is_large_is_kept_until_its_follower_is_at_the_end()
+    public void The_leader_retains_log_up_to_the_snapshot_size_until_the_follower_catches_up()
     {
         var leader = Snapshots.LeaderWithTrimmedLog(ServerUnderTest.Options with { RetainedLogBytesForFollowers = 0 });
         Answer(leader, next: 1);
@@ -220,7 +220,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_leader_that_is_deposed_gives_its_transfers_up()
+    public void A_deposed_leader_aborts_its_snapshot_transfers()
     {
         var leader = Snapshots.LeaderWithTrimmedLog();
         leader.Receive(3, new HeartbeatRequest(new Term(3), LogIndex.Zero, 1, StateHashMark.None)).Forget().Tick(6);
@@ -240,7 +240,7 @@ public sealed class SnapshotSendingTests
     }
 
     [Fact]
-    public void A_follower_that_is_behind_keeps_what_it_needs_in_the_log_up_to_the_bound()
+    public void The_leader_retains_entries_for_a_lagging_follower_up_to_the_limit()
     {
         var options = ServerUnderTest.Options with { RetainedLogEntries = 0 };
         var leader = Clusters.LeaderOfThree(options);

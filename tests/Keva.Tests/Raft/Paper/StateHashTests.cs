@@ -17,7 +17,7 @@ public sealed class StateHashTests
     }
 
     [Fact]
-    public void Equal_marks_and_marks_at_other_indexes_are_well()
+    public void A_follower_accepts_an_equal_hash_and_ignores_hashes_at_other_indexes()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Do(driver => driver.OnApplied(new LogIndex(8), new StateHashMark(new LogIndex(8), 123)));
@@ -27,7 +27,7 @@ public sealed class StateHashTests
     }
 
     [Fact]
-    public void A_follower_tells_how_far_it_has_applied_also_right_after_a_start()
+    public void A_follower_reports_its_applied_index_right_after_a_restart()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(1, "1:a 1:b"));
         server.Receive(2, new HeartbeatRequest(new Term(1), new LogIndex(2), 1, StateHashMark.None));

@@ -9,7 +9,7 @@ public sealed class PeerProgressTests
     private readonly PeerProgress progress = new(new LogIndex(11), ServerUnderTest.Options with { MaxInflightAppends = 2 });
 
     [Fact]
-    public void It_begins_with_one_probe_at_a_time()
+    public void Progress_starts_in_the_probe_state_with_one_message_in_flight()
     {
         Assert.Equal((ReplicationState.Probe, false), (progress.State, progress.IsPaused));
 
@@ -28,7 +28,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void A_match_opens_the_pipeline_behind_it()
+    public void An_accepted_probe_switches_to_the_replicate_state()
     {
         progress.OnSent(new LogIndex(10), 0);
 
@@ -37,7 +37,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void The_pipeline_stops_when_its_window_is_full_and_goes_on_as_answers_come()
+    public void Replication_pauses_on_a_full_window_and_resumes_on_an_acknowledgement()
     {
         progress.OnAccepted(new LogIndex(10));
         progress.OnSent(new LogIndex(11), 1);
@@ -51,7 +51,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void A_refused_probe_goes_back_but_not_behind_the_match()
+    public void A_rejected_probe_lowers_the_next_index_but_keeps_it_above_the_match_index()
     {
         Assert.True(progress.OnRejected(new LogIndex(10), new LogIndex(5)));
         Assert.Equal(5, progress.NextIndex.Value);
@@ -63,7 +63,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void A_refused_probe_goes_back_at_least_one_step()
+    public void A_rejected_probe_lowers_the_next_index_by_at_least_one()
     {
         progress.OnRejected(new LogIndex(10), new LogIndex(99));
 
@@ -71,14 +71,14 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void A_refusal_of_another_probe_is_of_no_interest()
+    public void A_rejection_of_a_stale_probe_is_ignored()
     {
         Assert.False(progress.OnRejected(new LogIndex(8), new LogIndex(3)));
         Assert.Equal(11, progress.NextIndex.Value);
     }
 
     [Fact]
-    public void A_refusal_in_the_pipeline_means_that_something_was_lost()
+    public void A_rejection_in_the_replicate_state_switches_back_to_probing()
     {
         progress.OnAccepted(new LogIndex(10));
         progress.OnSent(new LogIndex(11), 1);
@@ -89,7 +89,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void A_refusal_from_before_the_match_was_overtaken()
+    public void A_rejection_below_the_match_index_is_ignored()
     {
         progress.OnAccepted(new LogIndex(10));
 
@@ -98,7 +98,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void While_a_snapshot_is_on_its_way_nothing_else_is_sent()
+    public void Replication_pauses_during_a_snapshot_transfer()
     {
         progress.BecomeSnapshot();
         Assert.True(progress.IsPaused);
@@ -111,7 +111,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void The_match_never_goes_back()
+    public void The_match_index_never_decreases()
     {
         progress.OnAccepted(new LogIndex(20));
         Assert.False(progress.OnAccepted(new LogIndex(15)));

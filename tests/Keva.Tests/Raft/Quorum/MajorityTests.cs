@@ -19,7 +19,7 @@ public sealed class MajorityTests
     [InlineData("5 4 3 2 1", 3)]
     [InlineData("6 5 4 3 2 1", 3)]
     [InlineData("7 6 5 4 3 2 1", 4)]
-    public void A_majority_has_reached_the_middle(string indexes, long reached)
+    public void The_quorum_index_is_the_median_of_the_voter_indexes(string indexes, long reached)
     {
         var values = indexes.Split(' ').Select(long.Parse).ToArray();
         var configuration = ServerUnderTest.Voters([.. Enumerable.Range(1, values.Length)]);
@@ -35,7 +35,7 @@ public sealed class MajorityTests
     [InlineData("9 9 5 7 0", 5)]
     [InlineData("1 2 3 4 5", 2)]
     [InlineData("5 4 3 2 1", 2)]
-    public void In_a_joint_configuration_the_lesser_of_two_majorities_counts(string indexes, long reached)
+    public void The_joint_quorum_index_is_the_lower_of_both_majorities(string indexes, long reached)
     {
         var values = indexes.Split(' ').Select(long.Parse).ToArray();
 
@@ -80,14 +80,14 @@ public sealed class MajorityTests
     }
 
     [Fact]
-    public void Nobody_wins_without_voters()
+    public void An_empty_configuration_has_no_quorum()
     {
         Assert.Equal(VoteResult.Lost, Majority.Count(ClusterConfiguration.Empty, _ => true));
         Assert.Equal(0, Majority.ReachedBy(ClusterConfiguration.Empty, _ => 9));
     }
 
     [Fact]
-    public void Many_voters_are_counted_like_few()
+    public void The_quorum_index_is_correct_for_41_voters()
     {
         var configuration = ServerUnderTest.Voters([.. Enumerable.Range(1, 41)]);
 
@@ -95,7 +95,7 @@ public sealed class MajorityTests
     }
 
     [Fact]
-    public void The_first_answer_of_each_voter_counts()
+    public void Only_the_first_vote_of_each_voter_counts()
     {
         var tally = new VoteTally(ServerUnderTest.Voters(1, 2, 3));
         tally.Record(ServerUnderTest.Node(1), granted: true);

@@ -58,7 +58,7 @@ public sealed class ReadIndexQueueTests
     }
 
     [Fact]
-    public void A_late_answer_to_an_earlier_round_does_not_take_a_later_one_back()
+    public void A_late_response_to_an_earlier_round_does_not_undo_a_later_confirmation()
     {
         Begin(commit: 5);
         queue.Add(Own(1));
@@ -100,7 +100,7 @@ public sealed class ReadIndexQueueTests
     }
 
     [Fact]
-    public void Rounds_under_way_are_those_that_no_quorum_answered()
+    public void A_round_is_pending_until_a_quorum_answers()
     {
         Begin(commit: 1);
         Begin(commit: 1);

@@ -10,7 +10,7 @@ public sealed class AdmissionTests
     private static readonly TimeSpan Reclaim = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void Two_clusters_that_join_each_other_stay_two()
+    public void A_join_between_two_clusters_is_refused()
     {
         var cluster = new GossipCluster(seed: 7);
         var ours = new[] { "a1", "a2" }.Select(name => cluster.Start(name, Of("a"))).ToArray();
@@ -33,7 +33,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_member_of_no_cluster_takes_part_in_any_and_does_not_bring_two_together()
+    public void An_agent_without_a_cluster_tag_joins_two_clusters_without_merging_them()
     {
         var cluster = new GossipCluster(seed: 8);
         var ours = cluster.Start("a", Of("a"));
@@ -51,7 +51,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_node_of_another_cluster_with_our_name_does_not_make_us_give_way()
+    public void A_node_of_another_cluster_with_the_same_name_causes_no_conflict()
     {
         var cluster = new GossipCluster(seed: 9);
         var ours = cluster.Start("same", Of("a"));
@@ -70,7 +70,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_member_that_changes_over_to_another_cluster_is_forgotten_and_so_are_those_that_we_leave_behind()
+    public void Members_are_reaped_when_their_cluster_tag_no_longer_matches()
     {
         var cluster = new GossipCluster(seed: 10);
         var own = "a";
@@ -97,7 +97,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void An_agent_that_remembers_an_earlier_cluster_at_our_addresses_as_failed_comes_to_know_ours()
+    public void An_agent_accepts_a_new_cluster_at_the_addresses_of_a_failed_cluster()
     {
         var cluster = new GossipCluster(seed: 11);
         var agent = cluster.Start("agent");
@@ -120,7 +120,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_node_that_left_may_come_back_at_once_at_another_address()
+    public void A_node_that_left_may_return_at_once_at_another_address()
     {
         var cluster = GossipCluster.Of(3, seed: 12, options => options with { DeadNodeReclaimTime = Reclaim });
         var leaver = cluster.Nodes[2];
@@ -136,7 +136,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_node_that_failed_may_come_back_at_another_address_after_a_while()
+    public void A_node_that_failed_may_return_at_another_address_after_a_while()
     {
         var cluster = GossipCluster.Of(3, seed: 13, options => options with { DeadNodeReclaimTime = Reclaim });
         cluster.Nodes[2].Kill();
@@ -151,7 +151,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_node_that_moves_before_the_others_noticed_keeps_its_name_and_is_believed_once_they_did()
+    public void A_node_that_moves_before_its_failure_is_detected_keeps_its_name()
     {
         SerfOptions Reclaiming(SerfOptions options) => options with { DeadNodeReclaimTime = TimeSpan.FromSeconds(1) };
         var cluster = GossipCluster.Of(3, seed: 14, Reclaiming);
@@ -179,7 +179,7 @@ public sealed class AdmissionTests
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(8)]
-    public void A_node_that_moves_is_believed_soon_after_its_former_self_was_given_up_whenever_it_comes_back(int seconds)
+    public void The_new_address_of_a_restarted_node_is_accepted_within_twenty_seconds(int seconds)
     {
         SerfOptions Reclaiming(SerfOptions options) => options with { DeadNodeReclaimTime = TimeSpan.FromSeconds(1) };
         for (var seed = 100; seed < 120; seed++)
@@ -203,7 +203,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void Of_two_living_nodes_of_one_name_the_later_stops()
+    public void The_newer_of_two_live_nodes_with_the_same_name_stops()
     {
         var cluster = GossipCluster.Of(2, seed: 15);
         var later = cluster.Start("n1", port: 4711);

@@ -28,7 +28,7 @@ public sealed class EncryptionTests
     }
 
     [Fact]
-    public void Plain_text_to_a_node_with_a_key_changes_nothing()
+    public void A_node_with_encryption_rejects_plaintext_datagrams()
     {
         var cluster = GossipCluster.Of(2, seed: 2, options => options with { Keyring = Keyring.Of(First) });
         var victim = cluster.Nodes[0];
@@ -41,7 +41,7 @@ public sealed class EncryptionTests
     }
 
     [Fact]
-    public void Keys_are_exchanged_without_a_restart_and_without_anybody_failing()
+    public void Key_rotation_needs_no_restart_and_marks_no_member_as_failed()
     {
         var cluster = GossipCluster.Of(5, seed: 3, options => options with { Keyring = Keyring.Of(First) });
         var operatorsNode = cluster.Nodes[1];
@@ -62,7 +62,7 @@ public sealed class EncryptionTests
     }
 
     [Fact]
-    public void A_node_that_cannot_save_a_change_of_keys_says_so_instead_of_calling_it_done()
+    public void A_node_reports_a_failure_to_save_its_keyring()
     {
         var cluster = GossipCluster.Of(3, seed: 4, options => options with { Keyring = Keyring.Of(First) });
         cluster.Nodes[2].KeyringProblem = "the disk is full";
@@ -73,7 +73,7 @@ public sealed class EncryptionTests
     }
 
     [Fact]
-    public void What_cannot_be_done_to_the_keys_is_said_by_every_node()
+    public void Every_node_refuses_an_invalid_key_operation()
     {
         var cluster = GossipCluster.Of(3, seed: 4, options => options with { Keyring = Keyring.Of(First) });
 
@@ -86,7 +86,7 @@ public sealed class EncryptionTests
     }
 
     [Fact]
-    public void Without_keys_there_are_none_to_change()
+    public void Installing_a_key_fails_if_encryption_is_off()
     {
         var cluster = GossipCluster.Of(2, seed: 5);
 

@@ -41,7 +41,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 1)]
-    public void A_node_that_joins_hears_of_old_events_only_if_it_wants_to(bool ignoreOldEvents, int heard)
+    public void A_joining_node_receives_old_events_unless_it_opts_out(bool ignoreOldEvents, int heard)
     {
         var cluster = GossipCluster.Of(3, seed: 3);
         cluster.Nodes[0].Do(node => node.SendEvent(cluster.Now, "old", []));
@@ -86,7 +86,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_query_is_put_only_to_those_that_it_is_for()
+    public void A_query_reaches_only_nodes_that_match_its_filters()
     {
         var cluster = new GossipCluster(seed: 6);
         foreach (var (name, role) in (ReadOnlySpan<(string, string)>)[("a", "web"), ("b", "db"), ("c", "web-canary"), ("d", "web")])
@@ -108,7 +108,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void Relayed_answers_come_through_where_direct_ones_are_lost_and_count_once()
+    public void Relaying_recovers_lost_query_responses_without_duplicates()
     {
         // Each run has ten nodes. About 30% of direct answers are lost, but only 1% of answers that are relayed five times.
         var (direct, relayed) = (new List<int>(), new List<int>());
@@ -137,7 +137,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_protocols_own_queries_are_not_for_applications()
+    public void Internal_queries_are_hidden_from_applications()
     {
         var cluster = GossipCluster.Of(3, seed: 9);
         var asker = cluster.Nodes[0];
@@ -151,7 +151,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Nodes_learn_how_far_apart_they_are()
+    public void Nodes_estimate_their_round_trip_times()
     {
         var cluster = GossipCluster.Of(5, seed: 10);
         cluster.LeastLatency = cluster.MostLatency = TimeSpan.FromMilliseconds(20);

@@ -19,7 +19,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void A_node_that_dies_is_failed_to_all_in_time_if_those_who_lose_a_connection_to_it_look_after_it_at_once(int count)
+    public void All_nodes_detect_a_dead_node_in_time_if_lost_connections_trigger_probes(int count)
     {
         var slowest = TimeSpan.Zero;
         for (var seed = 1; seed <= Seeds; seed++)
@@ -40,7 +40,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     [InlineData(3, 1)]
     [InlineData(3, 5)]
     [InlineData(5, 1)]
-    public void A_member_that_dies_among_nodes_and_agents_is_failed_to_all_in_time_though_nobody_loses_a_connection_to_it(
+    public void Nodes_and_agents_detect_a_dead_member_in_time_without_a_lost_connection(
         int nodes, int agents)
     {
         var all = new List<TimeSpan>();
@@ -68,7 +68,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void A_process_that_stands_still_for_two_seconds_is_not_failed_also_if_connections_to_it_break(int count)
+    public void A_two_second_pause_with_broken_connections_marks_no_member_as_failed(int count)
     {
         for (var seed = 1; seed <= Seeds; seed++)
         {
@@ -87,7 +87,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     [InlineData(3)]
     [InlineData(5)]
     [Trait(Tier.Name, Tier.All)]
-    public void With_a_twentieth_of_the_datagrams_lost_nobody_stays_failed(int count)
+    public void All_members_are_seen_as_alive_after_ten_minutes_of_five_percent_packet_loss(int count)
     {
         for (var seed = 1; seed <= Seeds / 4; seed++)
         {
@@ -99,7 +99,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_member_is_not_looked_after_twice_at_a_time_and_a_stranger_not_at_all()
+    public void ProbeSoon_ignores_duplicate_requests_and_unknown_members()
     {
         var cluster = Settled(3, seed: 1);
         var (asker, other) = (cluster.Nodes[0], cluster.Nodes[1]);

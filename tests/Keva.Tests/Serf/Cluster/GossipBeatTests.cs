@@ -8,7 +8,7 @@ public sealed class GossipBeatTests
     private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(200);
 
     [Fact]
-    public void A_node_with_nothing_to_say_is_not_woken_for_gossip()
+    public void A_node_without_broadcasts_schedules_no_gossip_tick()
     {
         var cluster = Quiet();
 
@@ -21,7 +21,7 @@ public sealed class GossipBeatTests
     [InlineData(70)]
     [InlineData(199)]
     [InlineData(201)]
-    public void What_comes_up_waits_for_the_next_beat_however_many_went_by_in_silence(int millisecondsAfterBeat)
+    public void A_broadcast_after_an_idle_period_waits_for_the_next_gossip_tick(int millisecondsAfterBeat)
     {
         var cluster = Quiet();
         var node = cluster.Nodes[0];
@@ -33,7 +33,7 @@ public sealed class GossipBeatTests
     }
 
     [Fact]
-    public void It_goes_on_at_each_beat_until_everything_is_said()
+    public void Gossip_ticks_continue_until_the_broadcast_queue_is_empty()
     {
         var cluster = Quiet();
         var (node, other) = (cluster.Nodes[0], cluster.Nodes[1]);

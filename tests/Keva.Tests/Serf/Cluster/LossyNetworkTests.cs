@@ -17,7 +17,7 @@ public sealed class LossyNetworkTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void With_five_percent_loss_nobody_stays_failed_who_is_not()
+    public void With_five_percent_packet_loss_false_failures_are_rare_and_short()
     {
         var minutes = int.TryParse(Environment.GetEnvironmentVariable("KEVA_GOSSIP_MINUTES"), CultureInfo.InvariantCulture, out var set)
             ? set
@@ -41,7 +41,7 @@ public sealed class LossyNetworkTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void With_thirty_percent_loss_a_killed_node_is_still_found_and_a_live_one_still_believed()
+    public void With_thirty_percent_packet_loss_members_still_distinguish_dead_from_live_nodes()
     {
         var cluster = GossipCluster.Of(10, seed: 30);
         cluster.LossPercent = 30;

@@ -95,7 +95,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_alone_leaves_without_waiting_for_anybody()
+    public void A_single_node_leaves_within_about_a_second()
     {
         var cluster = GossipCluster.Of(1, seed: 1);
 
@@ -110,7 +110,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
-    public void A_pause_of_two_seconds_makes_nobody_failed(int seed)
+    public void A_two_second_pause_marks_no_member_as_failed(int seed)
     {
         var cluster = GossipCluster.Of(5, seed);
         cluster.RunFor(TimeSpan.FromSeconds(5));
@@ -128,7 +128,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_that_does_not_run_for_a_minute_accuses_nobody_when_it_is_back()
+    public void A_node_that_resumes_after_a_minute_marks_no_member_as_failed()
     {
         var cluster = GossipCluster.Of(5, seed: 3);
         cluster.RunFor(TimeSpan.FromSeconds(5));
@@ -146,7 +146,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_cluster_that_was_cut_in_two_is_one_again_after_healing(int seed)
+    public void A_partitioned_cluster_reunites_after_the_network_heals(int seed)
     {
         var cluster = GossipCluster.Of(5, seed);
         cluster.RunFor(TimeSpan.FromSeconds(5));
@@ -193,7 +193,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_that_left_may_come_back_at_another_address()
+    public void A_node_that_left_may_return_at_another_address()
     {
         var cluster = GossipCluster.Of(3, seed: 8);
         var leaver = cluster.Nodes[2];
@@ -207,7 +207,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_failed_node_may_come_back_at_another_address_after_the_reclaim_time()
+    public void A_failed_node_may_return_at_another_address_after_the_reclaim_time()
     {
         var cluster = GossipCluster.Of(3, seed: 8, options => options with { DeadNodeReclaimTime = TimeSpan.FromSeconds(5) });
         cluster.Nodes[2].Kill();
@@ -221,7 +221,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_operator_may_have_a_failed_member_seen_as_left_or_forgotten()
+    public void Force_leave_marks_a_failed_member_as_left_or_prunes_it()
     {
         var cluster = GossipCluster.Of(5, seed: 9);
         var (given, forgotten) = (cluster.Nodes[3], cluster.Nodes[4]);
@@ -239,7 +239,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_live_member_that_an_operator_gives_up_objects()
+    public void A_live_member_refutes_a_force_leave()
     {
         var cluster = GossipCluster.Of(3, seed: 10);
 
@@ -279,7 +279,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Of_two_nodes_with_one_name_the_one_that_fewer_know_gives_way()
+    public void The_node_with_fewer_votes_loses_a_name_conflict()
     {
         var cluster = GossipCluster.Of(5, seed: 14);
 
@@ -294,7 +294,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void To_join_nobody_fails_with_the_reason()
+    public void Joining_an_unreachable_address_fails_with_the_reason()
     {
         var cluster = new GossipCluster(seed: 15);
         var node = cluster.Start("alone");

@@ -21,7 +21,7 @@ public sealed class CoordinateTests
     }
 
     [Fact]
-    public void A_node_begins_where_agents_do()
+    public void The_initial_coordinate_matches_that_of_a_Serf_agent()
     {
         var ack = Assert.IsType<AckResponse>(MemberlistDecoder.Decode(SerfVector.All["ack-initial-coordinate"].Bytes));
 
@@ -29,7 +29,7 @@ public sealed class CoordinateTests
     }
 
     [Fact]
-    public void What_is_no_place_is_not_used()
+    public void An_invalid_coordinate_is_ignored()
     {
         Assert.Null(Coordinate.FromPayload(null));
         Assert.Null(Coordinate.FromPayload([2, 0x80]));
@@ -39,7 +39,7 @@ public sealed class CoordinateTests
     }
 
     [Fact]
-    public void Two_nodes_find_how_far_apart_they_are()
+    public void Two_coordinates_converge_on_the_round_trip_time()
     {
         var a = new CoordinateTracker(new Random(1));
         var b = new CoordinateTracker(new Random(2));
@@ -57,7 +57,7 @@ public sealed class CoordinateTests
     }
 
     [Fact]
-    public void A_lie_about_a_place_moves_nobody_out_of_the_world()
+    public void Extreme_observations_leave_the_local_coordinate_valid()
     {
         var tracker = new CoordinateTracker(new Random(1));
 

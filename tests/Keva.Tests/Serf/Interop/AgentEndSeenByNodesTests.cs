@@ -8,7 +8,7 @@ namespace Keva.Tests.Serf.Interop;
 public sealed class AgentEndSeenByNodesTests(ITestOutputHelper output)
 {
     [FactWithSerfAgent]
-    public async Task An_agent_that_leaves_is_left_and_one_that_dies_is_failed_to_nodes()
+    public async Task Nodes_see_a_departed_agent_as_left_and_a_killed_agent_as_failed()
     {
         await using var node = new SocketNode("node");
         await using var third = new SocketNode("third");

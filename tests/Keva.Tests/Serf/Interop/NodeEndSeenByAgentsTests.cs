@@ -8,7 +8,7 @@ namespace Keva.Tests.Serf.Interop;
 public sealed class NodeEndSeenByAgentsTests(ITestOutputHelper output)
 {
     [FactWithSerfAgent]
-    public async Task A_node_that_leaves_is_left_and_one_that_dies_is_failed_to_agents()
+    public async Task Agents_see_a_departed_node_as_left_and_a_killed_node_as_failed()
     {
         await using var agent = await SerfAgent.StartAsync("agent");
         await using var other = await SerfAgent.StartAsync("other");

@@ -39,7 +39,7 @@ public sealed class RealAgentTests
     }
 
     [FactWithSerfAgent]
-    public async Task With_encryption_all_is_as_without_and_keys_are_exchanged_by_the_agents_command()
+    public async Task Nodes_and_agents_gossip_with_encryption_and_rotate_keys_together()
     {
         await using var agent = await SerfAgent.StartAsync("agent", $"-encrypt={Convert.ToBase64String(Key)}");
         await using var node = new SocketNode("node", options => options with { Keyring = Keyring.Of(Key) });

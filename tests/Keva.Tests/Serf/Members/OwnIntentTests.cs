@@ -25,7 +25,7 @@ public sealed class OwnIntentTests
     // leave of the node's earlier run, and take that time for the time of the leave. That peer would then consider the node to be leaving
     // for as long as the node runs.
     [Fact]
-    public void Whoever_hears_a_later_time_of_itself_than_it_ever_announced_announces_a_later_one()
+    public void A_node_refutes_a_join_intent_about_itself_with_a_later_Lamport_time()
     {
         Hear(new UserMessage(SerfEncoder.Encode(new JoinIntent(9, "me"))));
 

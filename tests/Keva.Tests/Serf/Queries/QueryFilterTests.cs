@@ -40,7 +40,7 @@ public sealed class QueryFilterTests
     }
 
     [Fact]
-    public void A_filter_that_is_not_understood_matches_nobody()
+    public void A_malformed_filter_matches_no_node()
     {
         Assert.False(QueryFilter.AllMatch([[]], "me", Tags));
         Assert.False(QueryFilter.AllMatch([[7, 0x80]], "me", Tags));

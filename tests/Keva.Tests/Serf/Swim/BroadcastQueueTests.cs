@@ -11,7 +11,7 @@ public sealed class BroadcastQueueTests
     [InlineData(10, 8)]
     [InlineData(99, 8)]
     [InlineData(100, 12)]
-    public void A_message_is_sent_as_often_as_the_cluster_is_large(int nodes, int times)
+    public void The_retransmit_count_grows_with_the_cluster_size(int nodes, int times)
     {
         var queue = new BroadcastQueue(retransmitMultiplier: 4, () => nodes);
         var hasFinished = false;
@@ -28,7 +28,7 @@ public sealed class BroadcastQueueTests
     }
 
     [Fact]
-    public void What_was_sent_least_goes_first_then_the_longest_then_the_newest()
+    public void Broadcasts_are_ordered_by_fewest_transmits_then_longest_then_newest()
     {
         var queue = new BroadcastQueue(retransmitMultiplier: 4, () => 1);
         queue.Add([1]);
@@ -41,7 +41,7 @@ public sealed class BroadcastQueueTests
     }
 
     [Fact]
-    public void What_does_not_fit_makes_room_for_what_does()
+    public void A_broadcast_over_the_byte_budget_is_skipped_for_a_smaller_broadcast()
     {
         var queue = new BroadcastQueue(retransmitMultiplier: 4, () => 1);
         queue.Add(new byte[50]);
@@ -65,7 +65,7 @@ public sealed class BroadcastQueueTests
     }
 
     [Fact]
-    public void A_queue_that_is_too_long_loses_what_was_sent_most()
+    public void Pruning_drops_the_most_transmitted_broadcasts()
     {
         var queue = new BroadcastQueue(retransmitMultiplier: 4, () => 1);
         queue.Add([1], "old");

@@ -24,7 +24,7 @@ public sealed class RefutationTests
     [Theory]
     [InlineData(1u)]
     [InlineData(7u)]
-    public void Who_is_suspected_says_that_it_is_alive_in_a_higher_incarnation(uint accused)
+    public void A_suspected_node_refutes_with_a_higher_incarnation(uint accused)
     {
         Hear(new Suspect(accused, "me", "peer"));
 
@@ -33,7 +33,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void Who_is_declared_dead_says_that_it_is_alive()
+    public void A_node_that_is_declared_dead_refutes_with_a_higher_incarnation()
     {
         Hear(new Dead(3, "me", "peer"));
 
@@ -51,7 +51,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void Whoever_accuses_under_an_earlier_incarnation_is_told_again_what_it_missed()
+    public void A_stale_suspicion_makes_the_node_repeat_its_refutation()
     {
         Hear(new Suspect(1, "me", "peer"));
         Assert.Equal(2u, IncarnationInGossip());
@@ -67,7 +67,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void A_new_node_of_incarnation_zero_is_not_believed_in()
+    public void A_new_node_with_incarnation_zero_is_ignored()
     {
         Hear(new Alive(0, "new", [10, 0, 0, 5], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
 
@@ -79,7 +79,7 @@ public sealed class RefutationTests
     [InlineData("0105")]
     [InlineData("000502020505")]
     [InlineData("060502020505")]
-    public void A_node_whose_versions_make_no_sense_is_not_believed_in(string version)
+    public void A_node_with_invalid_protocol_versions_is_ignored(string version)
     {
         Hear(new Alive(1, "new", [10, 0, 0, 5], 7946, [0xff, 0x80], Convert.FromHexString(version)));
 
@@ -87,7 +87,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void The_same_address_written_otherwise_is_a_conflict_as_it_is_to_agents()
+    public void An_IPv4_mapped_form_of_the_same_address_is_a_name_conflict()
     {
         byte[] mapped = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 0, 0, 99];
         Hear(new Alive(2, "peer", mapped, 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
@@ -106,7 +106,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void An_ack_goes_where_the_ping_says()
+    public void An_ack_goes_to_the_source_address_in_the_ping()
     {
         Hear(new Ping(9, "me", [10, 0, 0, 7], 7777, "asker"));
 
@@ -118,7 +118,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void Gone_without_an_intent_to_leave_is_failed_and_with_one_is_left()
+    public void A_dead_member_counts_as_left_only_after_a_leave_intent()
     {
         Hear(new Alive(1, "polite", [10, 0, 0, 5], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
         Hear(new UserMessage(SerfEncoder.Encode(new LeaveIntent(9, "polite", Prune: false))));
@@ -132,7 +132,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void A_lamport_time_near_the_end_of_all_times_does_not_stop_the_clock()
+    public void An_event_with_the_maximum_Lamport_time_is_ignored()
     {
         Hear(new UserMessage(SerfEncoder.Encode(new UserEventMessage(ulong.MaxValue, "evil", null, Coalesce: false))));
         Assert.Empty(node.Drain().OfType<UserEventReceived>());
@@ -142,7 +142,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void A_query_that_wants_its_answers_at_a_strangers_address_gets_none()
+    public void A_query_with_a_reply_address_of_a_non_member_gets_no_reply()
     {
         Hear(Query(1, [10, 0, 0, 200]));
         Assert.Empty(node.Drain().OfType<SendDatagram>());
@@ -155,7 +155,7 @@ public sealed class RefutationTests
     }
 
     [Fact]
-    public void Whatever_arrives_the_node_goes_on()
+    public void A_node_survives_corrupted_datagrams_and_streams()
     {
         var random = new Random(5);
         var vectors = SerfVectors().ToList();

@@ -15,11 +15,11 @@ public sealed class SuspicionTests
     [InlineData(50, 6_792)]
     [InlineData(100, 8_000)]
     [InlineData(1_000, 12_000)]
-    public void The_least_time_grows_with_the_logarithm_of_the_cluster(int nodes, int milliseconds) =>
+    public void The_minimum_timeout_grows_with_the_logarithm_of_the_cluster_size(int nodes, int milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Suspicion.LeastTimeout(GossipTiming.Lan, nodes));
 
     [Fact]
-    public void Confirmations_of_others_shorten_the_time_from_the_most_to_the_least()
+    public void Confirmations_shorten_the_timeout_from_the_maximum_to_the_minimum()
     {
         var suspicion = new Suspicion("a", expectedConfirmations: 2, Least, Most, start: TimeSpan.Zero);
         Assert.Equal(Most, suspicion.Deadline);
@@ -33,7 +33,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void The_first_accuser_and_whoever_repeats_himself_confirms_nothing()
+    public void Duplicate_confirmations_and_the_original_accuser_do_not_count()
     {
         var suspicion = new Suspicion("a", expectedConfirmations: 2, Least, Most, start: TimeSpan.Zero);
 
@@ -44,11 +44,11 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void Where_nobody_can_confirm_the_time_is_the_least() =>
+    public void The_timeout_is_the_minimum_if_no_confirmations_are_expected() =>
         Assert.Equal(Least, new Suspicion("a", expectedConfirmations: 0, Least, Most, start: TimeSpan.Zero).Deadline);
 
     [Fact]
-    public void A_confirmation_that_comes_late_ends_the_time_at_once()
+    public void A_late_confirmation_expires_the_suspicion_at_once()
     {
         var timers = new TimerQueue();
         var suspicion = new Suspicion("a", expectedConfirmations: 1, Least, Most, start: TimeSpan.Zero);

@@ -58,7 +58,7 @@ public sealed class GoldenVectorTests
 
     [Theory]
     [MemberData(nameof(OfTransport), "tcp")]
-    public void A_stream_that_comes_in_drops_is_complete_with_its_last_byte_and_not_before(string name)
+    public void A_stream_read_byte_by_byte_completes_only_at_its_last_byte(string name)
     {
         var vector = SerfVector.All[name];
         var reader = new StreamMessageReader(vector.Keyring);
@@ -73,7 +73,7 @@ public sealed class GoldenVectorTests
 
     [Theory]
     [MemberData(nameof(OfTransport), "unit-lzw")]
-    public void What_is_compressed_is_as_an_agent_would_compress_it(string name)
+    public void LZW_compression_matches_the_bytes_of_a_Serf_agent(string name)
     {
         var vector = SerfVector.All[name];
         var plain = Convert.FromHexString(vector.Decoded.GetProperty("plain_hex").GetString()!);
@@ -83,7 +83,7 @@ public sealed class GoldenVectorTests
     }
 
     [Fact]
-    public void An_alive_message_says_what_was_captured()
+    public void A_captured_alive_message_decodes_to_the_expected_fields()
     {
         var vector = SerfVector.All["alive-refute-crc"];
 
@@ -98,7 +98,7 @@ public sealed class GoldenVectorTests
     }
 
     [Fact]
-    public void A_query_says_what_was_captured()
+    public void A_captured_query_decodes_to_the_expected_fields()
     {
         var vector = SerfVector.All["serf-query-filters-crc"];
         var user = Assert.IsType<UserMessage>(
@@ -124,7 +124,7 @@ public sealed class GoldenVectorTests
     }
 
     [Fact]
-    public void A_member_that_left_and_one_that_failed_are_told_apart_in_a_push_pull()
+    public void A_push_pull_distinguishes_left_from_failed_members()
     {
         var vector = SerfVector.All["tcp-pushpull-rejoin-response"];
 

@@ -55,7 +55,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void Of_many_compressed_messages_in_one_datagram_only_a_few_are_unpacked()
+    public void The_number_of_compressed_messages_per_datagram_is_limited()
     {
         var small = MemberlistEncoder.EncodeCompressed(LzwEncoder.Encode([(byte)MessageType.Ping]));
         var datagram = CompoundMessage.Encode([.. Enumerable.Repeat(small, CompoundMessage.MaxParts)]);
@@ -66,7 +66,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void A_compressed_message_on_a_stream_that_is_made_of_very_many_pieces_is_refused_at_once()
+    public void A_compressed_stream_message_with_too_many_elements_is_refused_at_once()
     {
         // Otherwise the reader would count all pieces again whenever more bytes arrive.
         byte[] begin = [(byte)MessageType.Compress, 0xdd, 0x00, 0xff, 0xff, 0xff, .. new byte[100]];
@@ -75,7 +75,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void Many_small_bombs_in_one_datagram_share_one_limit()
+    public void Compressed_messages_in_one_datagram_share_one_decompression_limit()
     {
         var bomb = MemberlistEncoder.EncodeCompressed(LzwEncoder.Encode(new byte[WireLimits.UnpackedDatagramBytes / 2]));
 
@@ -85,7 +85,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void Wrappers_inside_of_each_other_end_somewhere()
+    public void Deeply_nested_compound_messages_are_refused()
     {
         byte[] message = [(byte)MessageType.NackResponse, 0x80];
         for (var depth = 0; depth < 20; depth++)
@@ -132,7 +132,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void A_stream_is_told_that_only_one_side_encrypts()
+    public void A_stream_is_refused_with_the_reason_if_only_one_side_encrypts()
     {
         var plainReader = new StreamMessageReader(Keyring.Empty);
         var encryptedReader = new StreamMessageReader(Keyring.Of(Key));
@@ -160,7 +160,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void A_header_that_never_ends_is_refused()
+    public void An_oversized_stream_header_is_refused()
     {
         var reader = new StreamMessageReader(Keyring.Empty);
         Assert.Null(reader.Append([(byte)MessageType.PushPull, 0xdf, 0, 0, 0xff, 0xff]));

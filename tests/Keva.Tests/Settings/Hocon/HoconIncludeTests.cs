@@ -26,7 +26,7 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Fact]
-    public void An_included_file_stands_where_its_include_stands()
+    public void An_included_file_is_merged_at_the_position_of_its_include()
     {
         directory.Write("b.conf", "x = 1, o { p = 1 }");
         Assert.Equal("""{"x":1,"o":{"q":0,"p":2}}""", Read("x = 0, o { q = 0 }, include \"b.conf\", o.p = 2"));
@@ -51,14 +51,14 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Fact]
-    public void Substitutions_in_an_included_file_look_below_it_first_and_then_from_the_root()
+    public void Substitutions_in_an_included_file_resolve_at_the_include_path_and_then_at_the_root()
     {
         directory.Write("b.conf", "x = 10, y = ${x}, z = ${outside}, w = ${?nowhere}");
         Assert.Equal("""{"a":{"x":42,"y":42,"z":1},"outside":1}""", Read("a { include \"b.conf\" }\na { x = 42 }\noutside = 1"));
     }
 
     [Fact]
-    public void Substitutions_in_a_file_included_twice_deep_look_at_the_whole_path()
+    public void Substitutions_in_a_nested_include_resolve_against_the_full_path()
     {
         directory.Write("b.conf", "b { include \"c.conf\" }");
         directory.Write("c.conf", "x = 1, y = ${x}");
@@ -78,7 +78,7 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_not_there_is_refused()
+    public void A_file_that_does_not_exist_is_refused()
     {
         Refused("a = 1\ninclude \"no.conf\"", "main.conf:2: the included file 'no.conf' does not exist");
         Refused("include \"\"", "main.conf:1: the included file '' does not exist");

@@ -18,7 +18,7 @@ public sealed class HoconSpecificationTests
 
     [Theory]
     [MemberData(nameof(Valid))]
-    public void A_valid_document_means_what_the_specification_says(string title)
+    public void A_valid_document_parses_as_specified(string title)
     {
         var row = Find(ValidHoconDocuments.All, title);
         Assert.Equal(row.Expected, HoconRendering.Render(HoconReader.Read("x.conf", row.Document, Options)));
@@ -26,7 +26,7 @@ public sealed class HoconSpecificationTests
 
     [Theory]
     [MemberData(nameof(Invalid))]
-    public void An_invalid_document_is_refused_with_its_place(string title)
+    public void An_invalid_document_is_refused_with_line_and_column(string title)
     {
         var row = Find(InvalidHoconDocuments.All, title);
         var refusal = Assert.Throws<ConfigurationSyntaxException>(() => HoconReader.Read("x.conf", row.Document, Options));
@@ -34,7 +34,7 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void Bytes_that_are_not_UTF8_are_refused_with_their_place()
+    public void Invalid_UTF8_is_refused_with_its_line()
     {
         byte[] document = [.. "a = 1\nb = "u8, 0xE4];
         var refusal = Assert.Throws<ConfigurationSyntaxException>(() => HoconReader.Read([new HoconSource("x.conf", document)]));
@@ -42,7 +42,7 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void Every_value_knows_the_place_where_it_was_assigned()
+    public void Every_value_has_its_source_position()
     {
         var root = HoconReader.Read("x.conf", "a = 1\nb = ${a}\nc = x ${a}\nd = [\n  y ]\no {\n  e = ${?HOME} }\n", Options);
         Assert.Equal(
@@ -154,14 +154,14 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void Appending_very_often_takes_time_in_proportion()
+    public void The_reader_handles_fifty_thousand_appends()
     {
         var root = HoconReader.Read("x.conf", Repeat("a += 1\n", 50_000));
         Assert.Equal(50_000, Assert.IsType<HoconArray>(root.Fields["a"]).Items.Count);
     }
 
     [Fact]
-    public void Merging_very_often_takes_time_in_proportion()
+    public void The_reader_handles_thirty_thousand_merges()
     {
         var document = new StringBuilder();
         for (var i = 0; i < 30_000; i++)
@@ -174,7 +174,7 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void Objects_that_grow_by_copies_of_themselves_are_stopped_or_finish()
+    public void Excessive_self_referential_merges_are_refused()
     {
         Refused("a { x = 1 }\n" + Repeat("a = ${a} { y = 1 }\n", 20_000), "");
     }

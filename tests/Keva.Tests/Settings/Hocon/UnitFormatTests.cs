@@ -60,7 +60,7 @@ public sealed class UnitFormatTests
     [InlineData("99999999999999999999999999999999s")]
     [InlineData("5%")]
     [InlineData("NaN s")]
-    public void What_is_no_duration_is_refused(string text)
+    public void An_invalid_duration_is_refused(string text)
     {
         Assert.False(DurationFormat.TryParse(text, out _, out _));
     }
@@ -114,7 +114,7 @@ public sealed class UnitFormatTests
     [InlineData("1Y")]
     [InlineData("1 foo")]
     [InlineData("K")]
-    public void What_is_no_size_is_refused(string text)
+    public void An_invalid_size_is_refused(string text)
     {
         Assert.False(ByteSizeFormat.TryParse(text, out _, out _));
     }
@@ -130,7 +130,7 @@ public sealed class UnitFormatTests
     [InlineData(864_000_000_000)]
     [InlineData(-10_000)]
     [InlineData(1_234_567)]
-    public void A_duration_reads_back_as_it_was_rendered(long ticks)
+    public void A_duration_round_trips(long ticks)
     {
         var text = DurationFormat.Render(new TimeSpan(ticks));
         Assert.True(DurationFormat.TryParse(text, out var duration, out var hasUnit));
@@ -144,7 +144,7 @@ public sealed class UnitFormatTests
     [InlineData(1024, "1KiB")]
     [InlineData(3 << 19, "1536KiB")]
     [InlineData(5L << 60, "5EiB")]
-    public void A_size_reads_back_as_it_was_rendered(long bytes, string expected)
+    public void A_size_round_trips(long bytes, string expected)
     {
         Assert.Equal(expected, ByteSizeFormat.Render(bytes));
         Assert.True(ByteSizeFormat.TryParse(expected, out var parsed, out _));

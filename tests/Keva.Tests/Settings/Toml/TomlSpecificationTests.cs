@@ -12,7 +12,7 @@ public sealed class TomlSpecificationTests
 
     [Theory]
     [MemberData(nameof(Valid))]
-    public void A_valid_document_means_what_the_specification_says(string title)
+    public void A_valid_document_parses_as_specified(string title)
     {
         var row = Find(ValidTomlDocuments.All, title);
         Assert.Equal(row.Expected, TomlRendering.Render(TomlParser.Parse("x.toml", row.Document)));
@@ -20,7 +20,7 @@ public sealed class TomlSpecificationTests
 
     [Theory]
     [MemberData(nameof(Invalid))]
-    public void An_invalid_document_is_refused_with_its_place(string title)
+    public void An_invalid_document_is_refused_with_line_and_column(string title)
     {
         var row = Find(InvalidTomlDocuments.All, title);
         var refusal = Assert.Throws<ConfigurationSyntaxException>(() => TomlParser.Parse("x.toml", row.Document));
@@ -44,14 +44,14 @@ public sealed class TomlSpecificationTests
     [InlineData(new byte[] { 0x23, 0xED, 0xA0, 0x80 }, "x.toml:1: byte 0xED is not UTF-8 here; save the file as UTF-8")]
     [InlineData(new byte[] { 0x23, 0xC0, 0x80 }, "x.toml:1: byte 0xC0 is not UTF-8 here; save the file as UTF-8")]
     [InlineData(new byte[] { 0x23, 0xF4, 0x90, 0x80, 0x80 }, "x.toml:1: byte 0xF4 is not UTF-8 here; save the file as UTF-8")]
-    public void Bytes_that_are_not_UTF8_are_refused_with_their_place(byte[] document, string expected)
+    public void Invalid_UTF8_is_refused_with_its_line(byte[] document, string expected)
     {
         var refusal = Assert.Throws<ConfigurationSyntaxException>(() => TomlParser.Parse("x.toml", document));
         Assert.Equal(expected, refusal.Message);
     }
 
     [Fact]
-    public void Every_value_and_key_knows_its_place()
+    public void Every_key_and_value_has_its_source_position()
     {
         var root = TomlParser.Parse("x.toml", "a = 1\n[t]\n  'k é' = [ 'x',\n    {b.c = true} ]\n[[n]]\n");
         Assert.True(root.TryGet("a", out var a));
@@ -100,7 +100,7 @@ public sealed class TomlSpecificationTests
     }
 
     [Fact]
-    public void Large_documents_take_time_in_proportion()
+    public void The_parser_handles_a_document_with_twenty_thousand_tables()
     {
         var text = new StringBuilder();
         for (var i = 0; i < 20_000; i++)

@@ -14,7 +14,7 @@ public sealed class LeaseTests(CoordinationFixture fixture)
     private const string Singleton = "app-singleton-akka://app/user/only-one";
 
     [Fact]
-    public async Task A_lease_goes_from_system_to_system_and_outlives_the_node_that_leads()
+    public async Task An_Akka_lease_survives_a_leader_crash_and_passes_to_another_actor_system_on_release()
     {
         using var first = await StartAsync();
         using var second = await StartAsync();

@@ -22,7 +22,7 @@ public abstract class CommandDiskErrorTests(ITestOutputHelper output, bool isWho
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
-    public async Task A_backup_replaces_the_older_one_only_with_a_whole_file()
+    public async Task A_disk_error_never_leaves_a_partial_file_in_place_of_the_old_backup()
     {
         var older = originals.Sub("older");
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
@@ -145,7 +145,7 @@ public abstract class CommandDiskErrorTests(ITestOutputHelper output, bool isWho
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
-    public Task A_new_authority_is_whole_or_can_be_created_again() => sweep.RunAsync("/", "/certs/ca.pem.new", async disk =>
+    public Task Cert_create_can_be_repeated_after_a_disk_error() => sweep.RunAsync("/", "/certs/ca.pem.new", async disk =>
     {
         string[] create = ["cert", "create", disk.PathOf("certs"), "host1"];
         Assert.Equal((await disk.RunAsync(create)).ExitCode != 0, disk.HasFailed);

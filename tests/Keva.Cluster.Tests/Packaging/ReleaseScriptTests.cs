@@ -99,7 +99,8 @@ public sealed class ReleaseScriptTests : IDisposable
         AssertRefusedAsync("SHARED_LIBRARY=libe_sqlite3.so scripts/release ../files", naming: "SQLite");
 
     [FactIfCommit("HEAD")]
-    public Task A_directory_with_files_is_refused() => AssertRefusedAsync("scripts/release ../fakes", naming: "not empty");
+    public Task The_release_script_refuses_a_non_empty_output_directory() =>
+        AssertRefusedAsync("scripts/release ../fakes", naming: "not empty");
 
     [FactIfCommit("HEAD")]
     public async Task A_failed_build_leaves_no_files()

@@ -246,7 +246,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task A_token_for_the_keys_of_the_run_is_enough()
+    public async Task Verify_needs_rights_only_for_its_own_keys()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         using var files = new TemporaryDirectory();
@@ -280,7 +280,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
-    public async Task Only_the_chosen_spaces_are_checked_and_their_keys_stay_as_they_were()
+    public async Task Verify_checks_only_the_chosen_spaces_and_leaves_their_keys_in_place()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         var node = cluster.Nodes[0];
@@ -328,7 +328,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [InlineData("--duration is a time such as 10m, not '0s'", "--duration", "0s")]
     [InlineData("--rate is a number from 1 to 10000, not '0'", "--rate", "0")]
     [InlineData("--clients is a number from 1 to 1000, not 'many'", "--clients", "many")]
-    public async Task An_impossible_load_is_refused(string problem, params string[] options)
+    public async Task Verify_refuses_invalid_load_options(string problem, params string[] options)
     {
         var result = await KevaProcess.RunAsync(["verify", .. options]);
 

@@ -54,7 +54,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void An_entry_that_cannot_be_read_is_refused()
+    public void Recovery_refuses_a_damaged_log_entry()
     {
         var unreadable = new LogEntry(new LogIndex(1), new Term(4), EntryKind.Command, new byte[] { 1 });
 

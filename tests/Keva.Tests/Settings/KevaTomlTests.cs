@@ -303,7 +303,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_is_refused()
+    public void A_directory_is_refused_as_the_configuration_file()
     {
         Assert.Equal(
             $"{directory.Path}: the configuration file cannot be read: it is a directory, not a file",

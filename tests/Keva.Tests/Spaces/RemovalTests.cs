@@ -179,7 +179,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A_mark_expires_two_minutes_after_its_last_renewal_in_monotonic_time()
+    public void A_removal_mark_expires_two_minutes_after_its_last_renewal()
     {
         var (cluster, expiry) = (new JudgedCluster(5).With("a/", 1, 2, 3), new MarkExpiry());
         cluster.Apply(SpaceChanges.Mark(Id(4), CommandVersions.Layouts));

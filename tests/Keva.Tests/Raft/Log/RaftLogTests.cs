@@ -53,7 +53,7 @@ public sealed class RaftLogTests
     }
 
     [Fact]
-    public void A_gap_is_refused()
+    public void Appending_after_an_index_gap_violates_an_invariant()
     {
         Assert.Throws<InvariantViolationException>(() => LogOf("1:a").Append(new EntryBatch(ServerUnderTest.EntriesOf("1:x", first: 3))));
     }

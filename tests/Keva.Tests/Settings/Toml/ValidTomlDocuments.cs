@@ -16,6 +16,7 @@ internal static class ValidTomlDocuments
         new("Comment", "a comment has a line, or the rest of one", "# one\na=1 # two\n#", """{"a":1}"""),
         new("Comment", "a hash in a string begins no comment", "a='#1' # x", """{"a":"#1"}"""),
         new("Comment", "a comment may hold tabs and any Unicode", "#\t\u00e4\u4e16 \ud83d\ude00\ud7ff\ue000\na=1", """{"a":1}"""),
+        new("Comment", "a comment may hold the replacement character", "# caf\ufffd\na=1", """{"a":1}"""),
         new("Comment", "a comment may end with CRLF", "#x\r\na=1", """{"a":1}"""),
         new("Comment", "a comment needs no space", "[t]#x\na=1#y", """{"t":{"a":1}}"""),
 

@@ -8,11 +8,7 @@ namespace Keva.Node.Configuration.Toml;
 /// Parses TOML, and supports all of version 1.0 (https://toml.io/en/v1.0.0). Time and memory are linear in the length of the document, and
 /// nesting is limited. So no document can make the program hang or exhaust its stack.
 /// </summary>
-/// <remarks>
-/// No existing TOML library fits. CsToml 1.8 does not report the positions of values. Tomlyn 2.11 reports <c>a=yes</c> only as an
-/// unexpected token, throws on an incomplete escape, reads 0x8000000000000000 as a negative number, and takes twice as long as this parser
-/// to read a file when the program has just started.
-/// </remarks>
+/// <remarks>docs/development/DECISIONS.md explains why no library does this job.</remarks>
 public sealed class TomlParser
 {
     /// <summary>The maximum nesting depth of tables and arrays. The specification sets no limit.</summary>

@@ -4,7 +4,7 @@ namespace Keva.Tests;
 
 /// <summary>
 /// The pure projects make decisions and do no I/O. The banned-symbols list blocks the base library's clocks, files and sockets. These tests
-/// block all other dependencies.
+/// block all other dependencies, except for the listed codecs.
 /// </summary>
 public sealed class PureProjectsTests
 {
@@ -13,11 +13,13 @@ public sealed class PureProjectsTests
     [Theory]
     [InlineData(typeof(Keva.Linearizability.LinearizabilityChecker))]
     [InlineData(typeof(Keva.Raft.RaftCore))]
-    [InlineData(typeof(Keva.Serf.SerfNode))]
+    [InlineData(typeof(Keva.Serf.SerfNode), "MessagePack", "System.IO.Hashing")]
     [InlineData(typeof(Keva.Store.StateMachine))]
-    public void A_pure_project_references_nothing_but_the_base_library(Type anyOfItsTypes)
+    public void A_pure_project_references_nothing_but_the_base_library_and_its_codecs(Type anyOfItsTypes, params string[] codecs)
     {
-        var references = anyOfItsTypes.Assembly.GetReferencedAssemblies();
+        var references = anyOfItsTypes.Assembly.GetReferencedAssemblies()
+            .ExceptBy(codecs, reference => reference.Name, StringComparer.Ordinal)
+            .ToList();
 
         Assert.NotEmpty(references);
         Assert.All(

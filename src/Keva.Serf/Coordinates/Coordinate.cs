@@ -90,7 +90,7 @@ internal sealed record Coordinate
 
         try
         {
-            var reader = new WireReader(payload.AsSpan(1));
+            var reader = new WireReader(payload.AsMemory(1));
             var coordinate = Read(ref reader);
             return coordinate.Vector.Length == Dimensions && coordinate.IsValid ? coordinate : null;
         }

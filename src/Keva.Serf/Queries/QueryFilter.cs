@@ -39,7 +39,7 @@ internal static class QueryFilter
     {
         try
         {
-            var reader = new WireReader(filter.AsSpan(Math.Min(1, filter.Length)));
+            var reader = new WireReader(filter.AsMemory(Math.Min(1, filter.Length)));
             return filter switch
             {
                 [ByName, ..] => (SerfDecoder.ReadTexts(ref reader) ?? []).Contains(name),

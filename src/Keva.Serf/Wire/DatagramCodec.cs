@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 
 namespace Keva.Serf.Wire;
 
@@ -69,7 +70,7 @@ internal static class DatagramCodec
     {
         var wrapped = new byte[ChecksumHeader + packet.Length];
         wrapped[0] = (byte)MessageType.HasCrc;
-        BinaryPrimitives.WriteUInt32BigEndian(wrapped.AsSpan(1), Crc32.Of(packet));
+        BinaryPrimitives.WriteUInt32BigEndian(wrapped.AsSpan(1), Crc32.HashToUInt32(packet));
         packet.CopyTo(wrapped.AsSpan(ChecksumHeader));
         return wrapped;
     }
@@ -77,7 +78,7 @@ internal static class DatagramCodec
     private static ReadOnlySpan<byte> WithoutChecksum(ReadOnlySpan<byte> packet)
     {
         var inner = packet[ChecksumHeader..];
-        return BinaryPrimitives.ReadUInt32BigEndian(packet[1..]) == Crc32.Of(inner)
+        return BinaryPrimitives.ReadUInt32BigEndian(packet[1..]) == Crc32.HashToUInt32(inner)
             ? inner
             : throw new MalformedMessageException("the checksum does not match the message");
     }
@@ -123,7 +124,7 @@ internal static class DatagramCodec
                         throw new MalformedMessageException("the datagram contains too many compressed messages");
                     }
 
-                    var plain = Decompress(message[1..], WireLimits.UnpackedDatagramBytes - decompressed);
+                    var plain = Decompress(message[1..].ToArray(), WireLimits.UnpackedDatagramBytes - decompressed);
                     decompressed += plain.Length;
                     Add(plain, depth + 1);
                     break;
@@ -142,7 +143,7 @@ internal static class DatagramCodec
     }
 
     /// <summary>Decompresses the body of a compressed message. The body is everything after the type byte.</summary>
-    public static byte[] Decompress(ReadOnlySpan<byte> body, int maxBytes)
+    public static byte[] Decompress(ReadOnlyMemory<byte> body, int maxBytes)
     {
         var reader = new WireReader(body);
         var (algorithm, buffer) = MemberlistDecoder.ReadCompressed(ref reader);

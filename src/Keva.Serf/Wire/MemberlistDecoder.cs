@@ -10,15 +10,21 @@ internal static class MemberlistDecoder
     /// Reads one message of a datagram, beginning with its type. The outer layers, such as encryption and compression, must already have
     /// been removed.
     /// </summary>
-    public static MemberlistMessage Decode(ReadOnlySpan<byte> message)
+    public static MemberlistMessage Decode(ReadOnlyMemory<byte> message)
     {
         if (message.IsEmpty)
         {
             throw new MalformedMessageException("the message is empty");
         }
 
+        var type = (MessageType)message.Span[0];
+        if (type == MessageType.User)
+        {
+            return new UserMessage(message[1..].ToArray());
+        }
+
         var reader = new WireReader(message[1..]);
-        return (MessageType)message[0] switch
+        return type switch
         {
             MessageType.Ping => ReadPing(ref reader),
             MessageType.IndirectPing => ReadIndirectPing(ref reader),
@@ -28,8 +34,7 @@ internal static class MemberlistDecoder
             MessageType.Suspect => ReadSuspect(ref reader),
             MessageType.Dead => ReadDead(ref reader),
             MessageType.Alive => ReadAlive(ref reader),
-            MessageType.User => new UserMessage(message[1..].ToArray()),
-            _ => throw new MalformedMessageException($"no message of type {message[0]} is expected here"),
+            _ => throw new MalformedMessageException($"no message of type {(byte)type} is expected here"),
         };
     }
 

@@ -6,7 +6,7 @@ namespace Keva.Serf.Wire;
 /// </summary>
 internal static class SerfDecoder
 {
-    public static SerfMessage Decode(ReadOnlySpan<byte> message)
+    public static SerfMessage Decode(ReadOnlyMemory<byte> message)
     {
         if (message.IsEmpty)
         {
@@ -14,7 +14,7 @@ internal static class SerfDecoder
         }
 
         var reader = new WireReader(message[1..]);
-        return (SerfMessageType)message[0] switch
+        return (SerfMessageType)message.Span[0] switch
         {
             SerfMessageType.Leave => ReadLeave(ref reader),
             SerfMessageType.Join => ReadJoin(ref reader),
@@ -26,7 +26,7 @@ internal static class SerfDecoder
             SerfMessageType.KeyRequest => ReadKeyRequest(ref reader),
             SerfMessageType.KeyResponse => ReadKeyResponse(ref reader),
             SerfMessageType.Relay => ReadRelay(ref reader),
-            _ => throw new MalformedMessageException($"the type {message[0]} of a serf message is unknown"),
+            _ => throw new MalformedMessageException($"the type {message.Span[0]} of a serf message is unknown"),
         };
     }
 

@@ -15,14 +15,14 @@ internal sealed class StreamMessageParser
     /// Returns the message, or null if it is not complete. <paramref name="available"/> contains all bytes so far,
     /// beginning with the type.
     /// </summary>
-    public MemberlistMessage? Advance(ReadOnlySpan<byte> available)
+    public MemberlistMessage? Advance(ReadOnlyMemory<byte> available)
     {
         if (available.IsEmpty)
         {
             return null;
         }
 
-        switch ((MessageType)available[0])
+        switch ((MessageType)available.Span[0])
         {
             case MessageType.PushPull:
                 return AdvancePushPull(available);
@@ -31,11 +31,11 @@ internal sealed class StreamMessageParser
             case MessageType.Ping or MessageType.AckResponse or MessageType.Error:
                 return TryMeasure(available, out var length) ? MemberlistDecoder.Decode(available[..(1 + length)]) : null;
             default:
-                throw new MalformedMessageException($"a message of type {available[0]} is not expected on a stream");
+                throw new MalformedMessageException($"a message of type {available.Span[0]} is not expected on a stream");
         }
     }
 
-    private PushPull? AdvancePushPull(ReadOnlySpan<byte> available)
+    private PushPull? AdvancePushPull(ReadOnlyMemory<byte> available)
     {
         if (pushPull is null)
         {
@@ -68,7 +68,7 @@ internal sealed class StreamMessageParser
     /// <summary>
     /// Skips a node's entry if it cannot be read. One malformed node name must not prevent the exchange of all other nodes' states.
     /// </summary>
-    private void ReadNode(ReadOnlySpan<byte> entry)
+    private void ReadNode(ReadOnlyMemory<byte> entry)
     {
         try
         {
@@ -81,7 +81,7 @@ internal sealed class StreamMessageParser
         }
     }
 
-    private UserMessage? AdvanceUser(ReadOnlySpan<byte> available)
+    private UserMessage? AdvanceUser(ReadOnlyMemory<byte> available)
     {
         if (userLength is null)
         {
@@ -101,7 +101,7 @@ internal sealed class StreamMessageParser
         return available.Length - position < userLength ? null : new UserMessage(available.Slice(position, userLength.Value).ToArray());
     }
 
-    private bool TryMeasure(ReadOnlySpan<byte> available, out int length)
+    private bool TryMeasure(ReadOnlyMemory<byte> available, out int length)
     {
         var rest = available[position..];
         var complete = MessagePackExtent.TryMeasure(rest[..Math.Min(rest.Length, WireLimits.StreamObjectBytes)], out length);

@@ -46,12 +46,12 @@ internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = fal
 
         arrived.CopyTo(buffer.AsSpan(BufferedBytes));
         BufferedBytes += arrived.Length;
-        return BufferedBytes == 0 ? null : TryReadMessage(buffer.AsSpan(0, BufferedBytes));
+        return BufferedBytes == 0 ? null : TryReadMessage(buffer.AsMemory(0, BufferedBytes));
     }
 
-    private MemberlistMessage? TryReadMessage(ReadOnlySpan<byte> available)
+    private MemberlistMessage? TryReadMessage(ReadOnlyMemory<byte> available)
     {
-        var isEncrypted = available[0] == (byte)MessageType.Encrypt;
+        var isEncrypted = available.Span[0] == (byte)MessageType.Encrypt;
         if (isEncrypted ? keyring.IsEmpty : !keyring.IsEmpty && !takesPlain)
         {
             Refusal = isEncrypted ? RefusedEncrypted : RefusedPlain;
@@ -60,10 +60,10 @@ internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = fal
 
         if (isEncrypted)
         {
-            return Decrypt(available) is { } plain ? ReadComplete(plain) : null;
+            return Decrypt(available.Span) is { } plain ? ReadComplete(plain) : null;
         }
 
-        return available[0] == (byte)MessageType.Compress ? TryReadCompressed(available) : parser.Advance(available);
+        return available.Span[0] == (byte)MessageType.Compress ? TryReadCompressed(available) : parser.Advance(available);
     }
 
     private byte[]? Decrypt(ReadOnlySpan<byte> available)
@@ -85,7 +85,7 @@ internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = fal
             : EncryptedBlock.Open(keyring, available[StreamEncoder.EncryptionHeader..end], available[..StreamEncoder.EncryptionHeader]);
     }
 
-    private MemberlistMessage? TryReadCompressed(ReadOnlySpan<byte> available)
+    private MemberlistMessage? TryReadCompressed(ReadOnlyMemory<byte> available)
     {
         if (!MessagePackExtent.TryMeasure(available[1..], out _, ObjectsAroundCompressed))
         {
@@ -97,7 +97,7 @@ internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = fal
 
     private MemberlistMessage ReadComplete(byte[] message) =>
         message is [(byte)MessageType.Compress, ..]
-            ? ReadPlain(DatagramCodec.Decompress(message.AsSpan(1), WireLimits.StreamBytes))
+            ? ReadPlain(DatagramCodec.Decompress(message.AsMemory(1), WireLimits.StreamBytes))
             : ReadPlain(message);
 
     private MemberlistMessage ReadPlain(byte[] message) =>

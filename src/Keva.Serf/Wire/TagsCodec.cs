@@ -34,7 +34,7 @@ internal static class TagsCodec
 
         try
         {
-            var reader = new WireReader(meta.AsSpan(1));
+            var reader = new WireReader(meta.AsMemory(1));
             foreach (var (name, value) in SerfDecoder.ReadTags(ref reader))
             {
                 tags[name] = value;

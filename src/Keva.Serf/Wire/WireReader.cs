@@ -1,98 +1,58 @@
-using System.Buffers.Binary;
+using System.Buffers;
 using System.Text;
+using System.Text.Unicode;
+using MessagePack;
 
 namespace Keva.Serf.Wire;
 
 /// <summary>
-/// Reads MessagePack as all versions of Serf agents write it: strings in the old and the new form, numbers of any width, and nil for the
-/// zero value of every type. The only exception that it throws is <see cref="MalformedMessageException"/>. The reader never allocates more
-/// memory than the size of the input.
+/// Reads one MessagePack object as all versions of Serf agents write it: strings in the old and the new form, numbers of any width, and nil
+/// for the zero value of every type. Invalid bytes cause a <see cref="MalformedMessageException"/>.
 /// </summary>
-internal ref struct WireReader(ReadOnlySpan<byte> bytes)
+internal ref struct WireReader
 {
-    private const byte NilByte = 0xc0;
-
     /// <summary>Every field name in the protocol is shorter than this.</summary>
     private const int MaxKey = 32;
 
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private readonly ReadOnlyMemory<byte> bytes;
+    private MessagePackReader reader;
 
-    private readonly ReadOnlySpan<byte> bytes = bytes;
+    /// <summary>Checks that the object is complete. So no length or count in it can exceed the size of the input.</summary>
+    public WireReader(ReadOnlyMemory<byte> bytes)
+    {
+        Measure(bytes);
+        this.bytes = bytes;
+        reader = new MessagePackReader(bytes);
+    }
 
-    public int Position { get; private set; }
-
-    public readonly ReadOnlySpan<byte> Rest => bytes[Position..];
+    public ReadOnlyMemory<byte> Rest => bytes[(int)reader.Consumed..];
 
     /// <summary>Returns the number of key-value pairs that follow.</summary>
-    public int ReadMap()
-    {
-        var first = Next();
-        return first switch
-        {
-            NilByte => 0,
-            >= 0x80 and <= 0x8f => Count(first & 0x0fu, 2),
-            0xde or 0xdf => Count(ReadLength(first), 2),
-            _ => throw Unexpected(first, "a map"),
-        };
-    }
+    public int ReadMap() => HasValue(MessagePackType.Map) ? reader.ReadMapHeader() : 0;
 
     /// <summary>Returns the number of elements that follow; null for nil.</summary>
-    public int? ReadArray()
-    {
-        var first = Next();
-        return first switch
-        {
-            NilByte => null,
-            >= 0x90 and <= 0x9f => Count(first & 0x0fu, 1),
-            0xdc or 0xdd => Count(ReadLength(first), 1),
-            _ => throw Unexpected(first, "a list"),
-        };
-    }
+    public int? ReadArray() => HasValue(MessagePackType.Array) ? reader.ReadArrayHeader() : null;
 
     /// <summary>Returns the name of a field. Returns an empty string if the name is too long to be a known one.</summary>
     public string ReadKey()
     {
-        var raw = ReadRaw(Next(), "a field name");
+        var raw = reader.IsNil ? throw new MalformedMessageException("a field has no name") : ReadRawString();
         return raw.Length > MaxKey ? "" : Decode(raw);
     }
 
-    public string ReadText()
-    {
-        var first = Next();
-        return first == NilByte ? "" : Decode(ReadRaw(first, "a string"));
-    }
+    public string ReadText() => Decode(ReadRawString());
 
     /// <summary>Reads a string that may contain any bytes. Bytes that are not UTF-8 are replaced.</summary>
-    public string ReadLenientText()
-    {
-        var first = Next();
-        return first == NilByte ? "" : Encoding.UTF8.GetString(ReadRaw(first, "a string"));
-    }
+    public string ReadLenientText() => Encoding.UTF8.GetString(ReadRawString());
 
-    public byte[]? ReadBytes()
+    public byte[]? ReadBytes() => reader.NextMessagePackType switch
     {
-        var first = Next();
-        switch (first)
-        {
-            case NilByte:
-                return null;
-            case 0xc4 or 0xc5 or 0xc6:
-                return Take(ReadLength(first)).ToArray();
-            case >= 0x90 and <= 0x9f or 0xdc or 0xdd:
-                Position--;
-                return ReadListOfBytes();
-            default:
-                return ReadRaw(first, "an array of bytes").ToArray();
-        }
-    }
+        MessagePackType.Nil or MessagePackType.Binary => reader.ReadBytes()?.ToArray(),
+        MessagePackType.Array => ReadListOfBytes(),
+        _ => ReadRawString().ToArray(),
+    };
 
-    public ulong ReadUnsigned(ulong max)
-    {
-        var value = ReadInteger();
-        return value >= 0 && value <= max
-            ? (ulong)value
-            : throw new MalformedMessageException($"the number {value} is out of range");
-    }
+    public ulong ReadUnsigned(ulong max) => (ulong)ReadInteger(0, max);
 
     public byte ReadByte() => (byte)ReadUnsigned(byte.MaxValue);
 
@@ -102,81 +62,45 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 
     public ulong ReadUInt64() => ReadUnsigned(ulong.MaxValue);
 
-    public long ReadInt64()
-    {
-        var value = ReadInteger();
-        return value <= long.MaxValue ? (long)value : throw new MalformedMessageException($"the number {value} is out of range");
-    }
+    public long ReadInt64() => (long)ReadInteger(long.MinValue, long.MaxValue);
 
-    public bool ReadBool()
-    {
-        var first = Next();
-        return first switch
-        {
-            0xc2 or NilByte or 0x00 => false,
-            0xc3 or 0x01 => true,
-            _ => throw Unexpected(first, "a truth value"),
-        };
-    }
+    public bool ReadBool() => reader.NextCode is 0 or 1 ? ReadByte() == 1 : HasValue(MessagePackType.Boolean) && reader.ReadBoolean();
 
-    public double ReadNumber()
-    {
-        switch (Next())
-        {
-            case 0xca:
-                return BinaryPrimitives.ReadSingleBigEndian(Take(4));
-            case 0xcb:
-                return BinaryPrimitives.ReadDoubleBigEndian(Take(8));
-            default:
-                Position--;
-                return (double)ReadInteger();
-        }
-    }
+    public double ReadNumber() =>
+        reader.NextMessagePackType == MessagePackType.Float ? reader.ReadDouble() : (double)ReadInteger(long.MinValue, ulong.MaxValue);
 
-    public bool TryReadNil()
+    public bool TryReadNil() => reader.TryReadNil();
+
+    public void Skip() => reader.ReadRaw(Measure(Rest));
+
+    private static int Measure(ReadOnlyMemory<byte> value) =>
+        MessagePackExtent.TryMeasure(value, out var length)
+            ? length
+            : throw new MalformedMessageException("the message ends within a value");
+
+    private static string Decode(ReadOnlySpan<byte> raw) =>
+        Utf8.IsValid(raw) ? Encoding.UTF8.GetString(raw) : throw new MalformedMessageException("a string is not UTF-8");
+
+    /// <summary>Returns true if a value of the expected type follows. Skips nil and returns false. Refuses all other types.</summary>
+    private bool HasValue(MessagePackType expected) =>
+        reader.NextMessagePackType == expected || reader.IsNil
+            ? !reader.TryReadNil()
+            : throw new MalformedMessageException($"a value has the type {reader.NextMessagePackType} instead of {expected}");
+
+    private Int128 ReadInteger(long min, ulong max)
     {
-        if (Position < bytes.Length && bytes[Position] == NilByte)
+        if (!HasValue(MessagePackType.Integer))
         {
-            Position++;
-            return true;
+            return 0;
         }
 
-        return false;
-    }
-
-    public void Skip()
-    {
-        if (!MessagePackExtent.TryMeasure(Rest, out var length))
-        {
-            throw new MalformedMessageException("the message ends within a value");
-        }
-
-        Position += length;
-    }
-
-    private Int128 ReadInteger()
-    {
-        var first = Next();
-        return first switch
-        {
-            <= 0x7f => first,
-            >= 0xe0 => (sbyte)first,
-            NilByte => 0,
-            0xcc => Take(1)[0],
-            0xcd => BinaryPrimitives.ReadUInt16BigEndian(Take(2)),
-            0xce => BinaryPrimitives.ReadUInt32BigEndian(Take(4)),
-            0xcf => BinaryPrimitives.ReadUInt64BigEndian(Take(8)),
-            0xd0 => (sbyte)Take(1)[0],
-            0xd1 => BinaryPrimitives.ReadInt16BigEndian(Take(2)),
-            0xd2 => BinaryPrimitives.ReadInt32BigEndian(Take(4)),
-            0xd3 => BinaryPrimitives.ReadInt64BigEndian(Take(8)),
-            _ => throw Unexpected(first, "a whole number"),
-        };
+        Int128 value = reader.NextCode == MessagePackCode.UInt64 ? reader.ReadUInt64() : reader.ReadInt64();
+        return value >= min && value <= max ? value : throw new MalformedMessageException($"the number {value} is out of range");
     }
 
     private byte[] ReadListOfBytes()
     {
-        var list = new byte[ReadArray() ?? 0];
+        var list = new byte[reader.ReadArrayHeader()];
         for (var i = 0; i < list.Length; i++)
         {
             list[i] = ReadByte();
@@ -185,46 +109,6 @@ internal ref struct WireReader(ReadOnlySpan<byte> bytes)
         return list;
     }
 
-    private ReadOnlySpan<byte> ReadRaw(byte first, string what) => first switch
-    {
-        >= 0xa0 and <= 0xbf => Take(first & 0x1fu),
-        0xd9 or 0xda or 0xdb => Take(ReadLength(first)),
-        _ => throw Unexpected(first, what),
-    };
-
-    private static string Decode(ReadOnlySpan<byte> raw)
-    {
-        try
-        {
-            return StrictUtf8.GetString(raw);
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new MalformedMessageException("a string is not UTF-8");
-        }
-    }
-
-    private uint ReadLength(byte first) => MessagePackExtent.ReadLength(Take((uint)MessagePackExtent.LengthBytes(first)));
-
-    /// <summary>Every element needs at least one byte, so a count that exceeds the rest of the input is wrong.</summary>
-    private readonly int Count(uint count, int bytesPerElement) =>
-        (long)count * bytesPerElement <= bytes.Length - Position
-            ? (int)count
-            : throw new MalformedMessageException($"there should be {count} elements, but only {bytes.Length - Position} bytes are left");
-
-    private byte Next() => Take(1)[0];
-
-    private ReadOnlySpan<byte> Take(uint count)
-    {
-        if (count > bytes.Length - Position)
-        {
-            throw new MalformedMessageException("the message ends within a value");
-        }
-
-        var taken = bytes.Slice(Position, (int)count);
-        Position += (int)count;
-        return taken;
-    }
-
-    private static MalformedMessageException Unexpected(byte first, string wanted) => new($"{wanted} does not begin with 0x{first:x2}");
+    // The input is one block of memory, so the first span is the whole string.
+    private ReadOnlySpan<byte> ReadRawString() => HasValue(MessagePackType.String) ? reader.ReadStringSequence()!.Value.FirstSpan : [];
 }

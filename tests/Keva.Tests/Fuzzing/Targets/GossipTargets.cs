@@ -14,7 +14,7 @@ internal static class GossipTargets
         {
             Covers =
             [
-                "DatagramCodec.Open", "LzwDecoder.Decode", "MessagePackExtent.ReadLength",
+                "DatagramCodec.Open", "LzwDecoder.Decode", "MessagePackExtent.TryMeasure",
                 "MemberlistDecoder.Decode", "SerfDecoder.Decode", "TagsCodec.Decode",
             ],
 

@@ -43,6 +43,26 @@ public sealed class HostileBytesTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
     }
 
+    [Theory]
+    [InlineData(0xc6)] // bytes
+    [InlineData(0xdb)] // a string
+    [InlineData(0xdd)] // an array
+    [InlineData(0xdf)] // a map
+    public void A_length_of_four_gigabytes_is_refused(byte type)
+    {
+        byte[] join = [(byte)SerfMessageType.Join, 0x81, 0xa1, .. "X"u8, type, 0xff, 0xff, 0xff, 0xff, 0];
+
+        Assert.Throws<MalformedMessageException>(() => SerfDecoder.Decode(join));
+    }
+
+    [Fact]
+    public void A_deeply_nested_unknown_field_is_skipped()
+    {
+        byte[] join = [(byte)SerfMessageType.Join, 0x81, 0xa1, .. "X"u8, .. Enumerable.Repeat((byte)0x91, 200_000), 0];
+
+        Assert.IsType<JoinIntent>(SerfDecoder.Decode(join));
+    }
+
     [Fact]
     public void A_message_that_decompresses_into_too_much_is_refused()
     {

@@ -10,6 +10,7 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
 {
     private readonly HeldMessages held = new();
     private readonly List<JournalWrite> collected = [];
+    private readonly List<OutgoingMessage> deferred = [];
     private readonly Queue<(long Sequence, HardState HardState)> hardStateWrites = new();
     private long lastSequence;
     private long lastHardStateSequence;
@@ -59,6 +60,26 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
         {
             held.Hold(after, outgoing.To, outgoing.Message);
         }
+    }
+
+    /// <summary>
+    /// The message may contain a term that has not been passed to the journal yet. So the message is deferred until the driver's next flush
+    /// has created the write that stores this term.
+    /// </summary>
+    public void SendWhenHardStateIsDurable(NodeId to, RaftMessage message) =>
+        deferred.Add(new OutgoingMessage(to, message, Durability.HardState));
+
+    /// <summary>Like <see cref="SendWhenHardStateIsDurable"/>, but the message also waits for the log.</summary>
+    public void SendWhenLogIsDurable(NodeId to, RaftMessage message) => deferred.Add(new OutgoingMessage(to, message, Durability.Log));
+
+    public void DeliverDeferred()
+    {
+        foreach (var message in deferred)
+        {
+            Deliver(message);
+        }
+
+        deferred.Clear();
     }
 
     /// <summary>Called when the writes up to <paramref name="sequence"/> have become durable.</summary>

@@ -1,7 +1,6 @@
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
-using Keva.Raft.Progress;
 using Keva.Raft.Roles;
 
 namespace Keva.Raft.Driver;
@@ -19,14 +18,11 @@ public sealed class RaftDriver
     private readonly RaftCore core;
     private readonly RaftPorts ports;
     private readonly PersistQueue writes;
-    private readonly ProposalInbox inbox = new();
-    private readonly ForwardBarriers barriers = new();
-    private readonly ForwardQueue forwards;
-    private readonly List<OutgoingMessage> answers = [];
+    private readonly ProposalRouter router;
     private readonly Queue<(LogIndex Last, long Bytes)> unapplied = new();
-    private readonly SortedDictionary<NodeId, SnapshotSending> sendings = [];
     private readonly LogForFollowers logForFollowers;
-    private readonly SnapshotReceiving receiving;
+    private readonly OutgoingSnapshots outgoingSnapshots;
+    private readonly SnapshotInstaller installer;
     private readonly ConfigurationRequests changes;
     private long unappliedBytes;
     private Leadership leadership;
@@ -50,14 +46,11 @@ public sealed class RaftDriver
         this.ports = ports;
         writes = new PersistQueue(group, core.HardState, ports.Journal, Send);
         logForFollowers = new LogForFollowers(core, options);
-        receiving = new SnapshotReceiving(ports.Snapshots);
-        changes = new ConfigurationRequests(core, options, SendWhenHardStateIsDurable, ports.Membership, change => CheckChange(change));
-        forwards = new ForwardQueue(
-            core,
-            options,
-            () => writes.IsHardStateDurable(core.HardState),
-            SendWhenHardStateIsDurable,
-            (term, proposals) => Refuse(NodeId.None, term, ProposalRefusal.NotLeader, proposals));
+        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, logForFollowers, Send);
+        installer = new SnapshotInstaller(core, writes, ports.Snapshots);
+        changes = new ConfigurationRequests(
+            core, options, writes.SendWhenHardStateIsDurable, ports.Membership, change => CheckChange(change));
+        router = new ProposalRouter(core, options, writes, ports.Clients);
         leadership = new Leadership(core.Term, core.Leader);
         if (reset is not null)
         {
@@ -82,22 +75,22 @@ public sealed class RaftDriver
     public StateHashMark LatestMark => core.LatestStateHash;
 
     /// <summary>See <see cref="RaftCore.TicksUntilDue"/>.</summary>
-    public int TicksUntilDue => !MustGiveWay && sendings.Count == 0 && forwards.IsEmpty && changes.IsEmpty ? core.TicksUntilDue : 1;
+    public int TicksUntilDue => !MustGiveWay && outgoingSnapshots.IsIdle && router.IsIdle && changes.IsEmpty ? core.TicksUntilDue : 1;
 
     /// <inheritdoc cref="LogForFollowers.Share"/>
     internal LogShare? LogShare { get => logForFollowers.Share; set => logForFollowers.Share = value; }
 
     /// <summary>Whether a complete snapshot is replacing this server's state.</summary>
-    internal bool IsInstallingSnapshot => receiving.IsInstalling;
+    internal bool IsInstallingSnapshot => installer.IsInstalling;
 
-    /// <summary>Called with the follower and the reason when this server abandons the transfer of a snapshot.</summary>
-    internal Action<NodeId, string>? SnapshotAbandoned { get; init; }
+    /// <inheritdoc cref="OutgoingSnapshots.Abandoned"/>
+    internal Action<NodeId, string>? SnapshotAbandoned { get => outgoingSnapshots.Abandoned; init => outgoingSnapshots.Abandoned = value; }
 
     /// <summary>A leader calls this before it begins a change from <see cref="RequestChange"/>.</summary>
     internal Func<ConfigurationChange, ChangeVeto?> CheckChange { get; init; } = static _ => null;
 
-    /// <summary>Called just before a batch of proposals enters the log. Returns a proposal that must come first; null for none.</summary>
-    internal Func<IReadOnlyList<Proposal>, Proposal?> PrefaceOf { get; init; } = static _ => null;
+    /// <inheritdoc cref="ProposalRouter.PrefaceOf"/>
+    internal Func<IReadOnlyList<Proposal>, Proposal?> PrefaceOf { get => router.PrefaceOf; init => router.PrefaceOf = value; }
 
     // Whether this server should hand over its leadership. A leader must be able to write to its disk, and to send its checkpoint to
     // followers that lag far behind.
@@ -107,13 +100,9 @@ public sealed class RaftDriver
     {
         core.SetNow(now);
         core.Tick();
-        foreach (var sending in sendings.Values.ToArray())
-        {
-            TickSending(sending);
-        }
-
+        outgoingSnapshots.Tick();
         changes.Tick();
-        forwards.Tick();
+        router.Tick();
         if (IsLeader && MustGiveWay && --ticksUntilHandover <= 0)
         {
             // Hand the leadership to another server if one can take it. Otherwise, this server keeps leading as best it can.
@@ -129,19 +118,19 @@ public sealed class RaftDriver
         switch (message)
         {
             case ForwardProposals forwarded:
-                TakeForwarded(from, forwarded);
+                router.OnForwarded(from, forwarded);
                 break;
             case ForwardRefused refused:
                 ports.Clients.ProposalsRefused(refused.ProposedFor, refused.Proposals, refused.Reason);
                 break;
             case ForwardBarrier barrier when IsLeader && barrier.Term == core.Term:
-                SetBarrier(from, barrier.Last);
+                router.SetBarrier(from, barrier.Last);
                 break;
             case ForwardBarrierSet barrier:
                 ports.Clients.BarrierSet(barrier.Term, barrier.Last, barrier.Index);
                 break;
             case InstallSnapshotResponse response when IsLeader && response.Term == core.Term:
-                OnInstallSnapshotResponse(from, response);
+                outgoingSnapshots.OnResponse(from, response);
                 break;
             case ForwardChange request when !IsStopping:
                 changes.OnForwarded(from, request);
@@ -163,23 +152,7 @@ public sealed class RaftDriver
     /// applied at most once, and never after an entry of a later term. If the message that forwards a proposal to the leader gets lost, the
     /// proposal is neither refused nor applied: see <see cref="RequestBarrier"/>.
     /// </summary>
-    public void Propose(Term term, IReadOnlyList<Proposal> proposals)
-    {
-        if (term != core.Term || core.Leader.IsNone || (IsStopping && IsLeader))
-        {
-            var reason = IsStopping && IsLeader ? ProposalRefusal.Stopping : ProposalRefusal.NotLeader;
-            ports.Clients.ProposalsRefused(term, proposals.Select(proposal => proposal.Id).ToArray(), reason);
-        }
-        else if (IsLeader)
-        {
-            SettleInboxBefore(term);
-            inbox.Add(term, proposals, NodeId.None);
-        }
-        else
-        {
-            forwards.Add(term, proposals);
-        }
-    }
+    public void Propose(Term term, IReadOnlyList<Proposal> proposals) => router.Propose(term, proposals);
 
     /// <summary>
     /// Finds out which forwarded proposals were lost on their way to the leader. The question covers <paramref name="last"/> and all
@@ -214,7 +187,7 @@ public sealed class RaftDriver
     /// </summary>
     internal List<ReadOnlyMemory<byte>> UnappliedCommands()
     {
-        ProposeFromInbox();
+        router.ProposeFromInbox();
         var commands = new List<ReadOnlyMemory<byte>>();
         for (var index = LogIndex.Max(AppliedIndex, core.Log.Start.Index).Next(); index <= core.Log.LastIndex; index = index.Next())
         {
@@ -254,7 +227,7 @@ public sealed class RaftDriver
 
         if (!core.Leader.IsNone)
         {
-            SendWhenHardStateIsDurable(core.Leader, new ForwardTransfer(core.Term, target));
+            writes.SendWhenHardStateIsDurable(core.Leader, new ForwardTransfer(core.Term, target));
         }
 
         return !core.Leader.IsNone;
@@ -265,7 +238,7 @@ public sealed class RaftDriver
     /// leader whose configuration is committed may call this.
     /// </summary>
     public void TellMembershipEnded(NodeId server) =>
-        SendWhenHardStateIsDurable(server, new MembershipEnded(core.Term, core.Log.IdAt(core.Log.CommitIndex)));
+        writes.SendWhenHardStateIsDurable(server, new MembershipEnded(core.Term, core.Log.IdAt(core.Log.CommitIndex)));
 
     /// <summary>
     /// Whether this server can send answers to other servers. An answer must wait until the term and vote are durable. So this is false if
@@ -310,7 +283,7 @@ public sealed class RaftDriver
     /// </summary>
     public void OnCheckpoint(LogIndex checkpoint)
     {
-        var to = logForFollowers.TrimPoint(checkpoint, sendings.Values);
+        var to = logForFollowers.TrimPoint(checkpoint, outgoingSnapshots.Transfers);
         if (to > core.Log.Start.Index)
         {
             var configuration = core.TrimTo(to);
@@ -331,29 +304,10 @@ public sealed class RaftDriver
         TryHandOver();
     }
 
-    public void OnSnapshotOpened(NodeId peer, SnapshotDescription snapshot)
-    {
-        if (sendings.TryGetValue(peer, out var sending))
-        {
-            ports.Snapshots.ReadChunk(peer, sending.OnOpened(snapshot));
-        }
-        else
-        {
-            // The transfer was abandoned before the snapshot was open.
-            ports.Snapshots.Close(peer);
-        }
-    }
+    public void OnSnapshotOpened(NodeId peer, SnapshotDescription snapshot) => outgoingSnapshots.OnOpened(peer, snapshot);
 
-    public void OnSnapshotChunkRead(NodeId peer, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast)
-    {
-        // This server may have lost its leadership while the chunk was being read. Only a leader may send chunks.
-        if (IsLeader
-            && sendings.TryGetValue(peer, out var sending)
-            && sending.OnChunkRead(core.Term, chunkNumber, data, isLast) is { } message)
-        {
-            Send(peer, message);
-        }
-    }
+    public void OnSnapshotChunkRead(NodeId peer, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast) =>
+        outgoingSnapshots.OnChunkRead(peer, chunkNumber, data, isLast);
 
     /// <summary>The snapshot for <paramref name="peer"/> could not be opened or read.</summary>
     /// <param name="peer">The follower that needs the snapshot.</param>
@@ -361,60 +315,25 @@ public sealed class RaftDriver
     public void OnSnapshotFailed(NodeId peer, bool isDamaged = false)
     {
         hasDamagedCheckpoint |= isDamaged;
-        if (sendings.Remove(peer))
-        {
-            ports.Snapshots.Close(peer);
-            core.OnSnapshotFailed(peer);
-        }
+        outgoingSnapshots.Abort(peer);
     }
 
-    public void OnSnapshotChunkWritten()
-    {
-        if (receiving.LastEntry is { } lastEntry && HoldsAllOf(lastEntry))
-        {
-            // The snapshot is no longer needed. In the meantime, the log has received the entries that the snapshot covers, for example
-            // from a later leader.
-            AnswerInstalled(receiving.GiveUp(), lastEntry);
-        }
-        else if (receiving.OnChunkWritten(core.Term) is { } answer)
-        {
-            SendWhenHardStateIsDurable(answer.To, answer.Response);
-        }
-        else if (receiving.IsInstalling)
-        {
-            core.BeginSnapshotInstall();
-        }
-    }
+    public void OnSnapshotChunkWritten() => installer.OnChunkWritten();
 
     public void OnSnapshotInstalled()
     {
-        var (sender, snapshot) = receiving.OnInstalled();
-        var reset = new LogReset(snapshot.LastEntry, snapshot.Configuration);
-        core.FinishSnapshotInstall(reset);
         unapplied.Clear();
         unappliedBytes = 0;
-        writes.Write(core.HardState, reset, null);
-        writes.HandOver();
-        writes.Deliver(
-            new OutgoingMessage(sender, new InstallSnapshotResponse(core.Term, snapshot.LastEntry, 0, Installed: true), Durability.Log));
+        installer.OnInstalled();
     }
 
     /// <summary>The snapshot could not be stored or installed. The old state is still in place.</summary>
-    public void OnSnapshotReceiveFailed()
-    {
-        if (receiving.IsInstalling)
-        {
-            core.FinishSnapshotInstall(null);
-        }
-
-        receiving.Forget();
-    }
+    public void OnSnapshotReceiveFailed() => installer.OnFailed();
 
     /// <summary>Acts on all inputs since the last call: writes to the journal, sends messages, and applies committed entries.</summary>
     public void Flush()
     {
-        ProposeFromInbox();
-        forwards.Flush();
+        router.Flush();
         var ready = core.TakeReady(options.MaxUnappliedBytes - unappliedBytes);
         Collect(ready.HardState);
         foreach (var message in ready.Messages)
@@ -422,7 +341,7 @@ public sealed class RaftDriver
             writes.Deliver(message);
         }
 
-        DeliverAnswers();
+        writes.DeliverDeferred();
 
         // Send the messages before starting the local writes, because entries take longer to reach a follower's disk than the leader's.
         // Raft allows a leader to send entries before its own disk has them (§10.2.1).
@@ -435,8 +354,9 @@ public sealed class RaftDriver
             ports.StateMachine.Apply(committed);
         }
 
-        HandleSnapshots(ready);
-        DeliverAnswers();
+        outgoingSnapshots.StartTransfers(ready);
+        installer.ReceiveChunks(ready);
+        writes.DeliverDeferred();
         TellClients(ready);
     }
 
@@ -461,160 +381,7 @@ public sealed class RaftDriver
         }
     }
 
-    // The message may contain a term that has not been passed to the journal yet. So the message is queued until the next flush has created
-    // the journal write that stores this term.
-    private void SendWhenHardStateIsDurable(NodeId to, RaftMessage message) =>
-        answers.Add(new OutgoingMessage(to, message, Durability.HardState));
-
-    private void DeliverAnswers()
-    {
-        foreach (var answer in answers)
-        {
-            writes.Deliver(answer);
-        }
-
-        answers.Clear();
-    }
-
     private void Send(NodeId to, RaftMessage message) => ports.Peers.Send(to, group, message);
-
-    private void TakeForwarded(NodeId from, ForwardProposals forwarded)
-    {
-        if (IsLeader && forwarded.Term == core.Term)
-        {
-            SettleInboxBefore(core.Term);
-            inbox.Add(core.Term, barriers.Pass(core.Term, forwarded.Proposals), from);
-        }
-        else
-        {
-            Refuse(from, forwarded.Term, ProposalRefusal.NotLeader, forwarded.Proposals.Select(proposal => proposal.Id).ToArray());
-        }
-    }
-
-    private void SetBarrier(NodeId from, ProposalId last)
-    {
-        // The proposals that have arrived so far are appended to the log before the barrier takes effect.
-        ProposeFromInbox();
-        barriers.Set(core.Term, last);
-        core.TellOfCommit(from);
-        SendWhenHardStateIsDurable(from, new ForwardBarrierSet(core.Term, last, core.Log.LastIndex));
-    }
-
-    // The term may have changed since the last flush. The inbox holds proposals for one term only, so empty it first. Any proposals for the
-    // earlier term are refused in the process.
-    private void SettleInboxBefore(Term term)
-    {
-        if (inbox.Term != term)
-        {
-            ProposeFromInbox();
-        }
-    }
-
-    private void ProposeFromInbox()
-    {
-        if (!inbox.IsEmpty)
-        {
-            inbox.Preface(PrefaceOf);
-            inbox.ProposeTo(core, IsStopping, Refuse);
-        }
-    }
-
-    private void Refuse(NodeId origin, Term proposedFor, ProposalRefusal reason, IReadOnlyList<ProposalId> proposals)
-    {
-        if (origin.IsNone)
-        {
-            ports.Clients.ProposalsRefused(proposedFor, proposals, reason);
-        }
-        else
-        {
-            foreach (var some in proposals.Chunk(ForwardQueue.MaxProposals))
-            {
-                SendWhenHardStateIsDurable(origin, new ForwardRefused(core.Term, proposedFor, some, reason));
-            }
-        }
-    }
-
-    private void HandleSnapshots(Ready ready)
-    {
-        foreach (var peer in ready.SnapshotsNeeded)
-        {
-            sendings[peer] = new SnapshotSending(peer, options);
-            ports.Snapshots.Open(peer);
-        }
-
-        foreach (var (from, request) in ready.SnapshotChunks)
-        {
-            if (request.Term != core.Term || !request.Snapshot.IsAtLeastAsUpToDateAs(core.Log.Forgotten))
-            {
-                // The chunk is from another term, or the snapshot is older than the log that this server deleted when it was removed from
-                // the group. Dropping the chunk is safe: the leader retries a transfer that gets no answer, and will eventually have a
-                // newer snapshot.
-                continue;
-            }
-
-            if (!receiving.IsInstalling && HoldsAllOf(request.Snapshot))
-            {
-                AnswerInstalled(from, request.Snapshot);
-            }
-            else if (receiving.OnChunk(from, request) is { } answer)
-            {
-                SendWhenHardStateIsDurable(from, answer);
-            }
-        }
-
-        if (receiving is { IsBetweenPieces: true, LastEntry: { } begun } && HoldsAllOf(begun))
-        {
-            // Another leader has sent the entries that the snapshot contains, so the snapshot is no longer needed.
-            receiving.GiveUp();
-        }
-    }
-
-    /// <summary>
-    /// Whether the log already has everything that the snapshot contains. That is true if the snapshot ends at or before the commit index,
-    /// because committed entries are equal on all servers. It is also true if the log contains the snapshot's last entry, because all
-    /// earlier entries then match the leader's, too. The log's later entries must stay, because this server may have acknowledged them
-    /// (figure 5.3, step 6).
-    /// </summary>
-    private bool HoldsAllOf(EntryId snapshot) => snapshot.Index <= core.Log.CommitIndex || core.Log.Contains(snapshot);
-
-    // After this answer, the leader assumes that this server has everything up to the end of the snapshot on disk. So the log must be
-    // durable before the answer leaves.
-    private void AnswerInstalled(NodeId sender, EntryId snapshot) =>
-        answers.Add(new OutgoingMessage(sender, new InstallSnapshotResponse(core.Term, snapshot, 0, Installed: true), Durability.Log));
-
-    private void OnInstallSnapshotResponse(NodeId from, InstallSnapshotResponse response)
-    {
-        if (!sendings.TryGetValue(from, out var sending) || !sending.OnResponse(response, out var read))
-        {
-            return;
-        }
-
-        if (response.Installed)
-        {
-            sendings.Remove(from);
-            logForFollowers.OnSnapshotInstalled(sending);
-            ports.Snapshots.Close(from);
-            core.OnSnapshotSent(from, response.Snapshot.Index);
-        }
-        else if (read is { } chunk)
-        {
-            ports.Snapshots.ReadChunk(from, chunk);
-        }
-    }
-
-    private void TickSending(SnapshotSending sending)
-    {
-        if (!IsLeader || sending.IsTimedOut)
-        {
-            var reason = sending.IsTimedOut ? "it has stored no further chunk in time" : "this node no longer leads";
-            SnapshotAbandoned?.Invoke(sending.Peer, reason);
-            OnSnapshotFailed(sending.Peer);
-        }
-        else if (sending.Tick(core.Term) is { } again)
-        {
-            Send(sending.Peer, again);
-        }
-    }
 
     private void TellClients(Ready ready)
     {

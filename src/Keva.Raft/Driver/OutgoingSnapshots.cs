@@ -1,0 +1,104 @@
+using Keva.Raft.Messages;
+using Keva.Raft.Roles;
+
+namespace Keva.Raft.Driver;
+
+/// <summary>Sends snapshots to the followers that need entries which the leader's log no longer has.</summary>
+internal sealed class OutgoingSnapshots(
+    RaftCore core, RaftOptions options, ISnapshotPort snapshots, LogForFollowers logForFollowers, Action<NodeId, RaftMessage> send)
+{
+    private readonly SortedDictionary<NodeId, SnapshotSending> transfers = [];
+
+    public IReadOnlyCollection<SnapshotSending> Transfers => transfers.Values;
+
+    public bool IsIdle => transfers.Count == 0;
+
+    /// <summary>Called with the follower and the reason when this server abandons the transfer of a snapshot.</summary>
+    public Action<NodeId, string>? Abandoned { get; set; }
+
+    private bool IsLeader => core.Role == RoleKind.Leader;
+
+    public void StartTransfers(Ready ready)
+    {
+        foreach (var peer in ready.SnapshotsNeeded)
+        {
+            transfers[peer] = new SnapshotSending(peer, options);
+            snapshots.Open(peer);
+        }
+    }
+
+    public void Tick()
+    {
+        foreach (var transfer in transfers.Values.ToArray())
+        {
+            TickTransfer(transfer);
+        }
+    }
+
+    public void OnOpened(NodeId peer, SnapshotDescription snapshot)
+    {
+        if (transfers.TryGetValue(peer, out var transfer))
+        {
+            snapshots.ReadChunk(peer, transfer.OnOpened(snapshot));
+        }
+        else
+        {
+            // The transfer was abandoned before the snapshot was open.
+            snapshots.Close(peer);
+        }
+    }
+
+    public void OnChunkRead(NodeId peer, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast)
+    {
+        // This server may have lost its leadership while the chunk was being read. Only a leader may send chunks.
+        if (IsLeader
+            && transfers.TryGetValue(peer, out var transfer)
+            && transfer.OnChunkRead(core.Term, chunkNumber, data, isLast) is { } message)
+        {
+            send(peer, message);
+        }
+    }
+
+    public void OnResponse(NodeId from, InstallSnapshotResponse response)
+    {
+        if (!transfers.TryGetValue(from, out var transfer) || !transfer.OnResponse(response, out var read))
+        {
+            return;
+        }
+
+        if (response.Installed)
+        {
+            transfers.Remove(from);
+            logForFollowers.OnSnapshotInstalled(transfer);
+            snapshots.Close(from);
+            core.OnSnapshotSent(from, response.Snapshot.Index);
+        }
+        else if (read is { } chunk)
+        {
+            snapshots.ReadChunk(from, chunk);
+        }
+    }
+
+    public void Abort(NodeId peer)
+    {
+        if (transfers.Remove(peer))
+        {
+            snapshots.Close(peer);
+            core.OnSnapshotFailed(peer);
+        }
+    }
+
+    private void TickTransfer(SnapshotSending transfer)
+    {
+        if (!IsLeader || transfer.IsTimedOut)
+        {
+            var reason = transfer.IsTimedOut ? "it has stored no further chunk in time" : "this node no longer leads";
+            Abandoned?.Invoke(transfer.Peer, reason);
+            Abort(transfer.Peer);
+        }
+        else if (transfer.Tick(core.Term) is { } again)
+        {
+            send(transfer.Peer, again);
+        }
+    }
+}

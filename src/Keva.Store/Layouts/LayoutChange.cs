@@ -45,10 +45,14 @@ internal abstract record LayoutChange
 
     /// <summary>
     /// Adopts the layout, which closes its slice. Returns the group's record of the layout, and then a page of the records and kept
-    /// answers that leave the group. The transaction succeeds on the last page.
+    /// answers that leave the group.
     /// </summary>
     /// <param name="After">The last key of the previous page; empty for the first page.</param>
-    public sealed record Read(string Group, Layout Layout, ReadOnlyMemory<byte> After, int MaxBytes) : Adopt(Group, Layout);
+    public sealed record Read(string Group, Layout Layout, ReadOnlyMemory<byte> After, int MaxBytes) : Adopt(Group, Layout)
+    {
+        /// <summary>The result has no field for this, so the transaction succeeds only on the last page.</summary>
+        internal static bool IsLastPage(TransactionResult page) => page.Succeeded;
+    }
 
     /// <summary>Adopts the layout, and stores records of its slice with their revisions and deadlines.</summary>
     /// <param name="ClosedAt">The revision at which the keys were closed. The group's revisions continue above it.</param>

@@ -32,6 +32,16 @@ internal static class RangeTransactionCodec
     private const int LengthsSize = 2 * sizeof(uint);
     private const int NumbersOfGet = 6;
 
+    // The flags of a get.
+    private const int Descending = 1;
+    private const int OmitsValues = 2;
+    private const int OnlyCounts = 4;
+
+    // The flags of a put. A delete has only the first.
+    private const int ReturnsPrevious = 1;
+    private const int KeepsValue = 2;
+    private const int KeepsLifetime = 4;
+
     public static long SizeOf(RangeTransaction transaction) => SizeOf(transaction, HasEnds(transaction.Kind));
 
     public static void Write(ref Span<byte> body, RangeTransaction transaction) => Write(ref body, transaction, HasEnds(transaction.Kind));
@@ -81,19 +91,19 @@ internal static class RangeTransactionCodec
         switch (step)
         {
             case RangeStep.Get get:
-                WriteHead(ref body, Get, get.IsDescending, get.OmitsValues, get.OnlyCounts);
+                WriteHead(ref body, Get, FlagsOf(get));
                 WriteBytes(ref body, get.Keys.Start);
                 WriteBytes(ref body, get.Keys.End);
                 WriteNumbers(ref body, get.Limit, (long)get.SortBy, get.Modified.Min, get.Modified.Max, get.Created.Min, get.Created.Max);
                 break;
             case RangeStep.Put put:
-                WriteHead(ref body, Put, put.ReturnsPrevious, put.KeepsValue, put.KeepsLifetime);
+                WriteHead(ref body, Put, FlagsOf(put));
                 WriteBytes(ref body, put.Key);
                 WriteBytes(ref body, put.Value);
                 WriteNumbers(ref body, put.Lease);
                 break;
             case RangeStep.Delete delete:
-                WriteHead(ref body, Delete, delete.ReturnsPrevious);
+                WriteHead(ref body, Delete, delete.ReturnsPrevious ? ReturnsPrevious : 0);
                 WriteBytes(ref body, delete.Keys.Start);
                 WriteBytes(ref body, delete.Keys.End);
                 break;
@@ -108,9 +118,16 @@ internal static class RangeTransactionCodec
         }
     }
 
-    private static void WriteHead(ref Span<byte> body, byte kind, bool one = false, bool two = false, bool four = false)
+    private static int FlagsOf(RangeStep.Get get) =>
+        (get.IsDescending ? Descending : 0) | (get.OmitsValues ? OmitsValues : 0) | (get.OnlyCounts ? OnlyCounts : 0);
+
+    private static int FlagsOf(RangeStep.Put put) =>
+        (put.ReturnsPrevious ? ReturnsPrevious : 0) | (put.KeepsValue ? KeepsValue : 0) | (put.KeepsLifetime ? KeepsLifetime : 0);
+
+    private static void WriteHead(ref Span<byte> body, byte kind, int flags = 0)
     {
-        (body[0], body[1]) = (kind, (byte)((one ? 1 : 0) | (two ? 2 : 0) | (four ? 4 : 0)));
+        body[0] = kind;
+        body[1] = (byte)flags;
         body = body[HeadSize..];
     }
 
@@ -171,20 +188,25 @@ internal static class RangeTransactionCodec
         }
 
         body = body[HeadSize..];
-        var one = (flags & 1) != 0;
-        var two = (flags & 2) != 0;
-        var four = (flags & 4) != 0;
         return (kind, flags) switch
         {
-            (Get, < 8) when ReadGet(ref body) is { } get => get with { IsDescending = one, OmitsValues = two, OnlyCounts = four },
+            (Get, < 8) when ReadGet(ref body) is { } get =>
+                get with { IsDescending = Has(Descending), OmitsValues = Has(OmitsValues), OnlyCounts = Has(OnlyCounts) },
             (Put, < 8) when TryReadBytes(ref body, out var key) && !key.IsEmpty && !SystemKeys.Contains(key.Span)
                 && TryReadBytes(ref body, out var value) && TryReadNumber(ref body, out var lease) =>
-                new RangeStep.Put(key, value, lease) { ReturnsPrevious = one, KeepsValue = two, KeepsLifetime = four },
-            (Delete, < 2) when ReadInterval(ref body) is { } keys => new RangeStep.Delete(keys, one),
+                new RangeStep.Put(key, value, lease)
+                {
+                    ReturnsPrevious = Has(ReturnsPrevious),
+                    KeepsValue = Has(KeepsValue),
+                    KeepsLifetime = Has(KeepsLifetime),
+                },
+            (Delete, < 2) when ReadInterval(ref body) is { } keys => new RangeStep.Delete(keys, Has(ReturnsPrevious)),
             (KeysOfLease, 0) when TryReadNumber(ref body, out var lease) => new RangeStep.KeysOfLease(lease),
             (Nested, 0) when Read(ref body, depth + 1, hasEnds) is { } inner => new RangeStep.Nested(inner),
             _ => null,
         };
+
+        bool Has(int flag) => (flags & flag) != 0;
     }
 
     private static RangeStep.Get? ReadGet(ref ReadOnlyMemory<byte> body) =>

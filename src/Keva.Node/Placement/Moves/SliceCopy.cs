@@ -44,7 +44,7 @@ internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageB
         {
             closedAt = Math.Max(closedAt, page.Steps[0].ModRevision);
             unread[source] = page.Steps[^1].Key;
-            if (page.Succeeded)
+            if (LayoutChange.Read.IsLastPage(page))
             {
                 unread.Remove(source);
             }

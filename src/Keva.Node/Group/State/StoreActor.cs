@@ -1,7 +1,5 @@
 using Akka.Actor;
-using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base;
 using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Messages;
 using Keva.Node.Consensus;
@@ -10,15 +8,12 @@ using Keva.Node.Group.State;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Platform.Memory;
-using Keva.Node.Watching;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
-using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
-using Keva.Store.Ranges;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.State;
@@ -59,55 +54,26 @@ public sealed record StoreActorSetup(
 }
 
 /// <summary>
-/// Owns the live state. Applies committed entries, serves each read once the state has reached the index that the read needs, and writes
-/// changes to the checkpoint in the background.
+/// Owns the live state, and applies committed entries to it. Reads, checkpoints, the history and eviction each have their own class, which
+/// runs inside this actor.
 /// </summary>
 public sealed class StoreActor : UntypedActor, IWithTimers
 {
-    /// <summary>
-    /// At least this many times per checkpoint interval, the actor checks whether it is time to write the checkpoint. If the interval is
-    /// long, the actor makes more checks, so that it quickly notices when clients stop writing.
-    /// </summary>
-    private const int FewestLooksPerInterval = 6;
-
-    // One scan for keys to evict picks this fraction of the limit.
-    private const int ScansPerLimit = 32;
-
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
-
     private readonly StoreActorSetup setup;
     private readonly IActorRef gateway;
-    private readonly IActorRef watching;
-    private readonly PriorityQueue<(ReadKeys Read, IActorRef Reader), long> waitingReads = new();
-    private readonly DueExpiries expiries = new();
-    private readonly TimeOfTerm time;
-    private readonly CheckpointHistory history;
-    private readonly ChangesSince changesSince;
-    private readonly CheckpointWaits waits = new();
-    private readonly CheckpointCuts cuts;
-    private readonly CheckpointLag lag;
     private readonly NodeMemory.Account memory;
-    private readonly EvictableCount evictable;
-    private EvictionCandidates candidates;
+    private readonly TimeOfTerm time;
+    private readonly StoreReader reader;
+    private readonly ChangePublisher publisher;
+    private readonly CheckpointWriter checkpoints;
+    private readonly StoreEviction eviction;
+    private readonly DueExpiries expiries = new();
     private StateMachine state;
     private SpaceTable spaces;
-    private ClusterConfiguration configuration;
     private IActorRef consensus = ActorRefs.Nobody;
-    private IActorRef? replacer;
-    private CheckpointDelta? delta;
-    private int looksPerInterval;
-    private int looksSincePass;
-    private long appliedAtLastLook;
-    private long revisionAtLastLook = long.MaxValue;
-    private long publishedRevision;
-    private bool preparingReplacement;
 
     // The state was dropped, and the snapshot that replaces it is still being loaded.
     private bool isLoading;
-
-    // The last write of the checkpoint failed, for example because the disk is full. The next attempt starts only at the next periodic
-    // check, even if the log grows quickly in the meantime.
-    private bool isPostponed;
 
     /// <param name="setup">The settings and dependencies.</param>
     /// <param name="gateway">The actor that answers clients.</param>
@@ -116,22 +82,20 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     {
         this.setup = setup;
         this.gateway = gateway;
-        this.watching = watching;
-        time = new TimeOfTerm(setup.Clock);
         state = setup.State;
-        configuration = setup.Configuration;
-        setup.Observer?.OnStateMachine(state);
         memory = setup.Memory;
+        time = new TimeOfTerm(setup.Clock);
+        var history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
+        reader = new StoreReader(history, time, setup.Clock);
+        publisher = new ChangePublisher(setup, history, watching);
+        checkpoints = new CheckpointWriter(setup, history, new CheckpointLag(setup.Settings, state.AppliedIndex), Self);
+        eviction = new StoreEviction(memory, setup.Clock);
+        setup.Observer?.OnStateMachine(state);
         ShowRevision();
         setup.ShowSpaces(spaces = state.Spaces);
-        lag = new CheckpointLag(setup.Settings, state.AppliedIndex);
-        candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
-        evictable = new EvictableCount(memory.Node.Budgets.EvictPrefixes);
         ShowStatistics();
-        history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
-        changesSince = history.Since;
-        cuts = new CheckpointCuts(setup.Checkpoints, history.Recent, lag);
-        BeginHistory();
+        checkpoints.ResetCuts();
+        publisher.Start(state);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -143,16 +107,17 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         switch (received)
         {
             case ApplyEntries message: OnApply(message); break;
-            case ReadKeys message: OnRead(message); break;
-            case ForgetReads message: OnForget(message); break;
+            case ReadKeys message: reader.Read(state, message, Sender, isLoading); break;
+            case ForgetReads message: reader.Forget(message); break;
             case LookAtExpiries: OnLookAtExpiries(); break;
             case CountOverdue message: Sender.Tell(new OverdueCounted(message, state.CountDueAt(message.Time, message.Most))); break;
             case LookAtCheckpoint: OnLookAtCheckpoint(); break;
             case CheckpointWritten message: OnCheckpointWritten(message); break;
-            case BringCheckpoint: OnBringCheckpoint(); break;
-            case CheckpointCut message: OnCut(message); break;
-            case PrepareReplacement: OnPrepareReplacement(); break;
-            case CheckpointWanted: BeginCheckpointUnlessPostponed(); break;
+            case BringCheckpoint: checkpoints.Request(Sender); break;
+            case CheckpointCut cut when isLoading: cut.Fail("the replica is loading a snapshot"); break;
+            case CheckpointCut cut: checkpoints.AddCut(cut); break;
+            case PrepareReplacement: checkpoints.Pause(Sender); break;
+            case CheckpointWanted: checkpoints.OnMemoryPressure(); break;
             case WeighWrites message: OnWeigh(message); break;
             case FindVictims message: OnFindVictims(message); break;
             case CountEvictable: OnCountEvictable(); break;
@@ -168,14 +133,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var self = Self;
         memory.AskForCheckpoint = () => self.Tell(CheckpointWanted.Instance, ActorRefs.NoSender);
         gateway.Tell(new CommandsApplied(LastApplied, []));
-        var interval = setup.Settings.CheckpointInterval;
-        looksPerInterval = Math.Max(FewestLooksPerInterval, (int)Math.Ceiling(interval / MaxPause));
-        var pause = interval / looksPerInterval;
-        Timers.StartPeriodicTimer("checkpoint", LookAtCheckpoint.Instance, pause, pause);
+        Timers.StartPeriodicTimer("checkpoint", LookAtCheckpoint.Instance, checkpoints.TickInterval, checkpoints.TickInterval);
         PlanCountOfEvictable();
     }
 
-    protected override void PostStop() => cuts.Reset(publishedRevision);
+    protected override void PostStop() => checkpoints.ResetCuts();
 
     private void OnApply(ApplyEntries message)
     {
@@ -188,29 +150,23 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             if (entry.Kind == EntryKind.Command)
             {
-                lag.OnApplied(entry.Payload.Length);
                 var before = (Entry: LastApplied, Changes: changes.Count);
                 var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
                 hasExpired |= result.Kind == CommandKind.EndDue;
                 if (result.Kind == CommandKinds.Advance)
                 {
-                    KeepPastForOtherGroups(changes);
+                    publisher.KeepHistoryForOtherGroups(state, changes);
                 }
 
-                if (changes.Count > before.Changes)
-                {
-                    cuts.OnChanged(before.Entry, state.Revision, setup.Revisions.IsInUse);
-                }
-
-                cuts.TakeDue(state, configuration, changes);
+                checkpoints.OnCommandApplied(before.Entry, entry.Payload.Length, hasChangedKeys: changes.Count > before.Changes, changes);
                 time.OnApplied(entry.Term.Value, result.Time);
                 if (result.Origin.Session == setup.Session)
                 {
                     own.Add(result);
                 }
-                else if (result.Origin == default && result.Transaction is { } eviction)
+                else if (result.Origin == default && result.Transaction is { } evicted)
                 {
-                    memory.CountEvicted(eviction.Deleted);
+                    memory.CountEvicted(evicted.Deleted);
                 }
             }
             else
@@ -226,46 +182,17 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ShowChangedSpaces();
         gateway.Tell(new CommandsApplied(LastApplied, own));
         consensus.Tell(new EntriesApplied(LastApplied.Index, LatestMark(), state.WantedCommands));
-        if (changes.Count > 0 || state.Revision > publishedRevision)
+        if (publisher.HasUnpublished(state, changes))
         {
-            Publish(changes);
+            publisher.Publish(state, changes);
         }
 
-        ServeWaitingReads();
+        reader.ServeWaiting(state);
         var isOutdated = hasExpired || terms != (state.AppliedTerm, time.Term);
-        LookAtExpiriesAfter(expiries.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
-        CheckpointIfDue();
+        Schedule(LookAtExpiries.Instance, expiries.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
+        checkpoints.OnBatchApplied();
         ShowStatistics();
         PlanCountOfEvictable();
-    }
-
-    private void CheckpointIfDue()
-    {
-        lag.OnChanged(state);
-        ServeCuts();
-        if (lag.IsLong(state))
-        {
-            BeginCheckpointUnlessPostponed();
-        }
-    }
-
-    /// <param name="changes">The new changes. If there are none, the histories only shrink to their share of the node's memory.</param>
-    private void Publish(List<KeyChange> changes)
-    {
-        var share = memory.ShareOfHistory(history.Bytes, history.MaxBytes);
-
-        // A change of a session takes a revision, but no watcher hears of it. The watches must still advance.
-        if (changes.Count > 0 || state.Revision > publishedRevision || history.Bytes > share)
-        {
-            publishedRevision = state.Revision;
-            history.Add(changes, state.Revision, share);
-            watching.Tell(new KeysChanged(changes, state.Revision)
-            {
-                HistoryBytes = history.MaxBytes,
-                HistoryShare = share,
-                Spaces = state.Spaces,
-            });
-        }
     }
 
     private void OnWeigh(WeighWrites message) =>
@@ -273,14 +200,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void OnFindVictims(FindVictims message)
     {
-        if (candidates.Take(state, message.Bytes, memory.Node.Budgets.MaxDataBytes / ScansPerLimit) is { } deletions)
+        if (eviction.FindVictims(state, message.Bytes) is { } victims)
         {
-            foreach (var victim in deletions.SelectMany(deletion => deletion.If))
-            {
-                memory.CountVictim(isNew: victim.Revision > revisionAtLastLook);
-            }
-
-            Sender.Tell(new VictimsFound([.. deletions.Select(deletion => deletion.Encode(default))]));
+            Sender.Tell(victims);
         }
         else
         {
@@ -289,19 +211,19 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
     }
 
-    // The count decides which of the node's groups must evict, so a node with one group needs none.
-    private void PlanCountOfEvictable()
+    private void PlanCountOfEvictable() => Schedule(CountEvictable.Instance, eviction.ScheduleCount(spaces));
+
+    private void Schedule(object message, TimeSpan? delay)
     {
-        if (!memory.Node.Budgets.EvictPrefixes.IsEmpty && (memory.Node.GroupCount > 1 || !spaces.IsEmpty)
-            && evictable.Plan(setup.Clock.GetElapsedTime(0)) is { } wait)
+        if (delay is not null)
         {
-            Timers.StartSingleTimer(CountEvictable.Instance, CountEvictable.Instance, wait);
+            Timers.StartSingleTimer(message, message, delay.Value);
         }
     }
 
     private void OnCountEvictable()
     {
-        if (evictable.Continue(state, time.NowIn(state.AppliedTerm), setup.Clock.GetElapsedTime(0)) is { } counted)
+        if (eviction.ContinueCount(state, time.NowIn(state.AppliedTerm)) is { } counted)
         {
             memory.Evictable = counted;
         }
@@ -320,21 +242,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         setup.Revisions.Meet(state.Revision);
         if (memory.Group == GroupId.Zero)
         {
-            setup.Revisions.IsEnabled = configuration.CommandVersion >= CommandVersions.OneOrder;
+            setup.Revisions.IsEnabled = checkpoints.Configuration.CommandVersion >= CommandVersions.OneOrder;
         }
-    }
-
-    // A read of several groups finds each group a little past the common revision, and must undo the latest changes.
-    private void KeepPastForOtherGroups(List<KeyChange> changes)
-    {
-        if (history.Recent.Count + changes.Count == 0 && state.Revision > publishedRevision)
-        {
-            // Only a checkpoint with a change says where its history begins. Without one, a restart would refuse all earlier revisions.
-            changes.Add(new KeyChange(KeyChangeKind.Deleted, state.Revision, KeyValueRecord.KeyOnly(SystemKeys.NoChange)));
-        }
-
-        state.KeepPreviousRecords();
-        history.MaxBytes = Math.Max(setup.HistoryBytes, memory.Node.Budgets.OrderedHistoryBytes);
     }
 
     private void ShowChangedSpaces()
@@ -342,29 +251,6 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         if (!ReferenceEquals(spaces, state.Spaces))
         {
             setup.ShowSpaces(spaces = state.Spaces);
-        }
-    }
-
-    private void BeginHistory()
-    {
-        state.SummarizeRemovalsAbove(memory.Node.Budgets.MaxRevisionBytes);
-        if (memory.Node.Budgets.KeepsPreviousValues)
-        {
-            state.KeepPreviousRecords();
-        }
-
-        cuts.Reset(state.Revision);
-        var before = state.TakeChangesBefore();
-        publishedRevision = state.Revision;
-        history.Begin(state.Revision, before);
-        watching.Tell(new HistoryBegins(state.Revision, before) { Spaces = state.Spaces });
-    }
-
-    private void LookAtExpiriesAfter(TimeSpan? wait)
-    {
-        if (wait is { } time)
-        {
-            Timers.StartSingleTimer(LookAtExpiries.Instance, LookAtExpiries.Instance, time);
         }
     }
 
@@ -376,217 +262,35 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             consensus.Tell(EndDueRecords.Instance);
         }
 
-        LookAtExpiriesAfter(wait);
+        Schedule(LookAtExpiries.Instance, wait);
     }
 
     private void NoteConfiguration(in LogEntry entry)
     {
         if (entry.Kind == EntryKind.Configuration)
         {
-            var isReadable = ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out configuration);
+            var isReadable = ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var configuration);
             Invariant.Check(isReadable, "a configuration entry holds a configuration");
+            checkpoints.Configuration = configuration;
         }
-    }
-
-    private void OnRead(ReadKeys message)
-    {
-        if (message.NotBefore.Value <= state.AppliedIndex && !isLoading)
-        {
-            Serve(message, Sender);
-        }
-        else
-        {
-            waitingReads.Enqueue((message, Sender), message.NotBefore.Value);
-        }
-    }
-
-    // Drops reads that no client is waiting for any more. Otherwise a node that lags behind for a long time would collect more and more
-    // waiting reads.
-    private void OnForget(ForgetReads message)
-    {
-        var wanted = waitingReads.UnorderedItems.Where(item => !message.BatchIds.Contains(item.Element.Read.BatchId)).ToArray();
-        waitingReads.Clear();
-        waitingReads.EnqueueRange(wanted);
-    }
-
-    private void ServeWaitingReads()
-    {
-        while (waitingReads.TryPeek(out var waiting, out var index) && index <= state.AppliedIndex)
-        {
-            waitingReads.Dequeue();
-            Serve(waiting.Read, waiting.Reader);
-        }
-    }
-
-    private void Serve(ReadKeys message, IActorRef reader)
-    {
-        var records = new KeyValueRecord[message.Keys.Count];
-        for (var i = 0; i < records.Length; i++)
-        {
-            records[i] = state.TryGet(message.Keys[i].Span, out var record) ? record : default;
-        }
-
-        var behind = ClockIsBehindBy(message);
-        reader.Tell(new KeysRead(message.BatchId, records, state.Revision)
-        {
-            Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => KeyListing.Of(state, range, behind, history.Recent))] : null,
-            Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
-            Unknown = message.Revisions is { } revisions ? PastRecords.Rewind(message.Keys, revisions, records, history.Recent) : null,
-            ClockIsBehindBy = behind,
-            Spaces = state.Spaces,
-        });
-    }
-
-    private TimeSpan ClockIsBehindBy(ReadKeys message)
-    {
-        if (message.ClockIsBehindBy is not { } heard)
-        {
-            return TimeSpan.Zero;
-        }
-
-        var shown = setup.Clock.GetUtcNow();
-        return time.NowIn(state.AppliedTerm, shown + heard) - shown;
     }
 
     private StateHashMark LatestMark() =>
         state.LatestMark is { } mark ? new StateHashMark(new LogIndex(mark.Index), mark.Hash) : StateHashMark.None;
 
-    /// <summary>
-    /// Starts to write the checkpoint if the checkpoint interval is over, or if nothing was applied since the last check. On an idle node,
-    /// writing early delays no request, and makes the next restart faster.
-    /// </summary>
     private void OnLookAtCheckpoint()
     {
-        Publish([]);
-        candidates.ForgetIfUnused();
+        publisher.Publish(state, []);
+        eviction.Tick(state.Revision);
         PlanCountOfEvictable();
-        var isQuiet = state.AppliedIndex == appliedAtLastLook;
-        appliedAtLastLook = state.AppliedIndex;
-        revisionAtLastLook = state.Revision;
-        if (++looksSincePass >= looksPerInterval || isQuiet)
-        {
-            BeginCheckpoint();
-        }
-    }
-
-    private void BeginCheckpointUnlessPostponed()
-    {
-        if (!isPostponed)
-        {
-            BeginCheckpoint();
-        }
-    }
-
-    private void BeginCheckpoint()
-    {
-        if (delta is not null || preparingReplacement || state.AppliedIndex == lag.Checkpointed)
-        {
-            return;
-        }
-
-        looksSincePass = 0;
-        var cut = cuts.Next;
-        var members = cut?.Configuration ?? configuration;
-        lag.OnWriteBegins(state, cut);
-        var taken = delta = cut?.Delta ?? state.TakeDelta();
-        ShowLog();
-
-        // Members that run older releases cannot load a state that contains records of past changes.
-        var past = HistoryDelta.None;
-        if (members.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction))
-        {
-            past = isPostponed ? history.TakeNone() : history.Take(taken.Metadata.Revision);
-        }
-
-        var self = Self;
-        setup.Checkpoints.Write(
-            () => CheckpointRecords.ChangesOf(taken, past),
-            CheckpointRecords.Describe(taken.Metadata, members),
-            problem => self.Tell(new CheckpointWritten(problem), ActorRefs.NoSender));
+        checkpoints.Tick();
     }
 
     private void OnCheckpointWritten(CheckpointWritten message)
     {
-        var written = delta!;
-        delta = null;
-        history.OnWritten(isThere: message.Problem is null);
-        lag.OnWriteEnded(hasSucceeded: message.Problem is null);
-        isPostponed = message.Problem is not null;
-        if (message.Problem is null)
-        {
-            consensus.Tell(new CheckpointAdvanced(new LogIndex(lag.Checkpointed)));
-        }
-        else if (message.Problem.IsTransient)
-        {
-            // The next write of the checkpoint includes these changes. That write starts at the next periodic check instead of after a
-            // whole checkpoint interval, because the journal grows until a write succeeds.
-            state.ReturnDelta(written);
-            cuts.OnWriteFailed(message.Problem);
-            looksSincePass = looksPerInterval;
-            NodeLog.CheckpointPostponed(setup.Logger, message.Problem.Message);
-        }
-        else
-        {
-            throw new CheckpointFailedException(message.Problem.Message);
-        }
-
+        checkpoints.OnWritten(message.Problem, consensus);
         ShowStatistics();
-        if (preparingReplacement)
-        {
-            replacer!.Tell(ReadyForReplacement.Instance);
-        }
-
-        AnswerWaits(message.Problem);
-    }
-
-    private void OnBringCheckpoint()
-    {
-        waits.Add(state.AppliedIndex, Sender);
-        AnswerWaits();
-    }
-
-    private void OnCut(CheckpointCut cut)
-    {
-        if (isLoading)
-        {
-            cut.Fail("the replica is loading a snapshot");
-            return;
-        }
-
-        cuts.Add(cut);
-        cuts.TakeDue(state, configuration, []);
-        ServeCuts();
-    }
-
-    private void ServeCuts()
-    {
-        if (delta is null && !preparingReplacement)
-        {
-            cuts.OpenWritten();
-            if (cuts.Next is not null)
-            {
-                BeginCheckpoint();
-            }
-        }
-    }
-
-    private void AnswerWaits(StorageProblem? problem = null)
-    {
-        ServeCuts();
-        if (waits.Answer(lag.Checkpointed, problem))
-        {
-            BeginCheckpoint();
-        }
-    }
-
-    private void OnPrepareReplacement()
-    {
-        preparingReplacement = true;
-        replacer = Sender;
-        if (delta is null)
-        {
-            replacer.Tell(ReadyForReplacement.Instance);
-        }
+        checkpoints.NotifyWaiters(message.Problem);
     }
 
     private void OnDropState()
@@ -594,34 +298,31 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         // The statistics and the table of spaces keep showing the old state, because nobody may see an empty one.
         isLoading = true;
         state.Discard();
-        candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
+        eviction.ClearCandidates();
         gateway.Tell(StateDropped.Instance);
         Sender.Tell(StateDropped.Instance);
     }
 
     private void OnReplace(ReplaceState message)
     {
-        preparingReplacement = false;
-        replacer = null;
         if (message.State is null)
         {
-            AnswerWaits();
+            checkpoints.Resume();
             return;
         }
 
         state = message.State;
-        configuration = message.Configuration!;
         setup.Observer?.OnStateMachine(state);
-        lag.OnReplaced(state.AppliedIndex);
+        checkpoints.OnReplaced(state, message.Configuration!);
         isLoading = false;
-        isPostponed = false;
         ShowRevision();
         ShowChangedSpaces();
         gateway.Tell(new StateReplaced(LastApplied));
-        BeginHistory();
-        LookAtExpiriesAfter(expiries.Look(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
-        ServeWaitingReads();
-        AnswerWaits();
+        checkpoints.ResetCuts();
+        publisher.Start(state);
+        Schedule(LookAtExpiries.Instance, expiries.Look(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
+        reader.ServeWaiting(state);
+        checkpoints.Resume();
         ShowStatistics();
         PlanCountOfEvictable();
         Sender.Tell(SnapshotInstalled.Instance);
@@ -629,15 +330,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void ShowStatistics()
     {
-        setup.Statistics.Show(state, lag.Checkpointed, waitingReads.Count);
+        setup.Statistics.Show(state, checkpoints.CheckpointedIndex, reader.WaitingCount);
         memory.UsedBytes = state.UsedBytes;
-        ShowLog();
-    }
-
-    private void ShowLog()
-    {
-        memory.WantedLogBytes = lag.WantedBytes;
-        memory.ShowLog(lag.BytesWaiting(state), lag.BytesBeingWritten, isPostponed);
+        checkpoints.PublishLogSize();
     }
 
     private sealed record CheckpointWanted

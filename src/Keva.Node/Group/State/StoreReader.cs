@@ -1,0 +1,75 @@
+using Akka.Actor;
+using Keva.Node.State;
+using Keva.Store;
+using Keva.Store.Ranges;
+
+namespace Keva.Node.Group.State;
+
+/// <summary>Serves each read as soon as the state has reached the index that the read needs.</summary>
+internal sealed class StoreReader(CheckpointHistory history, TimeOfTerm time, TimeProvider clock)
+{
+    private readonly PriorityQueue<(ReadKeys Read, IActorRef Reader), long> waitingReads = new();
+    private readonly ChangesSince changesSince = history.Since;
+
+    public int WaitingCount => waitingReads.Count;
+
+    public void Read(StateMachine state, ReadKeys message, IActorRef reader, bool isLoading)
+    {
+        if (message.NotBefore.Value <= state.AppliedIndex && !isLoading)
+        {
+            Serve(state, message, reader);
+        }
+        else
+        {
+            waitingReads.Enqueue((message, reader), message.NotBefore.Value);
+        }
+    }
+
+    // Drops reads that no client is waiting for any more. Otherwise a node that lags behind for a long time would collect more and more
+    // waiting reads.
+    public void Forget(ForgetReads message)
+    {
+        var wanted = waitingReads.UnorderedItems.Where(item => !message.BatchIds.Contains(item.Element.Read.BatchId)).ToArray();
+        waitingReads.Clear();
+        waitingReads.EnqueueRange(wanted);
+    }
+
+    public void ServeWaiting(StateMachine state)
+    {
+        while (waitingReads.TryPeek(out var waiting, out var index) && index <= state.AppliedIndex)
+        {
+            waitingReads.Dequeue();
+            Serve(state, waiting.Read, waiting.Reader);
+        }
+    }
+
+    private void Serve(StateMachine state, ReadKeys message, IActorRef reader)
+    {
+        var records = new KeyValueRecord[message.Keys.Count];
+        for (var i = 0; i < records.Length; i++)
+        {
+            records[i] = state.TryGet(message.Keys[i].Span, out var record) ? record : default;
+        }
+
+        var behind = ClockLag(message, state.AppliedTerm);
+        reader.Tell(new KeysRead(message.BatchId, records, state.Revision)
+        {
+            Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => KeyListing.Of(state, range, behind, history.Recent))] : null,
+            Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
+            Unknown = message.Revisions is { } revisions ? PastRecords.Rewind(message.Keys, revisions, records, history.Recent) : null,
+            ClockIsBehindBy = behind,
+            Spaces = state.Spaces,
+        });
+    }
+
+    private TimeSpan ClockLag(ReadKeys message, long term)
+    {
+        if (message.ClockIsBehindBy is not { } reportedLag)
+        {
+            return TimeSpan.Zero;
+        }
+
+        var localTime = clock.GetUtcNow();
+        return time.NowIn(term, localTime + reportedLag) - localTime;
+    }
+}

@@ -1,12 +1,10 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base;
 using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Group.Requests;
-using Keva.Node.Group.State;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
@@ -16,8 +14,6 @@ using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Raft.Membership;
-using Keva.Raft.Messages;
 using Keva.Store;
 
 namespace Keva.Node.Placement.Replicas;
@@ -25,7 +21,7 @@ namespace Keva.Node.Placement.Replicas;
 /// <summary>
 /// The parent of the actors of one space on this node. Loads the replica's data from the disk, and then starts the same kinds of actors
 /// that the cluster's main Raft group (group 0) uses. If the replica leads, it does what <see cref="SpaceDuties"/> says. When the space no
-/// longer needs the replica, this actor deletes the replica's data and stops.
+/// longer needs the replica, <see cref="ReplicaTeardown"/> removes it.
 /// </summary>
 internal sealed class SpaceReplicaActor : ReceiveActor
 {
@@ -43,17 +39,13 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     private readonly ICheckpointStore checkpoints;
     private readonly SpaceStewardship stewardship;
     private readonly GroupHost host;
+    private readonly ReplicaTeardown teardown;
     private SpaceTable moved = SpaceTable.Empty;
     private IActorRef? snapshots;
     private IActorRef? watches;
-    private RecoveredLog? retiredLog;
     private bool isComplete;
     private bool hasConsensusStarted;
     private bool isConfirmed;
-    private bool isRetiring;
-    private bool isDropped;
-    private bool isLeaving;
-    private int stopping;
 
     /// <param name="setup">What all replicas have in common.</param>
     /// <param name="first">The space's record in the table of spaces when the actor starts.</param>
@@ -70,6 +62,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         statistics.Gateway.Total = setup.Groups.Requests;
         host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
         stewardship = new SpaceStewardship(setup, first, views, host.Gateway, Self);
+        teardown = new ReplicaTeardown(Context, setup, group, host, checkpoints);
         Receive<object>(OnLoaded, GroupHost.IsLoadResult);
         Receive<ConsensusStarted>(_ => OnMayTakePart(() => hasConsensusStarted = true));
         Receive<TableConfirmed>(_ => OnMayTakePart(() => isConfirmed = true));
@@ -81,9 +74,9 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<object>(request => (watches ??= StartWatches()).Forward(request), request => request is ReadWatch or EndWatch);
         Receive<ReplicaCloses>(_ => (watches ?? host.Gateway).Tell(GatewayClosing.Instance));
         Receive<SpaceChanged>(OnSpace);
-        Receive<SpaceDropped>(_ => OnDropped());
-        Receive<RetireReplica>(_ => OnRetire());
-        Receive<RecoveredLog>(OnLogCopied);
+        Receive<SpaceDropped>(_ => teardown.Drop());
+        Receive<RetireReplica>(_ => teardown.Retire());
+        Receive<RecoveredLog>(teardown.OnLogCopied);
         Receive<InspectReplica>(_ => OnInspect());
         Receive<LookAtSpace>(_ => OnLook());
         Receive<ConfigurationInForce>(stewardship.OnConfiguration);
@@ -93,11 +86,11 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<OrderRead>(stewardship.OnOrderRead);
         Receive<LeadershipRead>(stewardship.OnLeadershipRead);
         Receive<TransferBegun>(_ => { });
-        Receive<GatewayDrained>(_ => StopActors());
-        Receive<Terminated>(_ => OnActorStopped());
-        Receive<WritesPersisted>(message => ClearCheckpoint(), message => message.Sequence == ForgetLog.Sequence);
+        Receive<GatewayDrained>(_ => teardown.StopActors());
+        Receive<Terminated>(_ => teardown.OnActorStopped());
+        Receive<WritesPersisted>(message => teardown.ClearCheckpoint(), message => message.Sequence == ForgetLog.Sequence);
         Receive<WritesPersisted>(_ => { });
-        Receive<CheckpointCleared>(OnCheckpointCleared);
+        Receive<CheckpointCleared>(message => teardown.OnCheckpointCleared(message.Problem, stewardship.Name));
     }
 
     // If a child actor fails, the whole node fails.
@@ -144,9 +137,9 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             actors.Consensus.Tell(Campaign.Instance);
         }
 
-        if (isDropped)
+        if (teardown.IsDropped)
         {
-            OnDropped();
+            teardown.Drop();
         }
     }
 
@@ -166,7 +159,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void OnInspect()
     {
-        if (!isLeaving)
+        if (!teardown.HasStarted)
         {
             var node = setup.Identity.Self;
             var space = stewardship.Space;
@@ -174,31 +167,6 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             var asker = Sender;
             Context.ActorOf(ActorProps.Of(() => new InspectionActor(node, space, consensus, checkpoints, asker)));
         }
-    }
-
-    private void OnRetire()
-    {
-        isRetiring = true;
-        OnDropped();
-    }
-
-    private void OnDropped()
-    {
-        isDropped = true;
-        if (isRetiring && !isLeaving)
-        {
-            host.Actors?.Consensus.Tell(CopyLog.Instance);
-        }
-        else
-        {
-            Leave();
-        }
-    }
-
-    private void OnLogCopied(RecoveredLog copy)
-    {
-        retiredLog = copy;
-        Leave();
     }
 
     private void OnSpace(SpaceChanged message)
@@ -209,7 +177,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void ServeOtherNodes()
     {
-        if (hasConsensusStarted && isConfirmed && !isLeaving)
+        if (hasConsensusStarted && isConfirmed && !teardown.HasStarted)
         {
             responder.Tell(new ServedReplica(group, Self, host.Gateway, views, statistics.Store, isComplete, stewardship.IsWanted));
         }
@@ -236,7 +204,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void OnPrepareToStop(PrepareToStop message)
     {
-        if (host.Actors is { } running && !isLeaving)
+        if (host.Actors is { } running && !teardown.HasStarted)
         {
             running.Consensus.Forward(message);
         }
@@ -248,7 +216,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void OnClosing(GatewayClosing message)
     {
-        if (isLeaving)
+        if (teardown.HasStarted)
         {
             Sender.Tell(GatewayDrained.Instance);
         }
@@ -262,89 +230,13 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (stewardship.MayLeave)
         {
-            Leave();
+            teardown.Start();
         }
-        else if (!isLeaving && host.Actors is not null)
+        else if (!teardown.HasStarted && host.Actors is not null)
         {
             stewardship.Look(Volatile.Read(ref moved));
         }
     }
 
-    /// <summary>Answers the pending requests, stops the actors, and deletes the data.</summary>
-    private void Leave()
-    {
-        if (!isLeaving && host.Actors is not null)
-        {
-            isLeaving = true;
-            Context.Parent.Tell(new ReplicaCloses(group));
-        }
-    }
-
-    private void StopActors()
-    {
-        // Stop the actors only once, even if the gateway reports several times that it has no pending requests.
-        if (stopping == 0)
-        {
-            foreach (var actor in Context.GetChildren())
-            {
-                stopping++;
-                Context.Watch(actor);
-                Context.Stop(actor);
-            }
-        }
-    }
-
-    private void OnActorStopped()
-    {
-        if (--stopping > 0)
-        {
-            return;
-        }
-
-        if (retiredLog is not null)
-        {
-            Context.Parent.Tell(new ReplicaRetired(retiredLog));
-            Context.Stop(Self);
-        }
-        else
-        {
-            setup.JournalActor.Tell(new ForgetLog(group));
-        }
-    }
-
-    private void ClearCheckpoint()
-    {
-        // Replace the checkpoint with an empty one. It is safe for the node to stop before the replacement is done, because the journal
-        // already records that the old checkpoint is obsolete.
-        var self = Self;
-        void Tell(Keva.Journal.StorageProblem? problem) => self.Tell(new CheckpointCleared(problem), ActorRefs.NoSender);
-        checkpoints.BeginReceive(opening =>
-        {
-            if (opening.Incoming is { } incoming)
-            {
-                incoming.Install(CheckpointRecords.Describe(new StateMachine().Describe(), ClusterConfiguration.Empty), Tell);
-            }
-            else
-            {
-                Tell(opening.Problem);
-            }
-        });
-    }
-
-    private void OnCheckpointCleared(CheckpointCleared message)
-    {
-        if (message.Problem is { } problem)
-        {
-            NodeLog.ReplicaNotDeleted(setup.Logger, stewardship.Name, problem.Message);
-        }
-        else
-        {
-            NodeLog.ReplicaDeleted(setup.Logger, stewardship.Name);
-        }
-
-        Context.Parent.Tell(ReplicaGone.Instance);
-        Context.Stop(Self);
-    }
-
-    private sealed record CheckpointCleared(Keva.Journal.StorageProblem? Problem);
+    internal sealed record CheckpointCleared(Keva.Journal.StorageProblem? Problem);
 }

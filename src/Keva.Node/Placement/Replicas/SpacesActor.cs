@@ -10,7 +10,6 @@ using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Watching;
 using Keva.Raft;
-using Keva.Raft.Messages;
 using Keva.Store;
 
 namespace Keva.Node.Placement.Replicas;
@@ -22,18 +21,17 @@ namespace Keva.Node.Placement.Replicas;
 internal sealed class SpacesActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan BetweenConfirmations = TimeSpan.FromMilliseconds(50);
 
     private readonly SpaceReplicaSetup setup;
     private readonly SpaceJudge judge;
     private readonly HostedSpaces hosted;
     private readonly TableKeeper keeper;
+    private readonly TableConfirmation confirmation;
     private readonly RequestToAll handovers = new(LeadershipHandedOver.Instance);
     private readonly RequestToAll drains = new(GatewayDrained.Instance);
     private SpaceTable table = SpaceTable.Empty;
     private IActorRef? mover;
     private IActorRef? merges;
-    private bool hasSeenSpace;
     private bool isWriting;
 
     public SpacesActor(SpaceReplicaSetup setup, SpaceJudge judge, ForwardingSetup forwardingSetup, InboundPeers inbound)
@@ -43,10 +41,11 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         var forwarding = new ForwardingActors(Context, forwardingSetup, inbound);
         hosted = new HostedSpaces(Context, setup, judge, forwarding);
         keeper = new TableKeeper(setup, judge);
+        confirmation = new TableConfirmation(setup, hosted.Confirm);
         Receive<SpacesChanged>(OnSpaces);
         Receive<LookAtSpace>(_ => OnLook());
-        Receive<ReadOutcome>(OnConfirmation);
-        Receive<ConfirmTable>(_ => AskForConfirmation());
+        Receive<ReadOutcome>(outcome => confirmation.OnRead(outcome, Timers));
+        Receive<ConfirmTable>(_ => confirmation.SendRead());
         Receive<WriteOutcome>(OnWritten);
         Receive<object>(request => (merges ??= StartMerges()).Forward(request), request => request is WatchKeys or UnwatchKeys);
         ReceiveFromReplicas();
@@ -125,12 +124,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (!hasSeenSpace && !table.IsEmpty)
-        {
-            hasSeenSpace = true;
-            ConfirmOrAsk();
-        }
-
+        confirmation.OnTable(table);
         hosted.Follow(table);
         if (table.IsEmpty && table.Leaving.IsEmpty)
         {
@@ -148,37 +142,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         foreach (var sentence in setup.Views.WasReady ? SpaceNews.Replacements(table, next) : [])
         {
             setup.Cluster.Tell(new ReportEvent(ClusterEventKind.SpaceReplaced, sentence));
-        }
-    }
-
-    // A node that has been ready has seen a table that is at least as new as its process.
-    private void ConfirmOrAsk()
-    {
-        if (setup.Views.WasReady)
-        {
-            hosted.Confirm();
-        }
-        else
-        {
-            AskForConfirmation();
-        }
-    }
-
-    /// <summary>
-    /// A linearizable read succeeds only on a member, and only after this node has applied everything that was committed. The store sends
-    /// each new table to this actor before it answers the read.
-    /// </summary>
-    private void AskForConfirmation() => setup.Cluster.Tell(new ClientRead(SystemKeys.Spaces, ReadConsistency.Linearizable));
-
-    private void OnConfirmation(ReadOutcome outcome)
-    {
-        if (outcome.Error is null)
-        {
-            hosted.Confirm();
-        }
-        else
-        {
-            Timers.StartSingleTimer(ConfirmTable.Instance, ConfirmTable.Instance, BetweenConfirmations);
         }
     }
 
@@ -213,7 +176,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         }
     }
 
-    private sealed record ConfirmTable
+    internal sealed record ConfirmTable
     {
         public static readonly ConfirmTable Instance = new();
     }

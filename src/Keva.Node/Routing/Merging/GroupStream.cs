@@ -43,7 +43,7 @@ internal sealed class GroupStream(WatchSource source, long? progress)
         foreach (var change in next.Changes)
         {
             // A replica that lags behind the stream sends changes that the stream already has.
-            if (!(change.Revision <= Progress))
+            if (Progress is null || change.Revision > Progress)
             {
                 held.Add(change);
                 Bytes += change.Bytes;
@@ -57,10 +57,11 @@ internal sealed class GroupStream(WatchSource source, long? progress)
     public void Take(long revision, List<KeyChange> taken)
     {
         var count = 0;
-        for (; count < held.Count && held[count].Revision <= revision; count++)
+        while (count < held.Count && held[count].Revision <= revision)
         {
             taken.Add(held[count]);
             Bytes -= held[count].Bytes;
+            count++;
         }
 
         held.RemoveRange(0, count);
@@ -72,9 +73,10 @@ internal sealed class GroupStream(WatchSource source, long? progress)
         Subscription = null;
         HasBegun = false;
         Awaited = 0;
-        for (; held.Count > 0 && held[^1].Revision > Progress; held.RemoveAt(held.Count - 1))
+        while (held.Count > 0 && held[^1].Revision > Progress)
         {
             Bytes -= held[^1].Bytes;
+            held.RemoveAt(held.Count - 1);
         }
     }
 }

@@ -28,7 +28,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
     public SpaceTable Table => directory.Table;
 
     /// <summary>When <see cref="SendAdvances"/> has work; null if it has none.</summary>
-    public TimeSpan? NextAdvance => lags.Values.Where(lag => lag.Wanted > lag.Reached).Min(lag => (TimeSpan?)lag.NotBefore);
+    public TimeSpan? NextAdvance => lags.Values.Where(lag => lag.IsBehind).Min(lag => (TimeSpan?)lag.NotBefore);
 
     /// <summary>Returns null if this node has no route to the group.</summary>
     public Subscription? Subscribe(WatchMerge merge, GroupStream stream, bool followsAllGroups)
@@ -81,7 +81,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
 
     public void SendAdvances(TimeSpan now)
     {
-        foreach (var (group, lag) in lags.Where(one => one.Value.Wanted > one.Value.Reached && one.Value.NotBefore <= now))
+        foreach (var (group, lag) in lags.Where(one => one.Value.IsBehind && one.Value.NotBefore <= now))
         {
             GatewayOf(lag.Source)?.Tell(
                 new ClientWrite(new AdvanceCommand(lag.Wanted), WriteRouting.Forward),
@@ -134,6 +134,8 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
         public long Wanted { get; set; }
 
         public long Reached { get; set; }
+
+        public bool IsBehind => Wanted > Reached;
 
         public TimeSpan SentAt { get; set; }
 

@@ -18,6 +18,8 @@ internal sealed class MergeWatcher(ChannelWriter<KeyChanges> channel, TimeSpan a
 
     /// <summary>Waits for <see cref="KeysWatched"/>; null once the watch has begun.</summary>
     public IActorRef? Asker { get; set; }
+
+    public bool IsPending => Asker is not null;
 }
 
 /// <summary>The clients that get their changes from one <see cref="WatchMerge"/>.</summary>
@@ -56,7 +58,7 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
     public void Add(MergeWatcher watcher)
     {
         watchers.Add(watcher);
-        hasNewcomers |= watcher.Asker is not null;
+        hasNewcomers |= watcher.IsPending;
     }
 
     public void Remove(MergeWatcher watcher) => watchers.Remove(watcher);
@@ -89,14 +91,23 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
             return;
         }
 
-        var isDue = next is { Changes.Count: > 0 } || now - toldAt >= (position > toldPosition ? BetweenPositions : MaxSilence);
-        var admits = hasNewcomers && (next is not null || !(now - merge.WaitsSince >= ShortWait));
-        if (isDue || admits)
+        var reportInterval = position > toldPosition ? BetweenPositions : MaxSilence;
+        var isReportDue = next is { Changes.Count: > 0 } || now - toldAt >= reportInterval;
+        var isStalled = next is null && now - merge.WaitsSince >= ShortWait;
+        var acceptsPending = hasNewcomers && !isStalled;
+        if (isReportDue || acceptsPending)
         {
-            Tell(next ?? new KeyChanges([], position), isDue, admits);
-            (toldAt, toldPosition) = isDue ? (now, position) : (toldAt, toldPosition);
-            hasNewcomers &= !admits;
+            Publish(next ?? new KeyChanges([], position), isReportDue, acceptsPending);
         }
+
+        if (isReportDue)
+        {
+            toldAt = now;
+            toldPosition = position;
+        }
+
+        // New clients stay pending only while the merge is stalled.
+        hasNewcomers = hasNewcomers && isStalled;
     }
 
     public void End(KevaFailure failure, Predicate<MergeWatcher> isEnded)
@@ -112,21 +123,31 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
     }
 
     // Clients share one batch, so that it counts once towards the limit on unread changes.
-    private static KeyChanges UnknownOf(KeyChanges next, long? known) => known > next.Revision
-        || (next.Changes is [var first, ..] && first.Revision <= known)
+    private static KeyChanges UnknownOf(KeyChanges next, long? known)
+    {
+        var overlaps = known > next.Revision || (next.Changes is [var first, ..] && first.Revision <= known);
+        return overlaps
             ? new KeyChanges([.. next.Changes.Where(change => change.Revision > known)], Math.Max(next.Revision, known!.Value))
             : next;
+    }
 
-    private void Tell(KeyChanges next, bool tellsBegun, bool admits) => watchers.RemoveAll(watcher =>
+    private static void Accept(MergeWatcher watcher, KeyChanges next)
     {
-        if (watcher.Asker is { } asker && admits)
+        watcher.Known ??= next.Revision;
+        var missed = UnknownOf(next, watcher.Known);
+        WatchBacklog.Queue.CountMissed(watcher.Channel, missed);
+        watcher.Asker!.Tell(new KeysWatched(missed, null));
+        watcher.Asker = null;
+    }
+
+    // Removes the clients that read too slowly.
+    private void Publish(KeyChanges next, bool isReportDue, bool acceptsPending) => watchers.RemoveAll(watcher =>
+    {
+        if (watcher.IsPending && acceptsPending)
         {
-            var missed = UnknownOf(next, watcher.Known ??= next.Revision);
-            WatchBacklog.Queue.CountMissed(watcher.Channel, missed);
-            asker.Tell(new KeysWatched(missed, null));
-            watcher.Asker = null;
+            Accept(watcher, next);
         }
-        else if (watcher.Asker is null && tellsBegun && !watcher.Channel.TryWrite(UnknownOf(next, watcher.Known)))
+        else if (!watcher.IsPending && isReportDue && !watcher.Channel.TryWrite(UnknownOf(next, watcher.Known)))
         {
             WatchBacklog.Queue.EndAsTooSlow(watcher.Channel);
             onEnded(watcher);

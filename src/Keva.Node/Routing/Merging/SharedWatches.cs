@@ -83,7 +83,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
 
             withNews.Add(watch);
 
-            bool HasWaitedEnough(MergeWatcher watcher) => watcher.Asker is null ? waited >= MaxWait : now - watcher.Arrived >= leaderWait;
+            bool HasWaitedEnough(MergeWatcher watcher) => watcher.IsPending ? now - watcher.Arrived >= leaderWait : waited >= MaxWait;
         }
     }
 

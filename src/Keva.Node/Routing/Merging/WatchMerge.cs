@@ -112,8 +112,15 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
         Subscribe(now);
         var next = HasBegun || Running.All(stream => stream.HasBegun) ? Release(now) : null;
-        var waitsSince = next is null ? WaitsSince ?? now : now;
-        WaitsSince = Running.Any(stream => !stream.HasBegun || stream.Progress < goal) ? waitsSince : null;
+        if (Running.All(stream => stream.HasBegun && stream.Progress >= goal))
+        {
+            WaitsSince = null;
+        }
+        else if (next is not null || WaitsSince is null)
+        {
+            WaitsSince = now;
+        }
+
         return next;
     }
 
@@ -126,9 +133,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         }
 
         // Once the keys have settled, the merge must not depend on groups that have nothing to do with them.
-        if (!isNarrow && HasBegun && Position != refusedAt && table is { } known && WatchSource.Owners(known, prefix) is not null
-            && known.Layout.Pending.All(pending => pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty)
-            && (now - WaitsSince >= MaxWaitForEmptied || !streams.Exists(stream => IsOfEmptiedSpace(stream, known))))
+        if (!isNarrow && HasBegun && Position != refusedAt && table is not null && HaveKeysSettled(table, now))
         {
             Restart(narrow: true);
         }
@@ -143,6 +148,17 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     // A new space may end an emptied one at any moment. A merge that has not followed it to its end cannot rule out a missed change.
     private static bool IsOfEmptiedSpace(GroupStream stream, SpaceTable known) => stream.IsFinished
         || (stream.Source.Space is { IsPart: false } space && !known.Layout.Groups.Contains(space.Name, StringComparer.Ordinal));
+
+    private bool HaveKeysSettled(SpaceTable known, TimeSpan now)
+    {
+        if (WatchSource.Owners(known, prefix) is null
+            || known.Layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty))
+        {
+            return false;
+        }
+
+        return now - WaitsSince >= MaxWaitForEmptied || !streams.Exists(stream => IsOfEmptiedSpace(stream, known));
+    }
 
     private void Restart(bool narrow)
     {
@@ -163,8 +179,10 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
         var owners = isNarrow ? WatchSource.Owners(latest, prefix) : null;
         var sources = owners ?? WatchSource.All(latest, prefix);
-        var areSame = sources.Select(source => source.Group).SequenceEqual(streams.Select(stream => stream.Source.Group));
-        if (isNarrow ? owners is null || !areSame : !HasBegun && !areSame)
+        var haveGroupsChanged = !sources.Select(source => source.Group).SequenceEqual(streams.Select(stream => stream.Source.Group));
+        var mustWiden = isNarrow && owners is null;
+        var canChangeGroups = !isNarrow && HasBegun;
+        if (mustWiden || (haveGroupsChanged && !canChangeGroups))
         {
             Restart(narrow: owners is not null);
         }
@@ -174,7 +192,10 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         {
             MergedGroups.Unsubscribe(ended);
             ended.IsFinished = true;
-            Failure ??= latest.Emptied.ContainsKey(ended.Source.Space!.Name) ? null : GroupIsGone;
+            if (Failure is null && !latest.Emptied.ContainsKey(ended.Source.Space!.Name))
+            {
+                Failure = GroupIsGone;
+            }
         }
 
         foreach (var source in sources.Where(source => streams.TrueForAll(stream => stream.Source.Group != source.Group)))
@@ -184,7 +205,10 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
             streams.Add(new GroupStream(source, Position is { } position ? Math.Max(position, known) : null));
         }
 
-        Failure ??= !isNarrow && latest.Emptied.Any(group => LacksChangesOf(group.Key, group.Value)) ? GroupIsGone : null;
+        if (Failure is null && !isNarrow && latest.Emptied.Any(group => LacksChangesOf(group.Key, group.Value)))
+        {
+            Failure = GroupIsGone;
+        }
     }
 
     private bool LacksChangesOf(string emptied, long lastChange) => Position < lastChange && (HasBegun || beginning is not null)
@@ -196,7 +220,10 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         foreach (var stream in Running.Where(stream => stream.Subscription is null && stream.RetryAt <= now))
         {
             stream.Subscription = groups.Subscribe(this, stream, followsAllGroups: !isNarrow);
-            stream.Trouble = stream.Subscription is null ? GroupStores.StillLoading : stream.Trouble;
+            if (stream.Subscription is null)
+            {
+                stream.Trouble = GroupStores.StillLoading;
+            }
         }
     }
 
@@ -204,10 +231,14 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     {
         var lowest = Running.Min(stream => stream.Progress!.Value);
         var highest = streams.Max(stream => stream.Progress!.Value);
-        var position = Position ??= highest;
-        var wasBegun = HasBegun;
-        HasBegun |= lowest == highest || lowest > position;
-        var next = lowest > position || HasBegun != wasBegun ? Take(position, lowest) : null;
+        Position ??= highest;
+        KeyChanges? next = null;
+        if (lowest > Position || (!HasBegun && lowest == highest))
+        {
+            HasBegun = true;
+            next = Take(after: Position.Value, through: lowest);
+        }
+
         streams.RemoveAll(stream => stream.IsFinished && stream.Progress <= Position);
         if (!HasBegun || streams.Exists(stream => stream.HasChanges) || now - caughtUpAt >= BetweenCatchUps)
         {

@@ -76,7 +76,7 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
         var now = setup.Now();
         watches.Proceed(now);
         groups.SendAdvances(now);
-        if (groups.NextAdvance is { } due && !(advanceAt <= due))
+        if (groups.NextAdvance is { } due && (advanceAt is null || due < advanceAt))
         {
             advanceAt = due;
             Timers.StartSingleTimer(AdvanceIsDue.Instance, AdvanceIsDue.Instance, due - now);

@@ -8,7 +8,7 @@ namespace Keva.Node.Routing.Merging;
 /// <param name="progress">The revision after which the stream begins; null to begin at the group's present revision.</param>
 internal sealed class GroupStream(WatchSource source, long? progress)
 {
-    private readonly List<KeyChange> held = [];
+    private readonly List<KeyChange> buffered = [];
 
     public WatchSource Source => source;
 
@@ -17,7 +17,7 @@ internal sealed class GroupStream(WatchSource source, long? progress)
 
     public long Bytes { get; private set; }
 
-    public bool HasChanges => held.Count > 0;
+    public bool HasChanges => buffered.Count > 0;
 
     /// <summary>The present subscription; null between two attempts.</summary>
     public Subscription? Subscription { get; set; }
@@ -28,24 +28,24 @@ internal sealed class GroupStream(WatchSource source, long? progress)
     /// <summary>Whether the group has ended, and the stream has got all its changes.</summary>
     public bool IsFinished { get; set; }
 
-    /// <summary>The revision of which the present subscription was last asked to tell.</summary>
-    public long Awaited { get; set; }
+    /// <summary>The last revision that the present subscription was asked to report.</summary>
+    public long AwaitedRevision { get; set; }
 
     /// <summary>Why the last subscription has failed; null if it has not.</summary>
-    public KevaFailure? Trouble { get; set; }
+    public KevaFailure? LastFailure { get; set; }
 
     public TimeSpan RetryAt { get; set; }
 
     public void Add(KeyChanges next)
     {
         HasBegun = true;
-        Trouble = null;
+        LastFailure = null;
         foreach (var change in next.Changes)
         {
             // A replica that lags behind the stream sends changes that the stream already has.
             if (Progress is null || change.Revision > Progress)
             {
-                held.Add(change);
+                buffered.Add(change);
                 Bytes += change.Bytes;
             }
         }
@@ -57,14 +57,14 @@ internal sealed class GroupStream(WatchSource source, long? progress)
     public void Take(long revision, List<KeyChange> taken)
     {
         var count = 0;
-        while (count < held.Count && held[count].Revision <= revision)
+        while (count < buffered.Count && buffered[count].Revision <= revision)
         {
-            taken.Add(held[count]);
-            Bytes -= held[count].Bytes;
+            taken.Add(buffered[count]);
+            Bytes -= buffered[count].Bytes;
             count++;
         }
 
-        held.RemoveRange(0, count);
+        buffered.RemoveRange(0, count);
     }
 
     /// <summary>Forgets the subscription. The next one sends an incomplete revision again.</summary>
@@ -72,11 +72,11 @@ internal sealed class GroupStream(WatchSource source, long? progress)
     {
         Subscription = null;
         HasBegun = false;
-        Awaited = 0;
-        while (held.Count > 0 && held[^1].Revision > Progress)
+        AwaitedRevision = 0;
+        while (buffered.Count > 0 && buffered[^1].Revision > Progress)
         {
-            Bytes -= held[^1].Bytes;
-            held.RemoveAt(held.Count - 1);
+            Bytes -= buffered[^1].Bytes;
+            buffered.RemoveAt(buffered.Count - 1);
         }
     }
 }

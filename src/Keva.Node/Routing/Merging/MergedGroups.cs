@@ -18,7 +18,7 @@ internal sealed record GroupAdvanced(uint Group, WriteOutcome Outcome);
 /// <param name="self">Gets the answers.</param>
 internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, IInternalActorRef self, MergeMailbox mailbox)
 {
-    private static readonly TimeSpan BetweenAdvances = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MinAdvanceInterval = TimeSpan.FromMilliseconds(25);
 
     // A replica that stops may never answer.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
@@ -52,14 +52,14 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
     }
 
     /// <summary>Whether this node has got or lost a replica of the group since the subscription began.</summary>
-    public bool HasOtherRoute(Subscription subscription) => !subscription.Gateway.Equals(GatewayOf(subscription.Stream.Source));
+    public bool HasRouteChanged(Subscription subscription) => !subscription.Gateway.Equals(GatewayOf(subscription.Stream.Source));
 
     /// <summary>Makes the group reach the revision, and tell the stream.</summary>
     public void Await(GroupStream stream, Subscription subscription, long revision)
     {
-        if (stream.Awaited <= stream.Progress)
+        if (stream.AwaitedRevision <= stream.Progress)
         {
-            stream.Awaited = revision;
+            stream.AwaitedRevision = revision;
             subscription.Gateway.Tell(new AwaitRevision(stream.Source.Prefix, subscription, revision), ActorRefs.NoSender);
         }
 
@@ -81,7 +81,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
 
     public void SendAdvances(TimeSpan now)
     {
-        foreach (var (group, lag) in lags.Where(one => one.Value.IsBehind && one.Value.NotBefore <= now))
+        foreach (var (group, lag) in lags.Where(entry => entry.Value.IsBehind && entry.Value.NotBefore <= now))
         {
             GatewayOf(lag.Source)?.Tell(
                 new ClientWrite(new AdvanceCommand(lag.Wanted), WriteRouting.Forward),
@@ -99,7 +99,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
         if (answer.Outcome.Error is null && lags.TryGetValue(answer.Group, out var lag))
         {
             lag.Reached = Math.Max(lag.Reached, answer.Outcome.Revision);
-            lag.NotBefore = lag.SentAt + BetweenAdvances;
+            lag.NotBefore = lag.SentAt + MinAdvanceInterval;
         }
         else if (lags.TryGetValue(answer.Group, out lag))
         {

@@ -7,19 +7,19 @@ using Keva.Node.Watching;
 namespace Keva.Node.Routing.Merging;
 
 /// <summary>A client's place in a <see cref="SharedWatch"/>.</summary>
-internal sealed class MergeWatcher(ChannelWriter<KeyChanges> channel, TimeSpan arrived)
+internal sealed class MergeWatcher(ChannelWriter<KeyChanges> channel, TimeSpan arrivedAt)
 {
     public ChannelWriter<KeyChanges> Channel => channel;
 
-    public TimeSpan Arrived => arrived;
+    public TimeSpan ArrivedAt => arrivedAt;
 
     /// <summary>The client has all changes up to this revision; null if it wants to begin now.</summary>
-    public long? Known { get; set; }
+    public long? KnownRevision { get; set; }
 
     /// <summary>Waits for <see cref="KeysWatched"/>; null once the watch has begun.</summary>
-    public IActorRef? Asker { get; set; }
+    public IActorRef? ReplyTo { get; set; }
 
-    public bool IsPending => Asker is not null;
+    public bool IsPending => ReplyTo is not null;
 }
 
 /// <summary>The clients that get their changes from one <see cref="WatchMerge"/>.</summary>
@@ -31,34 +31,34 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(9);
 
     // A new position without changes only keeps a client's id within the history.
-    private static readonly TimeSpan BetweenPositions = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
     // After this time, a merge that waits takes no new clients, so that they get its error.
-    private static readonly TimeSpan ShortWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(1);
 
     private readonly List<MergeWatcher> watchers = [];
-    private TimeSpan toldAt;
-    private long toldPosition;
-    private bool hasNewcomers;
+    private TimeSpan reportedAt;
+    private long reportedPosition;
+    private bool hasPendingWatchers;
 
     public WatchMerge Merge => merge;
 
     public IReadOnlyList<MergeWatcher> Watchers => watchers;
 
     /// <summary>Whether the merge is known to have caught up with the present.</summary>
-    public bool IsAtPresent { get; private set; } = isFromNow;
+    public bool IsCaughtUp { get; private set; } = isFromNow;
 
     public bool CanServe(long? since)
     {
         // Until a merge has begun, its revision may prove outdated. A merge from now on may also still move its beginning.
-        var covers = merge.HasBegun ? merge.Position <= since : !IsAtPresent && merge.Position == since;
-        return !merge.IsPrivate && (since is null ? IsAtPresent : covers);
+        var covers = merge.HasBegun ? merge.Position <= since : !IsCaughtUp && merge.Position == since;
+        return !merge.IsPrivate && (since is null ? IsCaughtUp : covers);
     }
 
     public void Add(MergeWatcher watcher)
     {
         watchers.Add(watcher);
-        hasNewcomers |= watcher.IsPending;
+        hasPendingWatchers |= watcher.IsPending;
     }
 
     public void Remove(MergeWatcher watcher) => watchers.Remove(watcher);
@@ -68,11 +68,11 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
     {
         foreach (var watcher in ahead.watchers)
         {
-            watcher.Known = Math.Max(watcher.Known ?? 0, ahead.Merge.Position!.Value);
+            watcher.KnownRevision = Math.Max(watcher.KnownRevision ?? 0, ahead.Merge.Position!.Value);
             Add(watcher);
         }
 
-        IsAtPresent |= ahead.IsAtPresent;
+        IsCaughtUp |= ahead.IsCaughtUp;
         ahead.watchers.Clear();
     }
 
@@ -82,7 +82,7 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
         var next = merge.Proceed(now);
         if (merge.Failure is { } failure)
         {
-            End(failure, watcher => watcher.Known <= merge.Position);
+            End(failure, watcher => watcher.KnownRevision <= merge.Position);
             return;
         }
 
@@ -91,10 +91,10 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
             return;
         }
 
-        var reportInterval = position > toldPosition ? BetweenPositions : MaxSilence;
-        var isReportDue = next is { Changes.Count: > 0 } || now - toldAt >= reportInterval;
-        var isStalled = next is null && now - merge.WaitsSince >= ShortWait;
-        var acceptsPending = hasNewcomers && !isStalled;
+        var reportInterval = position > reportedPosition ? ProgressInterval : MaxSilence;
+        var isReportDue = next is { Changes.Count: > 0 } || now - reportedAt >= reportInterval;
+        var isStalled = next is null && now - merge.WaitingSince >= StallThreshold;
+        var acceptsPending = hasPendingWatchers && !isStalled;
         if (isReportDue || acceptsPending)
         {
             Publish(next ?? new KeyChanges([], position), isReportDue, acceptsPending);
@@ -102,19 +102,19 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
 
         if (isReportDue)
         {
-            toldAt = now;
-            toldPosition = position;
+            reportedAt = now;
+            reportedPosition = position;
         }
 
         // New clients stay pending only while the merge is stalled.
-        hasNewcomers = hasNewcomers && isStalled;
+        hasPendingWatchers = hasPendingWatchers && isStalled;
     }
 
     public void End(KevaFailure failure, Predicate<MergeWatcher> isEnded)
     {
         foreach (var watcher in watchers.FindAll(isEnded))
         {
-            watcher.Asker?.Tell(new KeysWatched(null, failure));
+            watcher.ReplyTo?.Tell(new KeysWatched(null, failure));
             watcher.Channel.TryComplete();
             onEnded(watcher);
         }
@@ -123,7 +123,7 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
     }
 
     // Clients share one batch, so that it counts once towards the limit on unread changes.
-    private static KeyChanges UnknownOf(KeyChanges next, long? known)
+    private static KeyChanges ChangesAfter(KeyChanges next, long? known)
     {
         var overlaps = known > next.Revision || (next.Changes is [var first, ..] && first.Revision <= known);
         return overlaps
@@ -133,11 +133,11 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
 
     private static void Accept(MergeWatcher watcher, KeyChanges next)
     {
-        watcher.Known ??= next.Revision;
-        var missed = UnknownOf(next, watcher.Known);
+        watcher.KnownRevision ??= next.Revision;
+        var missed = ChangesAfter(next, watcher.KnownRevision);
         WatchBacklog.Queue.CountMissed(watcher.Channel, missed);
-        watcher.Asker!.Tell(new KeysWatched(missed, null));
-        watcher.Asker = null;
+        watcher.ReplyTo!.Tell(new KeysWatched(missed, null));
+        watcher.ReplyTo = null;
     }
 
     // Removes the clients that read too slowly.
@@ -147,7 +147,7 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
         {
             Accept(watcher, next);
         }
-        else if (!watcher.IsPending && isReportDue && !watcher.Channel.TryWrite(UnknownOf(next, watcher.Known)))
+        else if (!watcher.IsPending && isReportDue && !watcher.Channel.TryWrite(ChangesAfter(next, watcher.KnownRevision)))
         {
             WatchBacklog.Queue.EndAsTooSlow(watcher.Channel);
             onEnded(watcher);

@@ -13,7 +13,7 @@ namespace Keva.Node.Routing.Merging;
 internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, long maxBytes)
 {
     // Two merges of one prefix become one when they are this close.
-    private const long CloseRevisions = 100 * RevisionClock.PerMillisecond;
+    private const long MaxJoinDistance = 100 * RevisionClock.PerMillisecond;
 
     // A running watch outlasts an election, and a replica that hangs.
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
@@ -27,7 +27,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
     private readonly Dictionary<byte[], List<SharedWatch>> byPrefix = new(BytesComparer.Instance);
     private readonly Dictionary<WatchMerge, (SharedWatch Watch, long Bytes)> byMerge = [];
     private readonly Dictionary<ChannelWriter<KeyChanges>, (SharedWatch Watch, MergeWatcher Watcher)> byChannel = [];
-    private readonly List<SharedWatch> withNews = [];
+    private readonly List<SharedWatch> dirty = [];
     private long bytes;
 
     /// <summary>The number of clients.</summary>
@@ -35,10 +35,11 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
 
     public void Add(WatchKeys request, IActorRef sender, TimeSpan now)
     {
-        var watcher = new MergeWatcher(request.Watcher, now) { Known = request.Since, Asker = request.IsContinued ? null : sender };
+        var replyTo = request.IsContinued ? null : sender;
+        var watcher = new MergeWatcher(request.Watcher, now) { KnownRevision = request.Since, ReplyTo = replyTo };
         if (Count >= KeyWatchActor.MostWatchers)
         {
-            watcher.Asker?.Tell(new KeysWatched(null, TooMany));
+            watcher.ReplyTo?.Tell(new KeysWatched(null, TooMany));
             watcher.Channel.TryComplete();
             return;
         }
@@ -60,38 +61,38 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
         if (byMerge.TryGetValue(message.Subscription.Merge, out var shared))
         {
             shared.Watch.Merge.OnNews(message.Subscription, message.News, now);
-            withNews.Add(shared.Watch);
+            dirty.Add(shared.Watch);
         }
     }
 
     /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
-    /// <param name="isThorough">Whether to look at all merges, and not only at those that wait.</param>
-    public void Look(TimeSpan now, bool isThorough)
+    /// <param name="checksAll">Whether to check all merges, and not only those that wait.</param>
+    public void Look(TimeSpan now, bool checksAll)
     {
-        foreach (var (watch, _) in byMerge.Values.Where(one => isThorough || one.Watch.Merge.WaitsSince is not null))
+        foreach (var (watch, _) in byMerge.Values.Where(entry => checksAll || entry.Watch.Merge.WaitingSince is not null))
         {
-            var waited = now - watch.Merge.WaitsSince;
-            if (waited > TimeSpan.Zero && watch.Watchers.Any(HasWaitedEnough))
+            var waited = now - watch.Merge.WaitingSince;
+            if (waited > TimeSpan.Zero && watch.Watchers.Any(HasTimedOut))
             {
-                watch.End(watch.Merge.Obstacle, HasWaitedEnough);
+                watch.End(watch.Merge.TimeoutFailure, HasTimedOut);
             }
 
-            if (isThorough)
+            if (checksAll)
             {
                 watch.Merge.Look(now);
             }
 
-            withNews.Add(watch);
+            dirty.Add(watch);
 
-            bool HasWaitedEnough(MergeWatcher watcher) => watcher.IsPending ? now - watcher.Arrived >= leaderWait : waited >= MaxWait;
+            bool HasTimedOut(MergeWatcher watcher) => watcher.IsPending ? now - watcher.ArrivedAt >= leaderWait : waited >= MaxWait;
         }
     }
 
     /// <summary>Lets all merges with news go on.</summary>
     public void Proceed(TimeSpan now)
     {
-        var due = withNews.Distinct().ToArray();
-        withNews.Clear();
+        var due = dirty.Distinct().ToArray();
+        dirty.Clear();
         foreach (var watch in due.Where(watch => byMerge.ContainsKey(watch.Merge)))
         {
             watch.Proceed(now);
@@ -101,38 +102,38 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
                 continue;
             }
 
-            var held = watch.Merge.Bytes;
-            bytes += held - byMerge[watch.Merge].Bytes;
-            byMerge[watch.Merge] = (watch, held);
+            var buffered = watch.Merge.Bytes;
+            bytes += buffered - byMerge[watch.Merge].Bytes;
+            byMerge[watch.Merge] = (watch, buffered);
             JoinAnother(watch);
             CloseIfUnused(watch);
         }
 
         while (bytes > maxBytes)
         {
-            End(byMerge.Values.MaxBy(one => one.Bytes).Watch, TooLarge);
+            End(byMerge.Values.MaxBy(entry => entry.Bytes).Watch, TooLarge);
         }
     }
 
-    public void EndAll(KevaFailure failure) => byMerge.Values.ToList().ForEach(one => End(one.Watch, failure));
+    public void EndAll(KevaFailure failure) => byMerge.Values.ToList().ForEach(entry => End(entry.Watch, failure));
 
     private static bool CanShare(WatchMerge merge) => merge is { HasBegun: true, IsPrivate: false, Failure: null };
 
     private void Assign(MergeWatcher watcher, byte[] prefix, IReadOnlyDictionary<uint, long>? ahead)
     {
         byPrefix.TryAdd(prefix, []);
-        var watch = ahead is null ? byPrefix[prefix].Find(one => one.CanServe(watcher.Known)) : null;
+        var watch = ahead is null ? byPrefix[prefix].Find(shared => shared.CanServe(watcher.KnownRevision)) : null;
         if (watch is null)
         {
-            var merge = new WatchMerge(groups, prefix, watcher.Known, ahead);
-            watch = new SharedWatch(merge, isFromNow: watcher.Known is null, ended => byChannel.Remove(ended.Channel));
+            var merge = new WatchMerge(groups, prefix, watcher.KnownRevision, ahead);
+            watch = new SharedWatch(merge, isFromNow: watcher.KnownRevision is null, ended => byChannel.Remove(ended.Channel));
             byPrefix[prefix].Add(watch);
             byMerge.Add(merge, (watch, 0));
         }
 
         watch.Add(watcher);
         byChannel[watcher.Channel] = (watch, watcher);
-        withNews.Add(watch);
+        dirty.Add(watch);
     }
 
     // The remaining clients may not need the changes that the merge lacks. Their new merges begin with the next call of Proceed.
@@ -163,7 +164,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
         behind.TakeOver(watch);
 
         bool IsJustBehind(SharedWatch other) =>
-            other != watch && CanShare(other.Merge) && watch.Merge.Position - other.Merge.Position is >= 0 and <= CloseRevisions;
+            other != watch && CanShare(other.Merge) && watch.Merge.Position - other.Merge.Position is >= 0 and <= MaxJoinDistance;
     }
 
     private void End(SharedWatch watch, KevaFailure failure)

@@ -22,7 +22,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     // Even without changes of its keys, the position must keep up with the busiest group, whose history soon forgets older revisions.
-    private static readonly TimeSpan BetweenCatchUps = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CatchUpInterval = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan MaxWaitForEmptied = TimeSpan.FromSeconds(2);
 
@@ -31,12 +31,12 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         "A space or a part with some of these keys was deleted or rebuilt; list the keys again, and watch from the revision of that list.");
 
     private readonly List<GroupStream> streams = [];
-    private readonly long? beginning = since;
+    private readonly long? startRevision = since;
     private SpaceTable? table;
     private bool isNarrow = true;
     private long? refusedAt;
     private TimeSpan caughtUpAt;
-    private long goal;
+    private long targetRevision;
 
     public ReadOnlyMemory<byte> Prefix => prefix;
 
@@ -50,7 +50,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     public bool IsPrivate => ahead?.Values.Any(revision => revision > Position) == true;
 
     /// <summary>Since when the merge waits for a group; null if it does not.</summary>
-    public TimeSpan? WaitsSince { get; private set; }
+    public TimeSpan? WaitingSince { get; private set; }
 
     /// <summary>Why the merge cannot go on; null if it can.</summary>
     public KevaFailure? Failure { get; private set; }
@@ -58,14 +58,14 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     public long Bytes => streams.Sum(stream => stream.Bytes);
 
     /// <summary>Names the group for which the merge waits.</summary>
-    public KevaFailure Obstacle
+    public KevaFailure TimeoutFailure
     {
         get
         {
             var slowest = Running.OrderBy(stream => stream.HasBegun).ThenBy(stream => stream.Progress).First();
-            var reason = slowest.Trouble?.Message.TrimEnd('.') ?? "it does not answer, or has no majority";
+            var reason = slowest.LastFailure?.Message.TrimEnd('.') ?? "it does not answer, or has no majority";
             return new KevaFailure(
-                slowest.Trouble?.Error == KevaError.Busy ? KevaError.Busy : KevaError.NotReady,
+                slowest.LastFailure?.Error == KevaError.Busy ? KevaError.Busy : KevaError.NotReady,
                 $"The watch needs {slowest.Source.Description}: {reason}.");
         }
     }
@@ -87,7 +87,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         }
 
         MergedGroups.Unsubscribe(stream);
-        stream.Trouble = news.Failure;
+        stream.LastFailure = news.Failure;
         stream.RetryAt = news.Failure is null ? now : now + RetryDelay;
         if (isNarrow && news.Failure is { IsElsewhere: true } or { Error: KevaError.Compacted })
         {
@@ -112,13 +112,13 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
         Subscribe(now);
         var next = HasBegun || Running.All(stream => stream.HasBegun) ? Release(now) : null;
-        if (Running.All(stream => stream.HasBegun && stream.Progress >= goal))
+        if (Running.All(stream => stream.HasBegun && stream.Progress >= targetRevision))
         {
-            WaitsSince = null;
+            WaitingSince = null;
         }
-        else if (next is not null || WaitsSince is null)
+        else if (next is not null || WaitingSince is null)
         {
-            WaitsSince = now;
+            WaitingSince = now;
         }
 
         return next;
@@ -127,7 +127,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
     public void Look(TimeSpan now)
     {
-        foreach (var stream in streams.Where(stream => stream.Subscription is { } present && groups.HasOtherRoute(present)))
+        foreach (var stream in streams.Where(stream => stream.Subscription is { } present && groups.HasRouteChanged(present)))
         {
             MergedGroups.Unsubscribe(stream);
         }
@@ -157,7 +157,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
             return false;
         }
 
-        return now - WaitsSince >= MaxWaitForEmptied || !streams.Exists(stream => IsOfEmptiedSpace(stream, known));
+        return now - WaitingSince >= MaxWaitForEmptied || !streams.Exists(stream => IsOfEmptiedSpace(stream, known));
     }
 
     private void Restart(bool narrow)
@@ -167,7 +167,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         table = null;
 
         // Until all groups have reached the beginning, one of them may still change keys below it.
-        Position = HasBegun ? Position : beginning;
+        Position = HasBegun ? Position : startRevision;
     }
 
     private void FollowTable(SpaceTable latest)
@@ -211,7 +211,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         }
     }
 
-    private bool LacksChangesOf(string emptied, long lastChange) => Position < lastChange && (HasBegun || beginning is not null)
+    private bool LacksChangesOf(string emptied, long lastChange) => Position < lastChange && (HasBegun || startRevision is not null)
         && MovedKeys.MayHaveKeys(Encoding.UTF8.GetBytes(emptied), prefix.Span)
         && !streams.Exists(stream => stream.IsFinished && stream.Source.Space!.Name == emptied && stream.Progress >= lastChange);
 
@@ -222,7 +222,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
             stream.Subscription = groups.Subscribe(this, stream, followsAllGroups: !isNarrow);
             if (stream.Subscription is null)
             {
-                stream.Trouble = GroupStores.StillLoading;
+                stream.LastFailure = GroupStores.StillLoading;
             }
         }
     }
@@ -240,15 +240,15 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         }
 
         streams.RemoveAll(stream => stream.IsFinished && stream.Progress <= Position);
-        if (!HasBegun || streams.Exists(stream => stream.HasChanges) || now - caughtUpAt >= BetweenCatchUps)
+        if (!HasBegun || streams.Exists(stream => stream.HasChanges) || now - caughtUpAt >= CatchUpInterval)
         {
-            goal = highest;
+            targetRevision = highest;
             caughtUpAt = now;
         }
 
-        foreach (var stream in Running.Where(stream => stream.HasBegun && stream.Progress < goal))
+        foreach (var stream in Running.Where(stream => stream.HasBegun && stream.Progress < targetRevision))
         {
-            groups.Await(stream, stream.Subscription!, goal);
+            groups.Await(stream, stream.Subscription!, targetRevision);
         }
 
         return next;

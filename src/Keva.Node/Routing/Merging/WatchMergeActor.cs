@@ -11,7 +11,7 @@ namespace Keva.Node.Routing.Merging;
 /// </summary>
 internal sealed class WatchMergeActor : UntypedActor, IWithTimers
 {
-    private const int LooksPerThoroughLook = 10;
+    private const int TicksPerFullCheck = 10;
 
     private static readonly KevaFailure Stopping = new(KevaError.Stopping, "this node is stopping");
 
@@ -20,7 +20,7 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
     private readonly MergedGroups groups;
     private readonly SharedWatches watches;
     private TimeSpan? advanceAt;
-    private int looks;
+    private int ticks;
     private bool isFlushScheduled;
 
     /// <param name="cluster">The gateway of group 0.</param>
@@ -66,7 +66,7 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
 
     private void OnLook()
     {
-        watches.Look(setup.Now(), isThorough: ++looks % LooksPerThoroughLook == 0);
+        watches.Look(setup.Now(), checksAll: ++ticks % TicksPerFullCheck == 0);
         groups.ForgetEnded();
     }
 

@@ -105,43 +105,27 @@ internal sealed class SpaceClient(NodeConnection node)
     /// </summary>
     public async Task<KevaSpace?> AwaitServiceAsync(string prefix, CancellationToken cancellation)
     {
-        var calm = Stopwatch.StartNew();
+        var sinceLastMove = Stopwatch.StartNew();
         var serving = await AwaitAsync(prefix, IsDone, "waiting for", cancellation);
         await AwaitCatchUpAsync(name => name == prefix, cancellation);
         return serving;
 
-        bool IsDone(KevaSpace space)
-        {
-            // A space has a quorum before it has a leader. It reports its size only when it has both.
-            if (space is not { IsRestoring: false, Keys: not null, MovingTo: null })
-            {
-                calm.Restart();
-                return false;
-            }
-
-            return space.Health.Problems.Count == 0 || calm.Elapsed > BetweenMoves;
-        }
+        // A space has a quorum before it has a leader. It reports its size only when it has both.
+        bool IsDone(KevaSpace space) =>
+            HaveSettled([space], isMoving: space is not { IsRestoring: false, Keys: not null, MovingTo: null }, sinceLastMove);
     }
 
     /// <summary>Waits until all spaces and parts have the replicas that they can get, and warns of the others.</summary>
     public async Task AwaitAllReplicasAsync(CancellationToken cancellation)
     {
-        var calm = Stopwatch.StartNew();
+        var sinceLastMove = Stopwatch.StartNew();
         await Progress.ShowAsync("waiting for new replicas", () => Polling.UntilAsync(
             () => node.Keys.Operations.GetSpacesAsync(cancellation), AreDone, TimeSpan.MaxValue, TimeProvider.System, cancellation));
         await AwaitCatchUpAsync(_ => true, cancellation);
 
-        bool AreDone(IReadOnlyList<KevaSpace> spaces)
-        {
-            // A group reports its size only while it has a leader. Without one, its move cannot end.
-            if (spaces.Any(space => space is { MovingTo: not null, Keys: not null }))
-            {
-                calm.Restart();
-                return false;
-            }
-
-            return spaces.All(space => space.Health.Problems.Count == 0) || calm.Elapsed > BetweenMoves;
-        }
+        // A group reports its size only while it has a leader. Without one, its move cannot end.
+        bool AreDone(IReadOnlyList<KevaSpace> spaces) =>
+            HaveSettled(spaces, isMoving: spaces.Any(space => space is { MovingTo: not null, Keys: not null }), sinceLastMove);
     }
 
     /// <summary>Waits until a space that is being rebuilt or restored serves. Returns null if somebody deletes the space.</summary>
@@ -165,6 +149,17 @@ internal sealed class SpaceClient(NodeConnection node)
             progress.Show(() => $"{activity} {Terminal.OneLine(prefix)}: {space.Health.Sentence}");
             return false;
         }
+    }
+
+    private static bool HaveSettled(IReadOnlyList<KevaSpace> spaces, bool isMoving, Stopwatch sinceLastMove)
+    {
+        if (isMoving)
+        {
+            sinceLastMove.Restart();
+            return false;
+        }
+
+        return spaces.All(space => space.Health.Problems.Count == 0) || sinceLastMove.Elapsed > BetweenMoves;
     }
 
     private static string PathOf(string prefix) => $"/v1/spaces/{KevaText.Escape(prefix)}";

@@ -1,21 +1,13 @@
+using Keva.Node.Base;
+
 namespace Keva.Cli;
 
 /// <summary>A stream that can only be written to, and that has no buffer.</summary>
-internal abstract class WriteOnlyStream : Stream
+internal abstract class WriteOnlyStream : UnseekableStream
 {
     public sealed override bool CanRead => false;
 
-    public sealed override bool CanSeek => false;
-
     public sealed override bool CanWrite => true;
-
-    public sealed override long Length => throw new NotSupportedException();
-
-    public sealed override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public abstract override void Write(ReadOnlySpan<byte> buffer);
 
@@ -26,8 +18,4 @@ internal abstract class WriteOnlyStream : Stream
     }
 
     public sealed override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public sealed override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public sealed override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -316,27 +316,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         return content?.Metadata;
     }
 
-    private StorageProblem? Guarded(Action step)
-    {
-        if (broken is not null)
-        {
-            return broken;
-        }
-
-        try
-        {
-            step();
-            return null;
-        }
-        catch (StorageException e)
-        {
-            return e.Problem;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return new StorageProblem(StorageProblemKind.InputOutput, $"{path}: {e.Message}");
-        }
-    }
+    private StorageProblem? Guarded(Action step) => broken ?? StorageProblem.Catch(path, step);
 
     /// <summary>
     /// Runs a step that writes to the current file. After a problem that is not transient, the store writes nothing more: see

@@ -49,6 +49,24 @@ public sealed record StorageProblem(StorageProblemKind Kind, string Message)
 
     public override string ToString() => Message;
 
+    /// <summary>Runs an operation on a file. Returns null if the operation succeeds.</summary>
+    internal static StorageProblem? Catch(string path, Action step)
+    {
+        try
+        {
+            step();
+            return null;
+        }
+        catch (StorageException e)
+        {
+            return e.Problem;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new StorageProblem(StorageProblemKind.InputOutput, $"{path}: {e.Message}");
+        }
+    }
+
     /// <summary>An open file is no longer at its path. Writes succeed again if the same file returns.</summary>
     internal static StorageProblem OfMissing(string path) => new(
         StorageProblemKind.ReadOnly,

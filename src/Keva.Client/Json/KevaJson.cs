@@ -23,6 +23,9 @@ internal sealed partial class KevaJson : JsonSerializerContext
     // Request bodies are not HTML, so text needs no HTML escapes.
     private static readonly JsonWriterOptions AsItIs = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>For the batches of reads and writes, whose JSON is written by hand.</summary>
+    public static JsonWriterOptions BatchOptions { get; } = AsItIs with { SkipValidation = true };
+
     public static byte[] Write<T>(T message, JsonTypeInfo<T> type)
     {
         using var stream = new MemoryStream();

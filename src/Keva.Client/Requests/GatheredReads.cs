@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Client.Json;
 using Keva.Client.Routing;
@@ -19,12 +18,6 @@ internal sealed class GatheredReads
     /// last answers. Without this limit, reads of small values would be delayed by large values in the same batch.
     /// </summary>
     private const int MaxBytes = 256 * 1024;
-
-    private static readonly JsonWriterOptions AsItIs = new()
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        SkipValidation = true,
-    };
 
     private readonly Requester requester;
     private readonly KeyRequests keys;
@@ -130,7 +123,7 @@ internal sealed class GatheredReads
     private static byte[] BodyFor(List<WaitingRead> reads)
     {
         var buffer = new ArrayBufferWriter<byte>(64 + (reads.Count * 48));
-        using var json = new Utf8JsonWriter(buffer, AsItIs);
+        using var json = new Utf8JsonWriter(buffer, KevaJson.BatchOptions);
         json.WriteStartObject();
         json.WriteStartArray("then"u8);
         foreach (var read in reads)

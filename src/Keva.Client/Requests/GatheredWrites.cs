@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Keva.Client.Json;
@@ -29,12 +28,6 @@ internal sealed class GatheredWrites
     /// both cases, the next transactions would probably be refused, too. The pause concerns only the batches of one group.
     /// </summary>
     private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromSeconds(10);
-
-    private static readonly JsonWriterOptions AsItIs = new()
-    {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        SkipValidation = true,
-    };
 
     private readonly Requester requester;
     private readonly KeyRequests keys;
@@ -184,7 +177,7 @@ internal sealed class GatheredWrites
     private ReadOnlyMemory<byte> BodyFor(List<WaitingWrite> writes, string firstKey)
     {
         var buffer = new ArrayBufferWriter<byte>(64 + writes.Sum(static write => 64 + write.Key.Length + write.Value.Length));
-        using var json = new Utf8JsonWriter(buffer, AsItIs);
+        using var json = new Utf8JsonWriter(buffer, KevaJson.BatchOptions);
         json.WriteStartObject();
         json.WriteStartArray("then"u8);
         if (group is not null && writes[0].Key != firstKey)

@@ -61,25 +61,5 @@ internal sealed class SqliteIncomingCheckpoint(SqliteCheckpointStore store, stri
         isComplete = true;
     }
 
-    private StorageProblem? Guarded(Action step)
-    {
-        if (hasEnded)
-        {
-            return Ended;
-        }
-
-        try
-        {
-            step();
-            return null;
-        }
-        catch (StorageException e)
-        {
-            return e.Problem;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return new StorageProblem(StorageProblemKind.InputOutput, $"{path}: {e.Message}");
-        }
-    }
+    private StorageProblem? Guarded(Action step) => hasEnded ? Ended : StorageProblem.Catch(path, step);
 }

@@ -49,17 +49,11 @@ internal static class TrialHandshake
         }
     }
 
-    private sealed class TwoWayStream(Stream input, Stream output) : Stream
+    private sealed class TwoWayStream(Stream input, Stream output) : UnseekableStream
     {
         public override bool CanRead => true;
 
         public override bool CanWrite => true;
-
-        public override bool CanSeek => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
         public override int Read(byte[] buffer, int offset, int count) => input.Read(buffer, offset, count);
 
@@ -74,10 +68,6 @@ internal static class TrialHandshake
         public override void Flush() => output.Flush();
 
         public override Task FlushAsync(CancellationToken cancellationToken) => output.FlushAsync(cancellationToken);
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
 
         protected override void Dispose(bool disposing)
         {

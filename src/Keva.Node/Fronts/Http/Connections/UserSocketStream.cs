@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Keva.Node.Base;
 using Keva.Node.Base.Network;
 
 namespace Keva.Node.Fronts.Http.Connections;
@@ -10,17 +11,11 @@ namespace Keva.Node.Fronts.Http.Connections;
 /// Wraps a user's connection in a stream for TLS to run on. Incoming data comes from Kestrel's socket transport, which reads ahead and so
 /// notices at once when the client disconnects. Outgoing data goes directly to the socket. Only the methods that TLS uses are supported.
 /// </summary>
-internal sealed class UserSocketStream(PipeReader input, Socket socket) : Stream
+internal sealed class UserSocketStream(PipeReader input, Socket socket) : UnseekableStream
 {
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>If the caller's buffer has length zero, this method only waits until there is data.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
@@ -57,10 +52,6 @@ internal sealed class UserSocketStream(PipeReader input, Socket socket) : Stream
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private int Take(ReadResult read, Memory<byte> buffer)
     {

@@ -159,24 +159,8 @@ internal static class ServerInstruments
         .GroupBy(member => (member.Role, member.Status))
         .Select(group => new Measurement<long>(
             group.Count(),
-            new KeyValuePair<string, object?>("role", NameOf(group.Key.Role)),
-            new KeyValuePair<string, object?>("status", NameOf(group.Key.Status))));
-
-    private static string NameOf(MemberRole role) => role switch
-    {
-        MemberRole.Leader => "leader",
-        MemberRole.Voter => "voter",
-        _ => "learner",
-    };
-
-    private static string NameOf(MemberStatus status) => status switch
-    {
-        MemberStatus.Up => "up",
-        MemberStatus.Failed => "failed",
-        MemberStatus.Joining => "joining",
-        MemberStatus.Leaving => "leaving",
-        _ => "left",
-    };
+            new KeyValuePair<string, object?>("role", MemberLabels.Of(group.Key.Role)),
+            new KeyValuePair<string, object?>("status", MemberLabels.Of(group.Key.Status))));
 
     private static string NameOf(ProposalRefusal reason) => reason switch
     {

@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Node.Base.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Security.Tls;
@@ -24,8 +25,8 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         Name: member.Name,
         KevaAddress: member.PeerAddress,
         HttpAddress: member.HttpAddress,
-        Role: NameOf(member.Role),
-        Status: NameOf(member.Status),
+        Role: MemberLabels.Of(member.Role),
+        Status: MemberLabels.Of(member.Status),
         MatchIndex: member.MatchIndex,
         AppliedIndex: member.AppliedIndex,
         StateHash: member.StateHash,
@@ -51,22 +52,4 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         Members: [.. view.Members.Select(ModelOf)],
         Health: HealthModels.Of(view.JudgeAll()),
         NodeId: view.Self.ToString());
-
-    private static string NameOf(MemberRole role) => role switch
-    {
-        MemberRole.Leader => "leader",
-        MemberRole.Voter => "voter",
-        MemberRole.Learner => "learner",
-        _ => throw new ArgumentOutOfRangeException(nameof(role), role, "a role without a name"),
-    };
-
-    private static string NameOf(MemberStatus status) => status switch
-    {
-        MemberStatus.Up => "up",
-        MemberStatus.Failed => "failed",
-        MemberStatus.Joining => "joining",
-        MemberStatus.Leaving => "leaving",
-        MemberStatus.Left => "left",
-        _ => throw new ArgumentOutOfRangeException(nameof(status), status, "a status without a name"),
-    };
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Keva.Cli.Files;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
+using Keva.Node.Base.Text;
 using Keva.Node.Copies;
 using Keva.Node.Offline;
 
@@ -151,7 +152,7 @@ internal static class BackupCommand
         var description = await reader.BeginAsync(cancellation);
         while (await reader.ReadAsync(cancellation) is not null)
         {
-            progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Keys} keys, {ProgressLine.SizeOf(reader.Length)}"));
+            progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Keys} keys, {RoundedSize.Short(reader.Length)}"));
         }
 
         return new BackupFacts(description, reader.Keys, reader.Length);

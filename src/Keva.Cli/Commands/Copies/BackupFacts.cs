@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Cli.Outputs;
+using Keva.Node.Base.Text;
 using Keva.Node.Copies;
 
 namespace Keva.Cli.Commands.Copies;
@@ -26,7 +27,7 @@ internal sealed record BackupFacts(BackupDescription Description, long Keys, lon
         var spaces = Count(Description.Spaces?.Count ?? 0, Description.MissingSpaces.Count(), "space")
             + Count(Description.Parts?.Count ?? 0, Description.MissingParts.Count(), "part");
         return string.Create(
-            CultureInfo.InvariantCulture, $"revision {Description.Revision}: {Keys} keys, {ProgressLine.SizeOf(Length)}{spaces}");
+            CultureInfo.InvariantCulture, $"revision {Description.Revision}: {Keys} keys, {RoundedSize.Short(Length)}{spaces}");
     }
 
     /// <summary>Uses the standard error, so that the warning is also seen if the backup or the report goes into a pipe.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 
 namespace Keva.Cli.Commands.Copies;
 
@@ -16,15 +15,6 @@ internal sealed class ProgressLine(bool isAlone = true) : IDisposable
     private readonly Stopwatch since = Stopwatch.StartNew();
     private TimeSpan next = Pause;
     private int length;
-
-    /// <summary>Formats a size in human-readable units.</summary>
-    public static string SizeOf(long bytes) => bytes switch
-    {
-        < 1 << 10 => string.Create(CultureInfo.InvariantCulture, $"{bytes} B"),
-        < 1 << 20 => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1024.0:0.0} KiB"),
-        < 1 << 30 => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1048576.0:0.0} MiB"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1073741824.0:0.0} GiB"),
-    };
 
     /// <summary>Updates the line, at most five times a second.</summary>
     public void Show(Func<string> text)

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Keva.Api;
-using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Gossip;
+using Keva.Node.Base.Text;
 
 namespace Keva.Cli.Commands.Spreading;
 
@@ -31,7 +31,7 @@ internal static class SpreadText
 
     /// <summary>The number and the size of the spread keys on a node, as two cells of a table.</summary>
     public static string[] SizesOf(SpreadNodeModel? node) =>
-        node is { Keys: { } keys, Bytes: { } bytes } ? [Number(keys), ProgressLine.SizeOf(bytes)] : ["-", "-"];
+        node is { Keys: { } keys, Bytes: { } bytes } ? [Number(keys), RoundedSize.Short(bytes)] : ["-", "-"];
 
     public static string SentenceOf(MoveModel move) =>
         ProgressOf(move) + (move.Obstacle is { } obstacle ? $"; waiting: {Terminal.OneLine(obstacle)}" : "");

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Keva.Journal.Directories;
-using Keva.Node.Configuration.Hocon;
+using Keva.Node.Base.Text;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;
@@ -98,16 +98,12 @@ internal sealed class LowDiskRule(long least) : IWarningRule
 
         return signs.Disk is { } disk && disk.FreeBytes < least
             ? new Finding(
-                $"{Rounded(disk.FreeBytes)} are free on the disk of the working directory; "
-                + $"journal and checkpoint take {Rounded(disk.JournalBytes + disk.CheckpointBytes)}.",
+                $"{RoundedSize.InWholeMiB(disk.FreeBytes)} are free on the disk of the working directory; "
+                + $"journal and checkpoint take {RoundedSize.InWholeMiB(disk.JournalBytes + disk.CheckpointBytes)}.",
                 "Free space, or enlarge the disk: once the disk is full, this node takes no writes. "
                 + "If checkpoints fail, the journal cannot shrink.")
             : null;
     }
-
-    private static string Rounded(long bytes) => bytes < 1 << 20
-        ? ByteSizeFormat.Render(bytes)
-        : string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):#,0} MiB");
 }
 
 /// <summary>Warns if the checkpoint cannot be read. The node cannot send such a checkpoint to other nodes.</summary>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Keva.Cli.Commands.Spaces;
-using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Node.Copies;
 
@@ -31,17 +30,9 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
             await RestoreAsync(file, stop.Token);
             return ExitCode.Ok;
         }
-        catch (KevaException exception)
+        catch (Exception exception) when (RequestFailure.OfUpload(exception, connection.Node, stop.Token) is var (problem, exitCode))
         {
-            return Fail(RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
-        }
-        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
-        {
-            return Fail("stopped", ExitCode.Failure);
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            return Fail(exception.Message, ExitCode.Failure);
+            return Fail(problem, exitCode);
         }
     }
 

@@ -42,17 +42,9 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
             await using var file = await BackupFile.OpenSeekableAsync(path, stop.Token);
             return await RestoreAsync(file, space, stop.Token);
         }
-        catch (KevaException exception)
+        catch (Exception exception) when (RequestFailure.OfUpload(exception, connection.Node, stop.Token) is var (problem, exitCode))
         {
-            return Fail(RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
-        }
-        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
-        {
-            return Fail("stopped", ExitCode.Failure);
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            return Fail(exception.Message, ExitCode.Failure);
+            return Fail(problem, exitCode);
         }
     }
 

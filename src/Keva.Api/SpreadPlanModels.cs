@@ -19,7 +19,7 @@ internal sealed record SpreadPlanModel
     /// <summary>A stem that has most of the keys, which therefore stay in one part; null if there is none.</summary>
     public string? LargeStem { get; init; }
 
-    public IReadOnlyList<KeptModel> Kept { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<KeptPrefixModel> Kept { get; init => field = value ?? []; } = [];
 
     /// <summary>The shortest time for which a node has counted how clients use the keys.</summary>
     public long CountedSeconds { get; init; }
@@ -35,7 +35,7 @@ internal sealed record SpreadPlanModel
 }
 
 /// <summary>A prefix that stays in the main group.</summary>
-internal sealed record KeptModel(string Prefix, string Reason, long Keys, long Bytes);
+internal sealed record KeptPrefixModel(string Prefix, string Reason, long Keys, long Bytes);
 
 /// <summary>The data on a node before and after a move.</summary>
 internal sealed record PlannedNodeModel(string Name, long BytesBefore, long BytesAfter, long? MaxBytes);

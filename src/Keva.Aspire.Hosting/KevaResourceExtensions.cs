@@ -30,10 +30,10 @@ public static class KevaResourceExtensions
         if (builder.ExecutionContext.IsRunMode)
         {
             // The container disposes of the reservation when the app host ends, provided that somebody has resolved it.
-            var place = new ClusterPlace(directory, port, nodes);
-            builder.Services.AddKeyedSingleton(name, (_, _) => place);
-            directory = place.Directory;
-            port = place.Port;
+            var reservation = new ClusterReservation(directory, port, nodes);
+            builder.Services.AddKeyedSingleton(name, (_, _) => reservation);
+            directory = reservation.Directory;
+            port = reservation.Port;
             Directory.CreateDirectory(directory);
             File.WriteAllText(Path.Combine(directory, "keva.toml"), ConfigurationOf(nodes, port));
         }
@@ -48,10 +48,10 @@ public static class KevaResourceExtensions
             node.WithParentRelationship(cluster.Resource);
         }
 
-        var whole = new WholeCluster(cluster.Resource);
+        var whole = new ClusterAnnotations(cluster.Resource);
         builder.Eventing.Subscribe<BeforeStartEvent>((starting, _) =>
         {
-            starting.Services.GetKeyedService<ClusterPlace>(name);
+            starting.Services.GetKeyedService<ClusterReservation>(name);
             whole.Apply(starting.Model, builder.Eventing);
             return Task.CompletedTask;
         });
@@ -84,7 +84,7 @@ public static class KevaResourceExtensions
             configuration.Append(
                 CultureInfo.InvariantCulture,
                 $"\n[[node]]\nidentity = '{NameOf(number)}'\naddress = '127.0.0.1'\n"
-                + $"keva_port = {userPort - ClusterPlace.PortDistance}\nuser_port = {userPort}\n");
+                + $"keva_port = {userPort - ClusterReservation.PortStride}\nuser_port = {userPort}\n");
         }
 
         return configuration.ToString();

@@ -16,7 +16,7 @@ internal static class CommandGroups
     ];
 
     /// <summary>The visible subcommands, each in one group. A group may be empty.</summary>
-    public static IEnumerable<(string Heading, Command[] Commands)> Of(Command parent)
+    public static IEnumerable<(string Heading, Command[] Commands)> GroupsOf(Command parent)
     {
         Command[] all = [.. parent.Subcommands.Where(command => !command.Hidden)];
         if (parent is not RootCommand)

@@ -9,7 +9,7 @@ namespace Keva.Cli;
 /// </summary>
 internal sealed class CommandInput
 {
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private CommandInput(bool hasCommands)
     {
@@ -72,7 +72,7 @@ internal sealed class CommandInput
     {
         try
         {
-            return Strict.GetString(line);
+            return StrictUtf8.GetString(line);
         }
         catch (DecoderFallbackException)
         {

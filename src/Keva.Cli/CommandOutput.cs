@@ -28,9 +28,9 @@ internal sealed class CommandOutput(OutputFormat format)
     public static string DocumentOf<T>(T json, JsonTypeInfo<T> type) => Format(json, type, Indented);
 
     /// <summary>Prints a result that looks the same on a terminal and in a pipe.</summary>
-    public void Show<T>(T json, JsonTypeInfo<T> type, string text) => Terminal.Line(IsJson ? DocumentOf(json, type) : text);
+    public void Print<T>(T json, JsonTypeInfo<T> type, string text) => Terminal.Line(IsJson ? DocumentOf(json, type) : text);
 
-    public void Show<T>(T json, JsonTypeInfo<T> type, Func<string> text, Func<IRenderable> table)
+    public void Print<T>(T json, JsonTypeInfo<T> type, Func<string> text, Func<IRenderable> table)
     {
         if (IsTable)
         {
@@ -38,13 +38,13 @@ internal sealed class CommandOutput(OutputFormat format)
         }
         else
         {
-            Show(json, type, IsJson ? "" : text());
+            Print(json, type, IsJson ? "" : text());
         }
     }
 
     /// <summary>Prints the result of a command that changes something: the action that it took, and the members affected.</summary>
-    public void Done(string what, string sentence, params IEnumerable<string> members) =>
-        Show(new DoneOutput(what, members), CliJson.Default.DoneOutput, sentence);
+    public void PrintDone(string what, string sentence, params IEnumerable<string> members) =>
+        Print(new DoneOutput(what, members), CliJson.Default.DoneOutput, sentence);
 
     private static string Format<T>(T json, JsonTypeInfo<T> type, JsonWriterOptions options)
     {

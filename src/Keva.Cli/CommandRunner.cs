@@ -9,20 +9,20 @@ internal static class CommandRunner
     /// Take each argument literally. System.CommandLine would otherwise replace a word that begins with @ with the content of a file, and
     /// read <c>-hh</c> as <c>-h</c> twice.
     /// </summary>
-    public static ParserConfiguration Parsing { get; } = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
+    public static ParserConfiguration ParserOptions { get; } = new() { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
 
     public static ParseResult Parse(RootCommand root, IReadOnlyList<string> arguments) =>
-        root.Parse(Habits.Translate(root, arguments), Parsing);
+        root.Parse(CommandAliases.Translate(root, arguments), ParserOptions);
 
     /// <summary>What is wrong with the command line; null if the command can run.</summary>
-    public static string? FindProblem(ParseResult parsed) =>
-        parsed.Action is HelpTextAction ? null : StrayOption.FindProblem(parsed) ?? UsageError.FindProblem(parsed);
+    public static string? Validate(ParseResult parsed) =>
+        parsed.Action is HelpTextAction ? null : UnknownOptionCheck.Validate(parsed) ?? UsageError.Validate(parsed);
 
     /// <summary>Runs the command and returns its exit code. Errors are printed.</summary>
     public static async Task<int> RunAsync(RootCommand root, IReadOnlyList<string> arguments, CancellationToken cancellation = default)
     {
         var parsed = Parse(root, arguments);
-        if (FindProblem(parsed) is { } problem)
+        if (Validate(parsed) is { } problem)
         {
             Terminal.Error(UsageError.Describe(parsed, problem));
             return ExitCode.Usage;

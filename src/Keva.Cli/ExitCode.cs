@@ -9,6 +9,6 @@ internal static class ExitCode
     public const int NoLeader = 3;
     public const int NotFound = 4;
     public const int ConditionFailed = 5;
-    public const int PromiseBroken = 6;
+    public const int GuaranteeViolated = 6;
     public const int Undecided = 7;
 }

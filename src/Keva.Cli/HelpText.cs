@@ -14,7 +14,7 @@ internal static class HelpText
 {
     private const string ExampleHeading = "Example:";
     private const int Indent = 2;
-    private const int MaxLabel = 34;
+    private const int MaxLabelWidth = 34;
 
     /// <summary>The first sentence of a command's description, without its full stop.</summary>
     public static string SummaryOf(Symbol symbol)
@@ -31,7 +31,7 @@ internal static class HelpText
         return [.. lines.SkipWhile(line => line != ExampleHeading).Skip(1).Select(line => line.Trim()).Where(line => line.Length > 0)];
     }
 
-    public static string Of(Command command, int width)
+    public static string Format(Command command, int width)
     {
         var text = new StringBuilder();
         foreach (var line in Wrap(ProseOf(command), width))
@@ -40,10 +40,10 @@ internal static class HelpText
         }
 
         text.Append('\n').Append(UsageOf(command)).Append('\n');
-        var longestName = command.Subcommands.Select(sub => sub.Name.Length).DefaultIfEmpty().Max();
-        foreach (var (heading, commands) in CommandGroups.Of(command))
+        var maxNameLength = command.Subcommands.Select(sub => sub.Name.Length).DefaultIfEmpty().Max();
+        foreach (var (heading, commands) in CommandGroups.GroupsOf(command))
         {
-            AppendRows(text, heading, [.. commands.Select(sub => (sub.Name.PadRight(longestName), SummaryOf(sub)))], width);
+            AppendRows(text, heading, [.. commands.Select(sub => (sub.Name.PadRight(maxNameLength), SummaryOf(sub)))], width);
         }
 
         AppendRows(text, "Arguments", [.. command.Arguments.Select(argument => ($"<{argument.Name}>", argument.Description ?? ""))], width);
@@ -136,7 +136,7 @@ internal static class HelpText
         }
 
         text.Append('\n').Append(heading).Append(":\n");
-        var column = Indent + Math.Min(MaxLabel, rows.Max(row => row.Label.Length)) + Indent;
+        var column = Indent + Math.Min(MaxLabelWidth, rows.Max(row => row.Label.Length)) + Indent;
         foreach (var (label, description) in rows)
         {
             text.Append(' ', Indent).Append(label);

@@ -6,14 +6,14 @@ namespace Keva.Cli;
 /// <summary>Prints the help text for <c>--help</c>.</summary>
 internal sealed class HelpTextAction : SynchronousCommandLineAction
 {
-    private const int WidestColumns = 120;
+    private const int MaxColumns = 120;
     private const int PipeColumns = 100;
 
     public override bool ClearsParseErrors => true;
 
     public override int Invoke(ParseResult parseResult)
     {
-        if (StrayOption.MayBeWord(parseResult))
+        if (UnknownOptionCheck.MayBeArgument(parseResult))
         {
             Terminal.Error(UsageError.Describe(
                 parseResult,
@@ -21,8 +21,8 @@ internal sealed class HelpTextAction : SynchronousCommandLineAction
             return ExitCode.Usage;
         }
 
-        var width = Console.IsOutputRedirected ? PipeColumns : Math.Min(Console.WindowWidth, WidestColumns);
-        Terminal.Line(HelpText.Of(parseResult.CommandResult.Command, width));
+        var width = Console.IsOutputRedirected ? PipeColumns : Math.Min(Console.WindowWidth, MaxColumns);
+        Terminal.Line(HelpText.Format(parseResult.CommandResult.Command, width));
         return ExitCode.Ok;
     }
 }

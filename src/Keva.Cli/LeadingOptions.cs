@@ -13,9 +13,9 @@ internal static class LeadingOptions
     /// <param name="root">All commands.</param>
     /// <param name="words">A command line.</param>
     /// <returns>The command line with these options placed after the command.</returns>
-    public static IReadOnlyList<string> PutBehindCommand(Command root, IReadOnlyList<string> words)
+    public static IReadOnlyList<string> MoveAfterCommand(Command root, IReadOnlyList<string> words)
     {
-        var first = CountIn(words);
+        var first = CountWords(words);
         var end = first;
         for (var command = root; end < words.Count && command.Subcommands.FirstOrDefault(sub => sub.Name == words[end]) is { } next; end++)
         {
@@ -26,7 +26,7 @@ internal static class LeadingOptions
     }
 
     /// <summary>How many words these options take up. If the last option lacks its value, the result exceeds the number of words.</summary>
-    public static int CountIn(IReadOnlyList<string> words)
+    public static int CountWords(IReadOnlyList<string> words)
     {
         var count = 0;
         while (count < words.Count && Names.Contains(words[count].Split('=')[0]))

@@ -12,7 +12,7 @@ internal static class MemberNames
 
     public static IEnumerable<string> Known(CompletionContext context) => latest;
 
-    public static void Keep(IReadOnlyList<string> names) => latest = names;
+    public static void Update(IReadOnlyList<string> names) => latest = names;
 
     /// <summary>The host and port in an address such as <c>akka.tcp://keva@host:3700</c> or <c>http://host:3800/</c>.</summary>
     public static string HostAndPortOf(string address) =>

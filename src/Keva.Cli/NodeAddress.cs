@@ -11,7 +11,7 @@ namespace Keva.Cli;
 internal sealed record NodeAddress(Uri Url, string Source)
 {
     public const string Default = "http://127.0.0.1:3800";
-    private const string SecuredDefault = "https://127.0.0.1:3800";
+    private const string HttpsDefault = "https://127.0.0.1:3800";
     public const string Variable = "KEVA_ADDRESS";
     private const string OptionName = "--address";
     private const string Member = "member";
@@ -34,7 +34,7 @@ internal sealed record NodeAddress(Uri Url, string Source)
     /// Whether to accept any certificate from the node. Use this only for a node on this machine, and only for requests that contain no
     /// secrets.
     /// </summary>
-    public bool TakesAnyCertificate { get; init; }
+    public bool AcceptsAnyCertificate { get; init; }
 
     /// <summary>
     /// The other URLs that were listed in the same option or environment variable. They are used if this node does not answer.
@@ -47,14 +47,14 @@ internal sealed record NodeAddress(Uri Url, string Source)
     /// <summary>What the user should check if no node answers.</summary>
     public string Advice => Source switch
     {
-        Default or SecuredDefault => $"is one running? To use another node, set {OptionName} or {Variable}",
+        Default or HttpsDefault => $"is one running? To use another node, set {OptionName} or {Variable}",
         Member => "is it running, and can it be reached from here?",
         _ => $"is it running, and is {Source} right?",
     };
 
     /// <summary>What the user should check if a program other than Keva answers at the address.</summary>
-    public string AdviceOnStranger =>
-        Source is Default or SecuredDefault or Member ? $"to use another address, set {OptionName} or {Variable}" : $"is {Source} right?";
+    public string ForeignServerAdvice =>
+        Source is Default or HttpsDefault or Member ? $"to use another address, set {OptionName} or {Variable}" : $"is {Source} right?";
 
     /// <summary>
     /// Builds the address of another member from the host and port that this node has reported for that member. Returns null if the host
@@ -65,7 +65,7 @@ internal sealed record NodeAddress(Uri Url, string Source)
     /// Whether the member accepts TLS, plain HTTP or both; null if this node does not know, or runs an older release that does not report
     /// the TLS mode.
     /// </param>
-    public NodeAddress? OfMember(string httpAddress, string? tls)
+    public NodeAddress? ForMember(string httpAddress, string? tls)
     {
         var scheme = tls switch
         {
@@ -99,7 +99,7 @@ internal sealed record NodeAddress(Uri Url, string Source)
 
         // If the user has specified a certificate authority for the nodes' certificates, the nodes use TLS, so the default address is an
         // https URL.
-        var standard = trusted is null ? Default : SecuredDefault;
+        var standard = trusted is null ? Default : HttpsDefault;
         var variable = Environment.GetEnvironmentVariable(Variable);
         var (text, source) = (given, variable) switch
         {

@@ -19,7 +19,7 @@ internal sealed class NodeConnection : IDisposable
     private readonly SocketsHttpHandler sockets;
     private readonly NodeConnections connections;
     private readonly NodeRing cluster;
-    private readonly MemberSearch members;
+    private readonly MemberDiscovery members;
     private readonly TimeSpan timeLimit;
 
     /// <param name="node">The address of the node.</param>
@@ -30,20 +30,20 @@ internal sealed class NodeConnection : IDisposable
         timeLimit = timeout ?? TimeSpan.FromSeconds(30);
         var settings = new ClientSettings([node.Url, .. node.Others], node.Token, node.Trusted?.Certificates, timeLimit, Handler: null)
         {
-            AuthorityPlace = TrustedAuthorities.PlaceOf(node.Trusted),
+            AuthoritySource = TrustedAuthorities.DescribeSource(node.Trusted),
         };
         sockets = settings.CreateHandler();
         sockets.UseProxy = true;
-        sockets.Proxy = OutsideProxy.Instance;
-        if (node.TakesAnyCertificate)
+        sockets.Proxy = EnvironmentProxy.Instance;
+        if (node.AcceptsAnyCertificate)
         {
             sockets.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
         }
 
         connections = new NodeConnections(settings with { Handler = sockets });
         cluster = new NodeRing(settings.Nodes);
-        members = new MemberSearch(cluster, connections, TimeProvider.System);
-        Requester = new Requester(new NodeRing([node.Url]), connections, new WriteNumbers(), settings.Timeout, TimeProvider.System)
+        members = new MemberDiscovery(cluster, connections, TimeProvider.System);
+        Requester = new Requester(new NodeRing([node.Url]), connections, new IdempotencyKeySource(), settings.Timeout, TimeProvider.System)
         {
             AsksOnce = true,
         };
@@ -89,7 +89,7 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="timeout">How long a request may take.</param>
     /// <param name="asksOnce">Whether a request fails as soon as each node has failed once.</param>
     public Requester ForCluster(TimeSpan timeout, bool asksOnce = false) =>
-        new(cluster, connections, new WriteNumbers(), timeout, TimeProvider.System, members) { AsksOnce = asksOnce };
+        new(cluster, connections, new IdempotencyKeySource(), timeout, TimeProvider.System, members) { AsksOnce = asksOnce };
 
     /// <summary>
     /// Returns a client that asks only the node at this address, and sends each request once. It uses the connections of this object.
@@ -97,7 +97,7 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="url">The address of the node.</param>
     /// <param name="timeout">How long a request may take.</param>
     public KevaClient ForNode(Uri url, TimeSpan timeout) =>
-        new(new Requester(new NodeRing([url]), connections, new WriteNumbers(), timeout, TimeProvider.System) { AsksOnce = true });
+        new(new Requester(new NodeRing([url]), connections, new IdempotencyKeySource(), timeout, TimeProvider.System) { AsksOnce = true });
 
     /// <summary>
     /// Prepares a long-running command that must continue if the chosen node fails. If none of the given nodes answers now, this method
@@ -107,9 +107,9 @@ internal sealed class NodeConnection : IDisposable
     public async Task CheckAsync(CancellationToken cancellation)
     {
         // Try all given nodes, because the chosen node may have stopped in the meantime.
-        var given = new Requester(cluster, connections, new WriteNumbers(), timeLimit, TimeProvider.System) { AsksOnce = true };
+        var given = new Requester(cluster, connections, new IdempotencyKeySource(), timeLimit, TimeProvider.System) { AsksOnce = true };
         await given.AskAsync(RequestOf(HttpMethod.Get, HealthPath), cancellation);
-        await members.SearchAsync(cluster.Current);
+        await members.DiscoverAsync(cluster.Current);
     }
 
     public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> answer, CancellationToken cancellation) =>

@@ -1,14 +1,14 @@
 using Keva.Cli;
 using Keva.Cli.Commands;
 
-StandardStreams.TakeOver();
-if (ArgumentText.FindProblem(args) is { } problem)
+StandardStreams.Install();
+if (ArgumentEncoding.Validate(args) is { } problem)
 {
     Terminal.Error(problem);
     return ExitCode.Usage;
 }
 
-if (FileLimit.IsTooLow(FileLimit.OfCommand))
+if (OpenFileLimit.IsTooLow(OpenFileLimit.MinForCommand))
 {
     return ExitCode.Usage;
 }

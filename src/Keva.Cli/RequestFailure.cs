@@ -47,14 +47,14 @@ internal static class RequestFailure
     private static string AdviceOn(Exception? cause, NodeAddress node) => cause switch
     {
         HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } => "",
-        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => $"{ProxyTo(node.Url)}; {node.AdviceOnStranger}",
+        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => $"{ProxyTo(node.Url)}; {node.ForeignServerAdvice}",
         HttpRequestException or OperationCanceledException { InnerException: TimeoutException } => $"{ProxyTo(node.Url)}; {node.Advice}",
         OperationCanceledException => "; it may be stuck, so ask another node",
         _ => "",
     };
 
     /// <summary>Names the proxy between this program and the node, because the proxy may be the cause.</summary>
-    private static string ProxyTo(Uri node) => OutsideProxy.Instance.GetProxy(node) is { } proxy
+    private static string ProxyTo(Uri node) => EnvironmentProxy.Instance.GetProxy(node) is { } proxy
         ? $", through the proxy {proxy.Authority} (to avoid the proxy, set no_proxy={node.IdnHost} in the environment)"
         : "";
 }

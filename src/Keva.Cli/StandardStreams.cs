@@ -32,7 +32,7 @@ internal static class StandardStreams
     public static Stream Output => output ??= Console.OpenStandardOutput();
 
     /// <summary>Replaces .NET's console streams. Call this once, before anything is printed.</summary>
-    public static void TakeOver()
+    public static void Install()
     {
         if (OperatingSystem.IsWindows())
         {

@@ -7,17 +7,17 @@ namespace Keva.Cli;
 /// <summary>Prints results to the standard output and errors to the standard error. Each error takes one line.</summary>
 internal static class Terminal
 {
-    public static void Line(string text) => Console.Out.WriteLine(Console.IsOutputRedirected ? text : Harmless(text));
+    public static void Line(string text) => Console.Out.WriteLine(Console.IsOutputRedirected ? text : Sanitize(text));
 
     /// <summary>
     /// Makes text safe for a terminal. Names and values may come from anybody, and may contain control characters that the terminal would
     /// execute.
     /// </summary>
-    internal static string Harmless(string text) =>
-        WithNumbers(text.ReplaceLineEndings("\n"), static c => char.IsControl(c) && c is not ('\n' or '\t'));
+    internal static string Sanitize(string text) =>
+        Escape(text.ReplaceLineEndings("\n"), static c => char.IsControl(c) && c is not ('\n' or '\t'));
 
     /// <summary>Escapes control characters such as tabs and newlines, so that the text stays on one line and within its column.</summary>
-    public static string OneLine(string text) => text.Any(char.IsControl) ? WithNumbers(text, char.IsControl) : text;
+    public static string OneLine(string text) => text.Any(char.IsControl) ? Escape(text, char.IsControl) : text;
 
     /// <summary>Converts bytes to text. Bytes that are not UTF-8 are shown as hexadecimal escapes.</summary>
     public static string TextOf(ReadOnlySpan<byte> bytes)
@@ -37,6 +37,6 @@ internal static class Terminal
 
     public static void Error(string sentence) => Console.Error.WriteLine($"keva: {sentence.ReplaceLineEndings(" ")}");
 
-    private static string WithNumbers(string text, Func<char, bool> isNumber) => string.Concat(
-        text.Select(c => isNumber(c) ? string.Create(CultureInfo.InvariantCulture, $"\\x{(int)c:x2}") : c.ToString()));
+    private static string Escape(string text, Func<char, bool> needsEscape) => string.Concat(
+        text.Select(c => needsEscape(c) ? string.Create(CultureInfo.InvariantCulture, $"\\x{(int)c:x2}") : c.ToString()));
 }

@@ -10,23 +10,23 @@ internal static class TerminalTable
 {
     public static readonly Style Good = new(Color.Green);
     public static readonly Style Bad = new(Color.Red, decoration: Decoration.Bold);
-    public static readonly Style Doubtful = new(Color.Olive);
-    public static readonly Style Quiet = new(decoration: Decoration.Dim);
-    public static readonly Style Strong = new(decoration: Decoration.Bold);
+    public static readonly Style Warning = new(Color.Olive);
+    public static readonly Style Dim = new(decoration: Decoration.Dim);
+    public static readonly Style Bold = new(decoration: Decoration.Bold);
 
     public static Table Create(params string[] headings)
     {
         var table = new Table { Border = TableBorder.Simple };
         foreach (var heading in headings)
         {
-            table.AddColumn(new TableColumn(new Text(heading, Strong)) { Padding = new Padding(0, 0, 2, 0), NoWrap = true });
+            table.AddColumn(new TableColumn(new Text(heading, Bold)) { Padding = new Padding(0, 0, 2, 0), NoWrap = true });
         }
 
         return table;
     }
 
     /// <summary>Creates a grid in which each row has a label and its text. The text may span several lines.</summary>
-    public static Grid Pairs()
+    public static Grid LabelGrid()
     {
         var grid = new Grid { Expand = false };
         grid.AddColumn(new GridColumn { NoWrap = true, Padding = new Padding(0, 0, 2, 0) });
@@ -34,13 +34,13 @@ internal static class TerminalTable
         return grid;
     }
 
-    public static Text Role(string role) => new(role, role == "leader" ? Strong : Style.Plain);
+    public static Text Role(string role) => new(role, role == "leader" ? Bold : Style.Plain);
 
     public static Text Status(string status) => new(status, status switch
     {
         "up" => Good,
         "failed" => Bad,
-        "joining" or "leaving" => Doubtful,
+        "joining" or "leaving" => Warning,
         _ => Style.Plain,
     });
 }

@@ -11,7 +11,7 @@ internal static class UsageError
         $"{problem} ('{PathOf(parsed.CommandResult)} --help' lists the commands and options)";
 
     /// <summary>What is wrong with the command line; null if it can be parsed.</summary>
-    public static string? FindProblem(ParseResult parsed) => parsed.Errors.Count > 0 ? Problem(parsed) : FindEmptyPath(parsed);
+    public static string? Validate(ParseResult parsed) => parsed.Errors.Count > 0 ? DescribeErrors(parsed) : FindEmptyPath(parsed);
 
     // An unset variable in a script becomes an empty word.
     private static string? FindEmptyPath(ParseResult parsed)
@@ -28,7 +28,7 @@ internal static class UsageError
             : null;
     }
 
-    private static string Problem(ParseResult parsed)
+    private static string DescribeErrors(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
         var missing = command.Arguments.FirstOrDefault(argument =>
@@ -36,11 +36,11 @@ internal static class UsageError
 
         // Options may come before the command. If that command is misspelt, the parser does not recognise the options either.
         var unmatched = parsed.UnmatchedTokens;
-        var leading = command is RootCommand ? LeadingOptions.CountIn(unmatched) : 0;
+        var leading = command is RootCommand ? LeadingOptions.CountWords(unmatched) : 0;
         if (unmatched.Skip(leading).Concat(unmatched).FirstOrDefault() is { } unknown)
         {
             var names = HelpText.OptionsOf(command).Select(option => option.Name).Concat(command.Subcommands.Select(sub => sub.Name));
-            return $"there is no command or option '{unknown}'{NearMiss.Suggest(unknown.Split('=')[0], names)}";
+            return $"there is no command or option '{unknown}'{NameSuggestion.Suggest(unknown.Split('=')[0], names)}";
         }
 
         if (missing is not null)
@@ -50,11 +50,11 @@ internal static class UsageError
 
         return command.Subcommands.Count > 0 && command.Action is null
             ? $"'{PathOf(parsed.CommandResult)}' needs a command: {string.Join(", ", command.Subcommands.Select(sub => sub.Name))}"
-            : ProblemOfValue(parsed.Errors[0]) ?? parsed.Errors[0].Message.TrimEnd('.');
+            : DescribeInvalidValue(parsed.Errors[0]) ?? parsed.Errors[0].Message.TrimEnd('.');
     }
 
     // The parser's own sentence for such a value names a .NET type.
-    private static string? ProblemOfValue(ParseError error)
+    private static string? DescribeInvalidValue(ParseError error)
     {
         var (name, type) = error.SymbolResult switch
         {

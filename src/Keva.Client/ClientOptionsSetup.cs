@@ -20,7 +20,8 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
     private static readonly string[] Settings = ["Addresses", "Token", "AuthorityFile", "Timeout"];
 
     /// <summary>The settings in the client's section that the client does not know. Subsections may belong to other clients.</summary>
-    public static IEnumerable<string> UnknownIn(IConfiguration configuration, string? name) => configuration.GetSection(SectionOf(name))
+    public static IEnumerable<string> UnknownSettings(IConfiguration configuration, string? name) => configuration
+        .GetSection(SectionOf(name))
         .GetChildren()
         .Where(setting => !string.IsNullOrEmpty(setting.Value) && !Settings.Contains(setting.Key, StringComparer.OrdinalIgnoreCase))
         .Select(setting => setting.Path);
@@ -37,14 +38,15 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
         }
 
         var section = SectionOf(name);
-        options.Addresses ??= Given(configuration[$"ConnectionStrings:{options.Name ?? "keva"}"])
-            ?? Given(configuration[section + ":Addresses"])
-            ?? Given(string.Join(',', configuration.GetSection(section + ":Addresses").GetChildren().Select(element => element.Value)));
+        options.Addresses ??= NullIfEmpty(configuration[$"ConnectionStrings:{options.Name ?? "keva"}"])
+            ?? NullIfEmpty(configuration[section + ":Addresses"])
+            ?? NullIfEmpty(
+                string.Join(',', configuration.GetSection(section + ":Addresses").GetChildren().Select(element => element.Value)));
         options.Token ??= configuration[section + ":Token"];
         options.AuthorityFile ??= configuration[section + ":AuthorityFile"];
         if (configuration[section + ":Timeout"] is { Length: > 0 } timeout)
         {
-            options.Timeout = ReadTime(section + ":Timeout", timeout);
+            options.Timeout = ReadDuration(section + ":Timeout", timeout);
         }
     }
 
@@ -52,7 +54,7 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
     {
         try
         {
-            _ = ClientSettings.Of(options);
+            _ = ClientSettings.Resolve(options);
             return ValidateOptionsResult.Success;
         }
         catch (ArgumentException exception)
@@ -64,13 +66,13 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
 
     private static string SectionOf(string? name) => string.IsNullOrEmpty(name) ? Section : $"{Section}:{name}";
 
-    private static string? Given(string? text) => string.IsNullOrEmpty(text) ? null : text;
+    private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
     /// <summary>
     /// Reads a duration in the format of <see cref="TimeSpan"/>, but refuses a bare number. .NET would read that number as days, which
     /// users do not expect for a timeout.
     /// </summary>
-    private static TimeSpan ReadTime(string name, string text) =>
+    private static TimeSpan ReadDuration(string name, string text) =>
         text.Contains(':', StringComparison.Ordinal) && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var time)
             ? time
             : throw new OptionsValidationException(

@@ -41,7 +41,7 @@ public interface IKevaClient
 
     /// <inheritdoc cref="KevaClient.IncrementAsync"/>
     Task<long> IncrementAsync(string key, long amount = 1, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        Counting.IncrementAsync(this, key, amount, ttl, cancellationToken);
+        CounterRequests.IncrementAsync(this, key, amount, ttl, cancellationToken);
 
     /// <inheritdoc cref="KevaClient.TouchAsync"/>
     Task<bool> TouchAsync(string key, TimeSpan ttl, CancellationToken cancellationToken = default);

@@ -32,8 +32,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     private readonly NodeConnections? connections;
     private readonly Requester requester;
     private readonly KeyRequests keys;
-    private readonly ByGroup<GatheredReads>? reads;
-    private readonly ByGroup<GatheredWrites>? writes;
+    private readonly PerGroup<BatchedReads>? reads;
+    private readonly PerGroup<BatchedWrites>? writes;
 
     /// <summary>
     /// Creates a client for the nodes in the environment variable <c>KEVA_ADDRESS</c>, or else for the node on this
@@ -68,8 +68,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         // must not delay its caller with that work, so it does not batch calls.
         if (!requester.IsOnCallingThread)
         {
-            reads = new ByGroup<GatheredReads>(requester, group => new GatheredReads(requester, keys, group));
-            writes = new ByGroup<GatheredWrites>(requester, group => new GatheredWrites(requester, keys, group));
+            reads = new PerGroup<BatchedReads>(requester, group => new BatchedReads(requester, keys, group));
+            writes = new PerGroup<BatchedWrites>(requester, group => new BatchedWrites(requester, keys, group));
         }
 
         Operations = new KevaOperations(requester);
@@ -79,7 +79,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     public KevaOperations Operations { get; }
 
     /// <summary>The latest search for leaders. Calls never wait for it.</summary>
-    internal Task SearchForLeaders => requester.Leaders?.Search ?? Task.CompletedTask;
+    internal Task LatestDiscovery => requester.Leaders?.Latest ?? Task.CompletedTask;
 
     /// <summary>
     /// Returns a client with a different <see cref="KevaClientOptions.Timeout"/>. It shares the connections of this client, so it works
@@ -88,7 +88,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     public KevaClient WithTimeout(TimeSpan timeout)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
-        return new KevaClient(requester.For(timeout));
+        return new KevaClient(requester.ForNodes(timeout));
     }
 
     /// <summary>Waits until a node reports that it can serve requests. This call needs no token.</summary>
@@ -133,7 +133,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
     /// <returns>The revision of the change. Keys that are set at the same time can have the same revision.</returns>
     public Task<long> SetAsync(string key, string value, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        SetAsync(key, KevaText.BytesOf(value), ttl, cancellationToken);
+        SetAsync(key, RequestText.BytesOf(value), ttl, cancellationToken);
 
     /// <inheritdoc cref="SetAsync(string, string, TimeSpan?, CancellationToken)"/>
     public Task<long> SetAsync(
@@ -149,7 +149,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <returns>The revision of the change. If the key has a different revision, nothing is changed and the result is null.</returns>
     public Task<long?> TrySetAsync(
         string key, string value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        TrySetAsync(key, KevaText.BytesOf(value), ifRevision, ttl, cancellationToken);
+        TrySetAsync(key, RequestText.BytesOf(value), ifRevision, ttl, cancellationToken);
 
     /// <inheritdoc cref="TrySetAsync(string, string, long, TimeSpan?, CancellationToken)"/>
     public Task<long?> TrySetAsync(
@@ -166,7 +166,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
     /// <exception cref="KevaException"><c>not_an_integer</c> or <c>overflow</c>: the value is unchanged.</exception>
     public Task<long> IncrementAsync(string key, long amount = 1, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        Counting.IncrementAsync(this, key, amount, ttl, cancellationToken);
+        CounterRequests.IncrementAsync(this, key, amount, ttl, cancellationToken);
 
     /// <summary>Gives a key a new time to live, which begins now. The value and the revision do not change.</summary>
     /// <returns>Whether the key exists.</returns>
@@ -217,7 +217,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
                 yield break;
             }
 
-            range = range.Following(page);
+            range = range.NextRange(page);
         }
     }
 
@@ -226,7 +226,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <see cref="KevaPage.Next"/>.
     /// </summary>
     public Task<KevaPage> ListPageAsync(KevaRange range, CancellationToken cancellationToken = default) =>
-        Listing.ReadAsync(requester, range, cancellationToken);
+        ListRequests.ReadAsync(requester, range, cancellationToken);
 
     /// <summary>Runs several commands atomically if the conditions of the transaction hold.</summary>
     public async Task<KevaTransactionResult> TransactAsync(KevaTransaction transaction, CancellationToken cancellationToken = default)
@@ -235,13 +235,13 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         var body = KevaJson.Write(transaction.ToMessage(), KevaJson.Default.TransactionMessage);
         var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
         {
-            Key = transaction.OnlyReads ? null : transaction.FirstKey,
+            Key = transaction.IsReadOnly ? null : transaction.FirstKey,
             Body = body,
             IsJson = true,
-            NeedsIdempotencyKey = !transaction.OnlyReads,
+            NeedsIdempotencyKey = !transaction.IsReadOnly,
         };
         var answer = await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
-        return transaction.ResultIn(KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage));
+        return transaction.ToResult(KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage));
     }
 
     /// <summary>
@@ -323,7 +323,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <inheritdoc cref="TryAcquireLockAsync(string, TimeSpan, CancellationToken)"/>
     public Task<KevaLock?> TryAcquireLockAsync(string name, KevaLockOptions options, CancellationToken cancellationToken = default) =>
-        KevaLock.TakeAsync(requester, name, options, cancellationToken);
+        KevaLock.AcquireAsync(requester, name, options, cancellationToken);
 
     async Task<IKevaSession> IKevaClient.OpenSessionAsync(TimeSpan? ttl, CancellationToken cancellationToken) =>
         await OpenSessionAsync(ttl, cancellationToken).ConfigureAwait(false);
@@ -346,15 +346,15 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     private static Requester CreateRequester(KevaClientOptions options, TimeProvider clock, out NodeConnections connections)
     {
-        var settings = ClientSettings.Of(options);
+        var settings = ClientSettings.Resolve(options);
         connections = new NodeConnections(settings);
         var logger = (options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<KevaClient>();
         var nodes = new NodeRing(settings.Nodes) { Log = new FailoverLog(logger) };
-        var members = new MemberSearch(nodes, connections, clock);
-        return new Requester(nodes, connections, new WriteNumbers(), settings.Timeout, clock, members)
+        var members = new MemberDiscovery(nodes, connections, clock);
+        return new Requester(nodes, connections, new IdempotencyKeySource(), settings.Timeout, clock, members)
         {
             Log = new SessionLog(logger),
-            Leaders = new LeaderSearch(nodes, members, connections, clock),
+            Leaders = new LeaderDiscovery(nodes, members, connections, clock),
         };
     }
 }

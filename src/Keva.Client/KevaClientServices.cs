@@ -76,7 +76,7 @@ public static partial class KevaClientServices
         // An application may keep settings of its own in the section, so an unknown setting is no error.
         if (provider.GetService<IConfiguration>() is { } configuration && options.LoggerFactory is { } loggers)
         {
-            foreach (var setting in ClientOptionsSetup.UnknownIn(configuration, options.Name))
+            foreach (var setting in ClientOptionsSetup.UnknownSettings(configuration, options.Name))
             {
                 LogUnknownSetting(loggers.CreateLogger<KevaClient>(), setting);
             }
@@ -95,7 +95,7 @@ public static partial class KevaClientServices
         var options = services.AddOptions<KevaClientOptions>(name);
         _ = isFirst
             ? options.Configure(configure)
-            : options.Configure<IServiceProvider>((options, provider) => ConfigureAgain(provider, name, options, configure));
+            : options.Configure<IServiceProvider>((options, provider) => Reconfigure(provider, name, options, configure));
         options.ValidateOnStart();
     }
 
@@ -103,7 +103,7 @@ public static partial class KevaClientServices
     /// Applies the options when the same client is registered again. If the new registration has different addresses, the earlier options
     /// are discarded, because they may contain a token that must not be sent to another cluster.
     /// </summary>
-    private static void ConfigureAgain(
+    private static void Reconfigure(
         IServiceProvider provider, string name, KevaClientOptions options, Action<KevaClientOptions> configure)
     {
         var addresses = options.Addresses;

@@ -28,7 +28,7 @@ public static class KevaJsonExtensions
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     public static Task<KevaEntry<T>?> GetJsonAsync<T>(this IKevaClient client, string key, CancellationToken cancellationToken = default) =>
-        client.GetJsonAsync(key, Reflected<T>(), cancellationToken);
+        client.GetJsonAsync(key, TypeInfoOf<T>(), cancellationToken);
 
     /// <summary>Serializes a value, and sets the key. Otherwise the same as <c>SetAsync</c>.</summary>
     /// <returns>The revision of the change.</returns>
@@ -49,7 +49,7 @@ public static class KevaJsonExtensions
     [RequiresDynamicCode(NeedsReflection)]
     public static Task<long> SetJsonAsync<T>(
         this IKevaClient client, string key, T value, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        client.SetJsonAsync(key, value, Reflected<T>(), ttl, cancellationToken);
+        client.SetJsonAsync(key, value, TypeInfoOf<T>(), ttl, cancellationToken);
 
     /// <summary>
     /// Serializes a value, and sets the key only if its revision is still <paramref name="ifRevision"/>. A revision of 0 means that the key
@@ -79,7 +79,7 @@ public static class KevaJsonExtensions
         long ifRevision,
         TimeSpan? ttl = null,
         CancellationToken cancellationToken = default) =>
-        client.TrySetJsonAsync(key, value, Reflected<T>(), ifRevision, ttl, cancellationToken);
+        client.TrySetJsonAsync(key, value, TypeInfoOf<T>(), ifRevision, ttl, cancellationToken);
 
     /// <summary>Deserializes the value of an entry, for example from a list or a transaction.</summary>
     /// <exception cref="JsonException">The value is not JSON, or does not fit the type.</exception>
@@ -108,9 +108,9 @@ public static class KevaJsonExtensions
     /// <inheritdoc cref="ReadJson{T}(KevaEntry, JsonTypeInfo{T})"/>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
-    public static KevaEntry<T> ReadJson<T>(this KevaEntry entry) => entry.ReadJson(Reflected<T>());
+    public static KevaEntry<T> ReadJson<T>(this KevaEntry entry) => entry.ReadJson(TypeInfoOf<T>());
 
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
-    private static JsonTypeInfo<T> Reflected<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+    private static JsonTypeInfo<T> TypeInfoOf<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 }

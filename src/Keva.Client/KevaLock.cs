@@ -67,11 +67,11 @@ public sealed class KevaLock : IKevaLock
     public void Dispose() => session.Dispose();
 
     /// <summary>Acquires the lock. Returns null if the wait times out.</summary>
-    internal static async Task<KevaLock?> TakeAsync(
+    internal static async Task<KevaLock?> AcquireAsync(
         Requester requester, string name, KevaLockOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var path = "/v1/locks/" + KevaText.Escape(name);
+        var path = "/v1/locks/" + RequestText.Escape(name);
         var wait = options.Wait == Timeout.InfiniteTimeSpan ? null : options.Wait;
         ArgumentOutOfRangeException.ThrowIfLessThan(wait ?? TimeSpan.Zero, TimeSpan.Zero, nameof(options));
         var began = requester.Clock.GetTimestamp();
@@ -114,13 +114,13 @@ public sealed class KevaLock : IKevaLock
         {
             var left = (wait ?? TimeSpan.MaxValue) - requester.Clock.GetElapsedTime(began);
             var next = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, MaxWait.Ticks));
-            var message = new LockMessage(session.Id) { Wait = next > TimeSpan.Zero ? KevaText.Of(next) : null };
+            var message = new LockMessage(session.Id) { Wait = next > TimeSpan.Zero ? RequestText.FormatDuration(next) : null };
             var request = new NodeRequest("lock", HttpMethod.Post, path)
             {
                 Body = KevaJson.Write(message, KevaJson.Default.LockMessage),
                 IsJson = true,
                 Wait = next,
-                KeepsPlace = true,
+                StaysInQueue = true,
             };
             var answer = await requester.AskAsync(request, cancellation, Conflict).ConfigureAwait(false);
             if (answer.Status != Conflict)

@@ -32,7 +32,7 @@ public sealed record KevaRange
     /// <summary>Whether to leave out the spaces that do not serve, instead of failing.</summary>
     internal bool SkipsUnavailable { get; init; }
 
-    internal KevaRange Following(KevaPage page) => this with { After = page.Next, AfterBytes = page.NextBytes };
+    internal KevaRange NextRange(KevaPage page) => this with { After = page.Next, AfterBytes = page.NextBytes };
 }
 
 /// <summary>A page of keys, sorted by their UTF-8 bytes. Each page is a consistent snapshot.</summary>

@@ -16,7 +16,7 @@ public sealed class KevaSession : IKevaSession
     /// <summary>
     /// By default, the session is renewed this many times within one time-to-live period, so that it survives a failed renewal.
     /// </summary>
-    private const int RenewalsInLifetime = 5;
+    private const int RenewalsPerTtl = 5;
 
     /// <summary>
     /// How long disposing waits for the cluster to end the session. If the cluster does not answer in time, the session is left to expire.
@@ -43,7 +43,7 @@ public sealed class KevaSession : IKevaSession
         Id = id;
         path = "/v1/sessions/" + id;
         keys = new KeyRequests(requester, "&session=" + id);
-        lost = new CancellationTokenSource(LeftSince(asked), requester.Clock);
+        lost = new CancellationTokenSource(TimeLeftSince(asked), requester.Clock);
         LostToken = lost.Token;
         renewing = RenewAsync(renewal);
     }
@@ -61,12 +61,12 @@ public sealed class KevaSession : IKevaSession
     /// How long the session is guaranteed to live, even if no further renewal succeeds; zero once it may have ended. When the process or
     /// the machine resumes after a suspension, this value is correct immediately, whereas <see cref="LostToken"/> may be cancelled late.
     /// </summary>
-    public TimeSpan TimeLeft => LostToken.IsCancellationRequested ? TimeSpan.Zero : LeftSince(Interlocked.Read(ref renewed));
+    public TimeSpan TimeLeft => LostToken.IsCancellationRequested ? TimeSpan.Zero : TimeLeftSince(Interlocked.Read(ref renewed));
 
     /// <summary>Sets a key that disappears when the session ends.</summary>
     /// <returns>The revision of the change.</returns>
     public Task<long> SetAsync(string key, string value, CancellationToken cancellationToken = default) =>
-        SetAsync(key, KevaText.BytesOf(value), cancellationToken);
+        SetAsync(key, RequestText.BytesOf(value), cancellationToken);
 
     /// <inheritdoc cref="SetAsync(string, string, CancellationToken)"/>
     public Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
@@ -78,7 +78,7 @@ public sealed class KevaSession : IKevaSession
     /// </summary>
     /// <returns>The revision of the change; null if the key has a different revision.</returns>
     public Task<long?> TrySetAsync(string key, string value, long ifRevision, CancellationToken cancellationToken = default) =>
-        TrySetAsync(key, KevaText.BytesOf(value), ifRevision, cancellationToken);
+        TrySetAsync(key, RequestText.BytesOf(value), ifRevision, cancellationToken);
 
     /// <inheritdoc cref="TrySetAsync(string, string, long, CancellationToken)"/>
     public Task<long?> TrySetAsync(
@@ -113,7 +113,7 @@ public sealed class KevaSession : IKevaSession
     internal static async Task<KevaSession> OpenAsync(
         Requester requester, TimeSpan timeToLive, TimeSpan? renewal, CancellationToken cancellation)
     {
-        var body = KevaJson.Write(new NewSessionMessage(KevaText.Of(timeToLive)), KevaJson.Default.NewSessionMessage);
+        var body = KevaJson.Write(new NewSessionMessage(RequestText.FormatDuration(timeToLive)), KevaJson.Default.NewSessionMessage);
 
         // If the answer to this request gets lost, the cluster may have opened a session that nobody renews. That session expires by
         // itself.
@@ -123,7 +123,7 @@ public sealed class KevaSession : IKevaSession
             .AskAsync(new NodeRequest("session.begin", HttpMethod.Post, "/v1/sessions") { Body = body, IsJson = true }, cancellation)
             .ConfigureAwait(false);
         var id = KevaJson.Read(answer.Body.Span, KevaJson.Default.SessionMessage).Id;
-        return new KevaSession(requester.Background, time, id, timeToLive, renewal ?? (timeToLive / RenewalsInLifetime), asked);
+        return new KevaSession(requester.Background, time, id, timeToLive, renewal ?? (timeToLive / RenewalsPerTtl), asked);
     }
 
     private async Task EndAsync(Requester asking)
@@ -155,7 +155,7 @@ public sealed class KevaSession : IKevaSession
         }
     }
 
-    private TimeSpan LeftSince(long asked)
+    private TimeSpan TimeLeftSince(long asked)
     {
         var left = timeToLive - clock.GetElapsedTime(asked);
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
@@ -190,7 +190,7 @@ public sealed class KevaSession : IKevaSession
                 }
 
                 Interlocked.Exchange(ref renewed, asked);
-                lost.CancelAfter(LeftSince(asked));
+                lost.CancelAfter(TimeLeftSince(asked));
             }
             catch (KevaException exception)
             {

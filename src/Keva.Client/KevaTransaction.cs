@@ -23,7 +23,7 @@ public sealed record KevaTransaction
     /// Whether the transaction only reads. Such a transaction does not go through the Raft log, and the client can retry it without an
     /// idempotency key.
     /// </summary>
-    internal bool OnlyReads => If.Count == 0 && Then.All(static command => command.Message.Cmd == KevaCommand.GetName);
+    internal bool IsReadOnly => If.Count == 0 && Then.All(static command => command.Message.Cmd == KevaCommand.GetName);
 
     /// <summary>A transaction that writes has all its keys in one group, so the first key says which group.</summary>
     internal string? FirstKey
@@ -39,7 +39,7 @@ public sealed record KevaTransaction
         }
     }
 
-    internal KevaTransactionResult ResultIn(TransactedMessage message)
+    internal KevaTransactionResult ToResult(TransactedMessage message)
     {
         var commands = message.Succeeded ? Then : Else;
         return new KevaTransactionResult(
@@ -67,9 +67,10 @@ public sealed class KevaCondition
 
     public static KevaCondition IsMissing(string key) => new(new ConditionMessage(key) { Exists = false });
 
-    public static KevaCondition ValueIs(string key, string value) => ValueIs(key, KevaText.BytesOf(value));
+    public static KevaCondition ValueIs(string key, string value) => ValueIs(key, RequestText.BytesOf(value));
 
-    public static KevaCondition ValueIs(string key, ReadOnlyMemory<byte> value) => new(ValueText.In(new ConditionMessage(key), value));
+    public static KevaCondition ValueIs(string key, ReadOnlyMemory<byte> value) =>
+        new(ValueText.WithValue(new ConditionMessage(key), value));
 }
 
 /// <summary>A command of a transaction.</summary>
@@ -83,19 +84,20 @@ public sealed class KevaCommand
 
     public static KevaCommand Get(string key) => new(new CommandMessage(GetName, key));
 
-    public static KevaCommand Set(string key, string value, TimeSpan? ttl = null) => Set(key, KevaText.BytesOf(value), ttl);
+    public static KevaCommand Set(string key, string value, TimeSpan? ttl = null) => Set(key, RequestText.BytesOf(value), ttl);
 
     public static KevaCommand Set(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl = null) =>
-        new(ValueText.In(new CommandMessage("set", key) { Ttl = ttl is { } time ? KevaText.Of(time) : null }, value));
+        new(ValueText.WithValue(new CommandMessage("set", key) { Ttl = ttl is { } time ? RequestText.FormatDuration(time) : null }, value));
 
     /// <summary>Gives the key a new time to live. The value and the revision do not change.</summary>
-    public static KevaCommand Touch(string key, TimeSpan ttl) => new(new CommandMessage("touch", key) { Ttl = KevaText.Of(ttl) });
+    public static KevaCommand Touch(string key, TimeSpan ttl) =>
+        new(new CommandMessage("touch", key) { Ttl = RequestText.FormatDuration(ttl) });
 
     /// <summary>Adds to a counter, as <see cref="KevaClient.IncrementAsync"/> does. The command's result has the new value.</summary>
     public static KevaCommand Increment(string key, long amount = 1, TimeSpan? ttl = null) => new(new CommandMessage("incr", key)
     {
-        Val = KevaText.BytesOf(amount.ToString(CultureInfo.InvariantCulture)),
-        Ttl = ttl is { } time ? KevaText.Of(time) : null,
+        Val = RequestText.BytesOf(amount.ToString(CultureInfo.InvariantCulture)),
+        Ttl = ttl is { } time ? RequestText.FormatDuration(time) : null,
     });
 
     public static KevaCommand Delete(string key) => new(new CommandMessage("delete", key));
@@ -115,7 +117,7 @@ public sealed record KevaTransactionResult(bool Succeeded, long Revision, IReadO
 /// </summary>
 file static class ValueText
 {
-    public static T In<T>(T message, ReadOnlyMemory<byte> value)
+    public static T WithValue<T>(T message, ReadOnlyMemory<byte> value)
         where T : ValueMessage =>
         Utf8.IsValid(value.Span) ? message with { Val = value.ToArray() } : message with { Val64 = value.ToArray() };
 }

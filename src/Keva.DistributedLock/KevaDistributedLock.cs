@@ -32,24 +32,24 @@ public sealed class KevaDistributedLock : IDistributedLock
     public KevaDistributedLockHandle? TryAcquire(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         var wait = WaitOf(timeout);
-        return Blocking.Wait(() => TakeAsync(client.OnCallingThread(), wait, cancellationToken));
+        return Blocking.Wait(() => TryAcquireCoreAsync(client.OnCallingThread(), wait, cancellationToken));
     }
 
     /// <inheritdoc cref="IDistributedLock.Acquire"/>
     public KevaDistributedLockHandle Acquire(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         var wait = WaitOf(timeout ?? Timeout.InfiniteTimeSpan);
-        return Blocking.Wait(() => TakeForCertainAsync(client.OnCallingThread(), wait, cancellationToken));
+        return Blocking.Wait(() => AcquireCoreAsync(client.OnCallingThread(), wait, cancellationToken));
     }
 
     /// <inheritdoc cref="IDistributedLock.TryAcquireAsync"/>
     public ValueTask<KevaDistributedLockHandle?> TryAcquireAsync(
         TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        new(TakeAsync(client, WaitOf(timeout), cancellationToken));
+        new(TryAcquireCoreAsync(client, WaitOf(timeout), cancellationToken));
 
     /// <inheritdoc cref="IDistributedLock.AcquireAsync"/>
     public ValueTask<KevaDistributedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        new(TakeForCertainAsync(client, WaitOf(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken));
+        new(AcquireCoreAsync(client, WaitOf(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken));
 
     IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
         TryAcquire(timeout, cancellationToken);
@@ -58,12 +58,12 @@ public sealed class KevaDistributedLock : IDistributedLock
         Acquire(timeout, cancellationToken);
 
     ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        AsAsync<IDistributedSynchronizationHandle?, KevaDistributedLockHandle?>(TryAcquireAsync(timeout, cancellationToken));
+        UpcastAsync<IDistributedSynchronizationHandle?, KevaDistributedLockHandle?>(TryAcquireAsync(timeout, cancellationToken));
 
     ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        AsAsync<IDistributedSynchronizationHandle, KevaDistributedLockHandle>(AcquireAsync(timeout, cancellationToken));
+        UpcastAsync<IDistributedSynchronizationHandle, KevaDistributedLockHandle>(AcquireAsync(timeout, cancellationToken));
 
-    private static async ValueTask<TWide> AsAsync<TWide, T>(ValueTask<T> result)
+    private static async ValueTask<TWide> UpcastAsync<TWide, T>(ValueTask<T> result)
         where T : TWide =>
         await result.ConfigureAwait(false);
 
@@ -80,15 +80,16 @@ public sealed class KevaDistributedLock : IDistributedLock
         return timeout;
     }
 
-    private async Task<KevaDistributedLockHandle?> TakeAsync(KevaClient asking, TimeSpan? wait, CancellationToken cancellationToken)
+    private async Task<KevaDistributedLockHandle?> TryAcquireCoreAsync(
+        KevaClient asking, TimeSpan? wait, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var taken = await asking.TryAcquireLockAsync(safeName, options with { Wait = wait }, cancellationToken).ConfigureAwait(false);
         return taken is null ? null : new KevaDistributedLockHandle(taken);
     }
 
-    private async Task<KevaDistributedLockHandle> TakeForCertainAsync(
+    private async Task<KevaDistributedLockHandle> AcquireCoreAsync(
         KevaClient asking, TimeSpan? wait, CancellationToken cancellationToken) =>
-        await TakeAsync(asking, wait, cancellationToken).ConfigureAwait(false)
+        await TryAcquireCoreAsync(asking, wait, cancellationToken).ConfigureAwait(false)
         ?? throw new TimeoutException($"The lock '{Name}' was taken during the whole wait.");
 }

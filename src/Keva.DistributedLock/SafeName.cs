@@ -10,26 +10,26 @@ namespace Keva;
 /// </summary>
 internal static class SafeName
 {
-    private const string Hashed = "sha256:";
+    private const string HashPrefix = "sha256:";
 
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <param name="text">Any text.</param>
     /// <param name="maxBytes">The maximum length of the name, in bytes of UTF-8.</param>
     public static string Of(string text, int maxBytes) =>
-        IsTaken(text, maxBytes) ? text : Hashed + Convert.ToHexStringLower(SHA256.HashData(BytesOf(text)));
+        IsSafe(text, maxBytes) ? text : HashPrefix + Convert.ToHexStringLower(SHA256.HashData(BytesOf(text)));
 
-    private static bool IsTaken(string text, int maxBytes)
+    private static bool IsSafe(string text, int maxBytes)
     {
         // A text that looks like a hashed name is hashed, too. Otherwise it could collide with the hashed name of another text.
-        if (text.Length == 0 || text.Contains('\0', StringComparison.Ordinal) || text.StartsWith(Hashed, StringComparison.Ordinal))
+        if (text.Length == 0 || text.Contains('\0', StringComparison.Ordinal) || text.StartsWith(HashPrefix, StringComparison.Ordinal))
         {
             return false;
         }
 
         try
         {
-            return Strict.GetByteCount(text) <= maxBytes;
+            return StrictUtf8.GetByteCount(text) <= maxBytes;
         }
         catch (EncoderFallbackException)
         {

@@ -30,7 +30,7 @@ public static class KevaCacheServices
                 static options => options.Timeout > TimeSpan.Zero,
                 $"{nameof(KevaCacheOptions)}.{nameof(KevaCacheOptions.Timeout)} must be longer than zero.")
             .Validate(
-                static options => Encoding.UTF8.GetByteCount(options.InstanceName) <= CacheKeys.MaxPrefix,
+                static options => Encoding.UTF8.GetByteCount(options.InstanceName) <= CacheKeys.MaxPrefixBytes,
                 $"{nameof(KevaCacheOptions)}.{nameof(KevaCacheOptions.InstanceName)} is too long: keys have up to 4096 bytes.")
             .Validate<IServiceProvider>(
                 static (options, provider) =>

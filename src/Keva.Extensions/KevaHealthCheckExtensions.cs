@@ -37,11 +37,11 @@ public static class KevaHealthCheckExtensions
 
         return builder.Add(new HealthCheckRegistration(
             name,
-            provider => new KevaHealthCheck(ClientIn(provider, clientName).WithTimeout(timeout ?? DefaultTimeout)),
+            provider => new KevaHealthCheck(ResolveClient(provider, clientName).WithTimeout(timeout ?? DefaultTimeout)),
             failureStatus,
             tags));
     }
 
-    private static KevaClient ClientIn(IServiceProvider services, string? name) =>
+    private static KevaClient ResolveClient(IServiceProvider services, string? name) =>
         name is null ? services.GetRequiredService<KevaClient>() : services.GetRequiredKeyedService<KevaClient>(name);
 }

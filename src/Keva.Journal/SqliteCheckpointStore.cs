@@ -12,7 +12,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
 {
     // Load delivers at most this many records at a time, so that their array stays below 85,000 bytes. The garbage collector puts larger
     // arrays into its oldest generation, and frees them only in a full collection.
-    private const int LoadChunk = 1024;
+    private const int LoadChunkRecords = 1024;
 
     // Limits the size of each chunk that Load delivers. Several chunks are in memory at the same time, so without this limit, loading large
     // values could take twice as much memory as the state itself.
@@ -66,7 +66,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         {
             file ??= OpenFile();
             CheckpointMetadata? metadata;
-            using (var ahead = new LoadAhead(load))
+            using (var ahead = new PipelinedCheckpointLoad(load))
             {
                 metadata = ReadAll(ahead);
             }
@@ -83,8 +83,8 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         Post(() =>
         {
             // If this write fills the disk, the log can give the space back only if it holds no earlier commit.
-            Guarded(() => Writing(() => file!.TryEmptyWal()));
-            completed(Guarded(() => Writing(() => file!.Write(changes().Span, metadata))));
+            RunGuarded(() => RunWrite(() => file!.TryTruncateWal()));
+            completed(RunGuarded(() => RunWrite(() => file!.Write(changes().Span, metadata))));
 
             // Empty the write-ahead log only after reporting the result of the write, so that the caller does not have to wait for the
             // emptying. But empty it before the next write, so that the log does not grow indefinitely.
@@ -94,13 +94,13 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     public void OpenSnapshot(int chunkBytes, Action<SnapshotOpening> completed) => Post(() =>
     {
         SqliteCheckpointSnapshot? snapshot = null;
-        var problem = Guarded(() => snapshot = OpenSnapshot(chunkBytes));
+        var problem = RunGuarded(() => snapshot = OpenSnapshot(chunkBytes));
         completed(new SnapshotOpening(snapshot, problem));
     });
 
     public void BeginReceive(Action<ReceiveOpening> completed) => Post(() =>
     {
-        var problem = Guarded(() =>
+        var problem = RunGuarded(() =>
         {
             incoming?.End();
             DeleteIncoming(incomingPath);
@@ -130,7 +130,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     {
         // An open snapshot keeps the write-ahead log from being emptied, and each step would make that log longer.
         var hasShrunk = false;
-        Guarded(() => Writing(() => hasShrunk = !isClosed && file!.TryEmptyWal() && file.TryShrink()));
+        RunGuarded(() => RunWrite(() => hasShrunk = !isClosed && file!.TryTruncateWal() && file.TryShrink()));
         if (hasShrunk && !isShrinkPosted)
         {
             isShrinkPosted = true;
@@ -147,7 +147,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         try
         {
             DeleteIncoming(incomingPath);
-            CheckpointConversion.Run(path, incomingPath);
+            CheckpointMigration.Run(path, incomingPath);
             var opened = CheckpointFile.OpenForWriting(path);
             DirectorySync.Flush(Path.GetDirectoryName(Path.GetFullPath(path))!);
             return opened;
@@ -162,7 +162,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     internal void Post(Action work) => worker.TryPost(work);
 
     /// <summary>A snapshot has closed its connection.</summary>
-    internal void Ended(SqliteCheckpointSnapshot snapshot)
+    internal void OnSnapshotEnded(SqliteCheckpointSnapshot snapshot)
     {
         lock (gate)
         {
@@ -176,7 +176,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         if (incoming == given)
         {
             incoming = null;
-            Guarded(() => DeleteIncoming(incomingPath));
+            RunGuarded(() => DeleteIncoming(incomingPath));
         }
     }
 
@@ -196,7 +196,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         // SQLite finds a write-ahead log only by its name. The old log must be empty before the new file is renamed to replace the old one.
         // Otherwise, after a crash right after the rename, SQLite would apply the old log to the new file.
         var isEmpty = false;
-        Writing(() => isEmpty = file!.TryEmptyWal());
+        RunWrite(() => isEmpty = file!.TryTruncateWal());
         if (!isEmpty)
         {
             throw new StorageException(
@@ -272,7 +272,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         }
     }
 
-    private CheckpointMetadata? ReadAll(LoadAhead load)
+    private CheckpointMetadata? ReadAll(PipelinedCheckpointLoad load)
     {
         if (broken is not null || file is null)
         {
@@ -285,7 +285,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
             load.Describe(described.Metadata, described.Totals.Count);
         }
 
-        var chunk = new List<CheckpointRecord>(LoadChunk);
+        var chunk = new List<CheckpointRecord>(LoadChunkRecords);
         var chunkBytes = 0L;
         using var reader = file.Read();
         for (var more = reader.Seek([]); more; more = reader.Next())
@@ -293,7 +293,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
             var record = reader.Record();
             chunk.Add(record);
             chunkBytes += record.Size;
-            if (chunk.Count == LoadChunk || chunkBytes >= LoadChunkBytes)
+            if (chunk.Count == LoadChunkRecords || chunkBytes >= LoadChunkBytes)
             {
                 load.Records([.. chunk]);
                 chunk.Clear();
@@ -316,13 +316,13 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         return content?.Metadata;
     }
 
-    private StorageProblem? Guarded(Action step) => broken ?? StorageProblem.Catch(path, step);
+    private StorageProblem? RunGuarded(Action step) => broken ?? StorageProblem.Catch(path, step);
 
     /// <summary>
     /// Runs a step that writes to the current file. After a problem that is not transient, the store writes nothing more: see
     /// <see cref="StorageProblemKind.InputOutput"/>.
     /// </summary>
-    private void Writing(Action step)
+    private void RunWrite(Action step)
     {
         try
         {

@@ -101,11 +101,11 @@ public sealed class SqliteJournal : IJournal
         }
     }
 
-    public void Replay(GroupId group) => Hand(new Request(Write: null, DeleteThrough: null, group));
+    public void Replay(GroupId group) => Enqueue(new Request(Write: null, DeleteThrough: null, group));
 
-    public void Write(EventWrite write) => Hand(new Request(write, DeleteThrough: null, write.Group));
+    public void Write(EventWrite write) => Enqueue(new Request(write, DeleteThrough: null, write.Group));
 
-    public void Delete(GroupId group, long through) => Hand(new Request(Write: null, through, group));
+    public void Delete(GroupId group, long through) => Enqueue(new Request(Write: null, through, group));
 
     /// <summary>
     /// Completes all submitted writes, closes the file, and waits until the thread has ended. If the disk is full, the waiting writes are
@@ -122,7 +122,7 @@ public sealed class SqliteJournal : IJournal
         thread.Join();
     }
 
-    private void Hand(Request request)
+    private void Enqueue(Request request)
     {
         // The callers and the journal's thread hold this lock for a few instructions only, and never during disk work.
         lock (gate)
@@ -235,7 +235,7 @@ public sealed class SqliteJournal : IJournal
                 continue;
             }
 
-            if (DeleteSuperfluous())
+            if (DeleteObsolete())
             {
                 continue;
             }
@@ -246,7 +246,7 @@ public sealed class SqliteJournal : IJournal
                 continue;
             }
 
-            storage.Tidy(isIdle: true);
+            storage.Maintain(isIdle: true);
             idle = UntilProbe is var wait && (wait <= TimeSpan.Zero || !wake.WaitOne(wait));
         }
     }
@@ -289,8 +289,8 @@ public sealed class SqliteJournal : IJournal
             {
                 Stall(e.Problem);
                 var released = reserve.TryRelease();
-                storage.MakeRoom();
-                DeleteSuperfluous();
+                storage.ReclaimSpace();
+                DeleteObsolete();
                 if (!released && !WaitForRetry())
                 {
                     return false;
@@ -319,9 +319,9 @@ public sealed class SqliteJournal : IJournal
     /// <summary>Deletes old rows and returns their space to the full disk, until nothing is left or a request is waiting.</summary>
     private void FreeSpace()
     {
-        while (DeleteSuperfluous() || storage.TryShrink(isUrgent: true))
+        while (DeleteObsolete() || storage.TryShrink(isUrgent: true))
         {
-            storage.MakeRoom();
+            storage.ReclaimSpace();
             lock (gate)
             {
                 if (closing || incoming.Count > 0)
@@ -403,7 +403,7 @@ public sealed class SqliteJournal : IJournal
         var duration = Stopwatch.GetElapsedTime(started);
         Report(rows, bytes, duration);
         AccountForDeletion(deletion, deletedUpTo);
-        storage.Tidy(isIdle: false);
+        storage.Maintain(isIdle: false);
     }
 
     private void Report(int rows, long bytes, TimeSpan duration)
@@ -438,7 +438,7 @@ public sealed class SqliteJournal : IJournal
     }
 
     /// <summary>Deletes a few old rows in a transaction of their own. Returns false if there are none, or if the disk is full.</summary>
-    private bool DeleteSuperfluous()
+    private bool DeleteObsolete()
     {
         if (ledger.NextDeletion(256, FirstUnstored) is not { } deletion)
         {
@@ -461,7 +461,7 @@ public sealed class SqliteJournal : IJournal
     {
         if (deletion is { } rows)
         {
-            ledger.Deleted(rows with { EndRow = deletedUpTo });
+            ledger.MarkDeleted(rows with { EndRow = deletedUpTo });
             lock (gate)
             {
                 statistics = statistics with { RowsDeleted = statistics.RowsDeleted + deletedUpTo - rows.FirstRow };

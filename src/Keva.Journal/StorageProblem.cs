@@ -68,7 +68,7 @@ public sealed record StorageProblem(StorageProblemKind Kind, string Message)
     }
 
     /// <summary>An open file is no longer at its path. Writes succeed again if the same file returns.</summary>
-    internal static StorageProblem OfMissing(string path) => new(
+    internal static StorageProblem FileMissing(string path) => new(
         StorageProblemKind.ReadOnly,
         $"{path} or one of its files was deleted or moved, so the node no longer writes to it. Move the files back. "
         + "If they are gone, take a backup (keva backup) or an export (keva export) while the node runs, and then replace the node");

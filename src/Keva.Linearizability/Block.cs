@@ -18,7 +18,7 @@ namespace Keva.Linearizability;
 /// <param name="Operations">The block's operations, in an order that explains their answers.</param>
 internal sealed record Block(int Before, int After, long Start, long End, IReadOnlyList<Operation> Operations)
 {
-    public static Block Of(int before, int after, IReadOnlyList<Operation> operations) =>
+    public static Block Create(int before, int after, IReadOnlyList<Operation> operations) =>
         new(
             before,
             after,
@@ -27,5 +27,5 @@ internal sealed record Block(int Before, int After, long Start, long End, IReadO
             operations);
 
     /// <summary>Whether the block requires the key to be in exactly this state, and leaves the state unchanged.</summary>
-    public bool ConfirmsOnly(int state) => Before == state && After == state;
+    public bool IsNoOpIn(int state) => Before == state && After == state;
 }

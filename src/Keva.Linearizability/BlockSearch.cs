@@ -46,7 +46,7 @@ internal sealed class BlockSearch(KeyBlocks blocks)
     {
         while (true)
         {
-            PlaceWhatConfirmsOnly();
+            PlaceNoOps();
             if (pending.IsEmpty)
             {
                 return Verdict.Ok;
@@ -69,7 +69,7 @@ internal sealed class BlockSearch(KeyBlocks blocks)
         }
     }
 
-    private void PlaceWhatConfirmsOnly()
+    private void PlaceNoOps()
     {
         bool any;
         do
@@ -78,7 +78,7 @@ internal sealed class BlockSearch(KeyBlocks blocks)
             if (!pending.IsEmpty)
             {
                 pending.CopyCandidatesTo(candidates);
-                foreach (var number in candidates.Where(number => blocks.Required[number].ConfirmsOnly(state)))
+                foreach (var number in candidates.Where(number => blocks.Required[number].IsNoOpIn(state)))
                 {
                     Place(number);
                     any = true;
@@ -156,12 +156,12 @@ internal sealed class BlockSearch(KeyBlocks blocks)
     {
         for (var index = choices.Count - 1; index >= frame.FirstChoice; index--)
         {
-            if (IsAtLeastAsGood(choices[index], choice))
+            if (Dominates(choices[index], choice))
             {
                 return;
             }
 
-            if (IsAtLeastAsGood(choice, choices[index]))
+            if (Dominates(choice, choices[index]))
             {
                 choices.RemoveAt(index);
             }
@@ -174,7 +174,7 @@ internal sealed class BlockSearch(KeyBlocks blocks)
     /// Whether the two choices can be swapped in every order that begins with <paramref name="other"/>. If so, the search need not try
     /// <paramref name="other"/>.
     /// </summary>
-    private bool IsAtLeastAsGood(Choice choice, Choice other)
+    private bool Dominates(Choice choice, Choice other)
     {
         var block = blocks.Required[choice.Number];
         var otherBlock = blocks.Required[other.Number];
@@ -193,7 +193,7 @@ internal sealed class BlockSearch(KeyBlocks blocks)
         {
             while (placements.Count > frame.PlacementCount)
             {
-                TakeBack();
+                UndoPlacement();
             }
 
             if (choices.Count > frame.FirstChoice)
@@ -229,7 +229,7 @@ internal sealed class BlockSearch(KeyBlocks blocks)
         state = AfterOptional(group);
     }
 
-    private void TakeBack()
+    private void UndoPlacement()
     {
         var placement = placements.Pop();
         state = placement.StateBefore;

@@ -12,8 +12,8 @@ internal static class HistoryText
         var text = new StringBuilder();
         text.Append(
             CultureInfo.InvariantCulture,
-            $"client {operation.Client,-3} {Moment(operation.Invoked, origin),13} to "
-            + $"{Moment(operation.Completed, origin),13}  {What(operation)}");
+            $"client {operation.Client,-3} {FormatTime(operation.Invoked, origin),13} to "
+            + $"{FormatTime(operation.Completed, origin),13}  {Describe(operation)}");
         if (operation.StoreRevision is { } store)
         {
             text.Append(CultureInfo.InvariantCulture, $"  (store revision {store}");
@@ -31,7 +31,7 @@ internal static class HistoryText
         }
     }
 
-    private static string What(Operation operation)
+    private static string Describe(Operation operation)
     {
         var value = operation.Value?.ToString(CultureInfo.InvariantCulture);
         var what = operation.Kind switch
@@ -43,6 +43,6 @@ internal static class HistoryText
         return what + operation.Existed switch { true => ", existed", false => ", did not exist", null => "" };
     }
 
-    private static string Moment(long? moment, long origin) =>
+    private static string FormatTime(long? moment, long origin) =>
         moment is { } known ? (known - origin).ToString("+#,0;-#,0;0", CultureInfo.InvariantCulture) : "unknown";
 }

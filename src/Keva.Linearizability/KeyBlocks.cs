@@ -19,13 +19,13 @@ internal sealed record KeyBlocks(IReadOnlyList<Block> Required, IReadOnlyList<IR
     {
         var byInvocation = operations.OrderBy(operation => operation.Invoked).ToArray();
         var blocks = new List<Block>();
-        foreach (var operation in byInvocation.Where(operation => !TellsValue(operation)))
+        foreach (var operation in byInvocation.Where(operation => !RevealsValue(operation)))
         {
             AddValueless(operation, blocks);
         }
 
         var nextShared = RegisterState.FirstShared;
-        foreach (var ofValue in byInvocation.Where(TellsValue).GroupBy(operation => operation.Value!.Value))
+        foreach (var ofValue in byInvocation.Where(RevealsValue).GroupBy(operation => operation.Value!.Value))
         {
             var sets = ofValue.Where(operation => operation.Kind == OperationKind.Set).ToArray();
             var observers = ofValue.Where(operation => operation.Kind != OperationKind.Set).ToArray();
@@ -50,25 +50,25 @@ internal sealed record KeyBlocks(IReadOnlyList<Block> Required, IReadOnlyList<IR
                 .ToArray());
     }
 
-    private static bool TellsValue(Operation operation) =>
+    private static bool RevealsValue(Operation operation) =>
         operation.Kind == OperationKind.Set || (operation.IsOutcomeKnown && operation.Value is not null);
 
     private static void AddValueless(Operation operation, List<Block> blocks)
     {
         if (operation.Kind == OperationKind.Delete)
         {
-            blocks.Add(Block.Of(ConditionOf(operation), RegisterState.Absent, [operation]));
+            blocks.Add(Block.Create(ConditionOf(operation), RegisterState.Absent, [operation]));
         }
         else if (operation.IsOutcomeKnown)
         {
-            blocks.Add(Block.Of(RegisterState.Absent, RegisterState.Absent, [operation]));
+            blocks.Add(Block.Create(RegisterState.Absent, RegisterState.Absent, [operation]));
         }
     }
 
     private static void AddShared(Operation[] sets, Operation[] observers, int state, List<Block> blocks)
     {
-        blocks.AddRange(sets.Select(set => Block.Of(ConditionOf(set), state, [set])));
-        blocks.AddRange(observers.Select(observer => Block.Of(
+        blocks.AddRange(sets.Select(set => Block.Create(ConditionOf(set), state, [set])));
+        blocks.AddRange(observers.Select(observer => Block.Create(
             state, observer.Kind == OperationKind.Delete ? RegisterState.Absent : state, [observer])));
     }
 
@@ -83,7 +83,7 @@ internal sealed record KeyBlocks(IReadOnlyList<Block> Required, IReadOnlyList<IR
         var isPossible = deletes.Length <= 1
             && observers.All(observer => observer.Completed >= set.Invoked && deletes.All(delete => observer.Invoked <= delete.Completed));
         var after = deletes.Length > 0 ? RegisterState.Absent : RegisterState.Present;
-        blocks.Add(Block.Of(ConditionOf(set), after, [set, .. readers, .. deletes]));
+        blocks.Add(Block.Create(ConditionOf(set), after, [set, .. readers, .. deletes]));
         return isPossible;
     }
 

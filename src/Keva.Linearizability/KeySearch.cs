@@ -9,7 +9,7 @@ internal sealed record KeySearch(Verdict Verdict, long Steps, IReadOnlyList<Oper
     /// order explains this subset, no order explains the whole history. The second pass covers all operations. It takes longer, because it
     /// must also explain answers that say only whether the key existed, and any write can explain such an answer.
     /// </summary>
-    public static KeySearch Of(IReadOnlyCollection<Operation> operations, long stepLimit)
+    public static KeySearch Run(IReadOnlyCollection<Operation> operations, long stepLimit)
     {
         var valuesOnly = Search(
             operations

@@ -29,11 +29,11 @@ public static class LinearizabilityChecker
             .OrderBy(group => group.Key, StringComparer.Ordinal))
         {
             var operations = ofKey.ToArray();
-            var search = KeySearch.Of(operations, stepLimit);
+            var search = KeySearch.Run(operations, stepLimit);
             steps += search.Steps;
             if (search.Verdict == Verdict.Violation)
             {
-                return new CheckResult(Verdict.Violation, steps, ViolationExplanation.Of(operations, stepLimit));
+                return new CheckResult(Verdict.Violation, steps, ViolationExplanation.Explain(operations, stepLimit));
             }
 
             undecidedKey ??= search.Verdict == Verdict.Undecided ? ofKey.Key : null;
@@ -43,12 +43,12 @@ public static class LinearizabilityChecker
     }
 
     /// <summary>Returns the same verdict as <see cref="Check"/>, but does not search for the operations that explain a violation.</summary>
-    public static Verdict Judge(IEnumerable<Operation> history, long stepLimit = DefaultStepLimit)
+    public static Verdict Evaluate(IEnumerable<Operation> history, long stepLimit = DefaultStepLimit)
     {
         var verdict = Verdict.Ok;
         foreach (var ofKey in history.Select(RequireWellFormed).GroupBy(operation => operation.Key, StringComparer.Ordinal))
         {
-            switch (KeySearch.Of(ofKey.ToArray(), stepLimit).Verdict)
+            switch (KeySearch.Run(ofKey.ToArray(), stepLimit).Verdict)
             {
                 case Verdict.Violation:
                     return Verdict.Violation;
@@ -64,11 +64,11 @@ public static class LinearizabilityChecker
     }
 
     private static Operation RequireWellFormed(Operation operation) =>
-        WhatIsMalformed(operation) is { } malformed
+        Validate(operation) is { } malformed
             ? throw new ArgumentException($"{malformed}: {operation}", nameof(operation))
             : operation;
 
-    private static string? WhatIsMalformed(Operation operation) => operation switch
+    private static string? Validate(Operation operation) => operation switch
     {
         { Kind: OperationKind.Set, Value: null } => "A set must have a value",
         { Kind: OperationKind.Delete, Existed: false, Value: not null } => "A delete that found no key must have no value",

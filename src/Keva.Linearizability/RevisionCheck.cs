@@ -17,19 +17,19 @@ public static class RevisionCheck
     public static CheckResult Check(IEnumerable<Operation> history, bool hasAllKeys = true, long startRevision = 0)
     {
         var operations = history.OrderBy(operation => operation.Invoked).ToArray();
-        var order = RevisionOrder.Of(operations);
-        var violation = SameRevision(order)
-            ?? AgainstTime(order)
-            ?? order.Placed.Select(placed => WrongSight(order, placed)).FirstOrDefault(found => found is not null)
-            ?? (hasAllKeys ? MissingRevision(order, startRevision) : null);
+        var order = RevisionOrder.Build(operations);
+        var violation = FindDuplicateRevision(order)
+            ?? FindRealTimeViolation(order)
+            ?? order.Placed.Select(placed => FindWrongAnswer(order, placed)).FirstOrDefault(found => found is not null)
+            ?? (hasAllKeys ? FindMissingRevision(order, startRevision) : null);
         return new CheckResult(violation is null ? Verdict.Ok : Verdict.Violation, operations.Length, violation);
     }
 
-    private static Violation? SameRevision(RevisionOrder order) =>
+    private static Violation? FindDuplicateRevision(RevisionOrder order) =>
         order.Conflict is { } both ? Describe("Two writes have the same revision.", both[^1], both) : null;
 
     /// <summary>If operation A was completed before operation B was invoked, A must also come before B in revision order.</summary>
-    private static Violation? AgainstTime(RevisionOrder order)
+    private static Violation? FindRealTimeViolation(RevisionOrder order)
     {
         var byCompletion = order.Placed
             .Where(placed => placed.Operation.IsOutcomeKnown)
@@ -57,7 +57,7 @@ public static class RevisionCheck
     }
 
     /// <summary>The answer of an operation must be consistent with the preceding write to the same key.</summary>
-    private static Violation? WrongSight(RevisionOrder order, PlacedOperation placed)
+    private static Violation? FindWrongAnswer(RevisionOrder order, PlacedOperation placed)
     {
         var operation = placed.Operation;
         if (!operation.IsOutcomeKnown)
@@ -67,24 +67,24 @@ public static class RevisionCheck
 
         var last = order.WriteBefore(placed);
         if (operation is { Kind: OperationKind.Read, Value: not null, ModRevision: { } modRevision }
-            && (last?.Revision != modRevision || !Holds(last) || last.Operation.Value != operation.Value))
+            && (last?.Revision != modRevision || !HasValue(last) || last.Operation.Value != operation.Value))
         {
             var what = order.WriteAt(modRevision) is null
                 ? $"A read at revision {placed.Revision} saw a value of revision {modRevision}, "
                     + "but no write of that value has that revision."
                 : $"A read at revision {placed.Revision} saw the value of revision {modRevision}, "
                     + "but the last write before it left something else.";
-            return Describe(what, operation, Together(order.WriteAt(modRevision), last, operation));
+            return Describe(what, operation, ConflictOf(order.WriteAt(modRevision), last, operation));
         }
 
         if (operation.ExpectedRevision is > 0 and var wanted
-            && !(Holds(last) && last!.Revision == wanted)
-            && !CouldHaveMade(order, operation, last, wanted))
+            && !(HasValue(last) && last!.Revision == wanted)
+            && !MayHaveCreated(order, operation, last, wanted))
         {
             return Describe(
                 $"The write at revision {placed.Revision} required that the key's last change was revision {wanted}, but it was not.",
                 operation,
-                Together(last, operation));
+                ConflictOf(last, operation));
         }
 
         return IsExplained(order, operation, last)
@@ -92,7 +92,7 @@ public static class RevisionCheck
             : Describe(
                 $"The answer at revision {placed.Revision} does not match the last write on the key before it.",
                 operation,
-                Together(last, operation));
+                ConflictOf(last, operation));
     }
 
     /// <summary>
@@ -104,9 +104,9 @@ public static class RevisionCheck
     private static bool IsExplained(RevisionOrder order, Operation operation, PlacedOperation? last) => ExistedBefore(operation) switch
     {
         true =>
-            (Holds(last) && (operation.Kind == OperationKind.Set || operation.Value is null || operation.Value == last!.Operation.Value))
-                || CouldHave(order, operation, OperationKind.Set),
-        false => !Holds(last) || CouldHave(order, operation, OperationKind.Delete),
+            (HasValue(last) && (operation.Kind == OperationKind.Set || operation.Value is null || operation.Value == last!.Operation.Value))
+                || MayHaveChanged(order, operation, OperationKind.Set),
+        false => !HasValue(last) || MayHaveChanged(order, operation, OperationKind.Delete),
         null => true,
     };
 
@@ -116,7 +116,7 @@ public static class RevisionCheck
     /// these writes is enough to show that each missing revision can be matched with a different write. If n revisions are missing up to
     /// revision R, at least n such writes must have been invoked before the store reached R. This must hold for every missing revision R.
     /// </summary>
-    private static Violation? MissingRevision(RevisionOrder order, long startRevision)
+    private static Violation? FindMissingRevision(RevisionOrder order, long startRevision)
     {
         var lowest = LowestRevisions(order);
         var missing = 0;
@@ -144,7 +144,7 @@ public static class RevisionCheck
                         $"No known write made revision {revision}. Up to there, {missing} revisions have no known write, but at most "
                         + $"{possible} writes of unknown outcome can have made them. So a write took effect twice, or somebody else wrote.",
                         placed.Operation,
-                        Together(order.WriteAt(revision - 1), order.WriteAt(revision + 1), placed.Operation));
+                        ConflictOf(order.WriteAt(revision - 1), order.WriteAt(revision + 1), placed.Operation));
                 }
             }
         }
@@ -186,25 +186,25 @@ public static class RevisionCheck
         _ => operation.Existed ?? (operation is { Kind: OperationKind.Delete, Value: not null } ? true : null),
     };
 
-    private static bool Holds(PlacedOperation? last) => last is { Operation.Kind: OperationKind.Set };
+    private static bool HasValue(PlacedOperation? last) => last is { Operation.Kind: OperationKind.Set };
 
     /// <summary>
     /// Whether a write of unknown outcome and unknown revision could have changed the key before <paramref name="seen"/>.
     /// </summary>
-    private static bool CouldHave(RevisionOrder order, Operation seen, OperationKind kind) =>
+    private static bool MayHaveChanged(RevisionOrder order, Operation seen, OperationKind kind) =>
         order.Unplaced.Any(write =>
             write.Kind == kind && write.Invoked <= seen.Completed && string.Equals(write.Key, seen.Key, StringComparison.Ordinal));
 
     /// <summary>
     /// Whether a set of unknown outcome could have created this revision, after the key's last write with a known revision.
     /// </summary>
-    private static bool CouldHaveMade(RevisionOrder order, Operation seen, PlacedOperation? last, long revision) =>
-        revision > (last?.Revision ?? 0) && order.WriteAt(revision) is null && CouldHave(order, seen, OperationKind.Set);
+    private static bool MayHaveCreated(RevisionOrder order, Operation seen, PlacedOperation? last, long revision) =>
+        revision > (last?.Revision ?? 0) && order.WriteAt(revision) is null && MayHaveChanged(order, seen, OperationKind.Set);
 
-    private static Operation[] Together(PlacedOperation? one, PlacedOperation? other, Operation operation) =>
+    private static Operation[] ConflictOf(PlacedOperation? one, PlacedOperation? other, Operation operation) =>
         new[] { one?.Operation, other?.Operation, operation }.OfType<Operation>().Distinct().OrderBy(each => each.Invoked).ToArray();
 
-    private static Operation[] Together(PlacedOperation? one, Operation operation) => Together(one, null, operation);
+    private static Operation[] ConflictOf(PlacedOperation? one, Operation operation) => ConflictOf(one, null, operation);
 
     private static Violation Describe(string what, Operation offender, IReadOnlyList<Operation> conflict)
     {

@@ -18,7 +18,7 @@ internal sealed record PlacedOperation(Operation Operation, long Revision, bool 
 internal sealed class RevisionOrder
 {
     private readonly SortedDictionary<long, PlacedOperation> writes = [];
-    private readonly Dictionary<string, PlacedOperation[]> writesOfKey;
+    private readonly Dictionary<string, PlacedOperation[]> writesByKey;
 
     private RevisionOrder(IReadOnlyList<Operation> operations)
     {
@@ -40,12 +40,12 @@ internal sealed class RevisionOrder
         foreach (var read in operations.Where(operation =>
             operation is { Kind: OperationKind.Read, IsOutcomeKnown: true, Value: not null, ModRevision: not null }))
         {
-            PlaceWhatItSaw(read, unplaced, placed);
+            PlaceObservedWrite(read, unplaced, placed);
         }
 
         Placed = placed.OrderBy(operation => operation.Position).ToArray();
         Unplaced = unplaced;
-        writesOfKey = writes.Values
+        writesByKey = writes.Values
             .GroupBy(write => write.Operation.Key, StringComparer.Ordinal)
             .ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
     }
@@ -60,14 +60,14 @@ internal sealed class RevisionOrder
     public IReadOnlyList<Operation>? Conflict { get; }
 
     /// <param name="operations">The operations in the order of their invocation.</param>
-    public static RevisionOrder Of(IReadOnlyList<Operation> operations) => new(operations);
+    public static RevisionOrder Build(IReadOnlyList<Operation> operations) => new(operations);
 
     public PlacedOperation? WriteAt(long revision) => writes.GetValueOrDefault(revision);
 
     /// <summary>Returns the last write on the same key before this operation; null if there is none.</summary>
     public PlacedOperation? WriteBefore(PlacedOperation placed)
     {
-        var ofKey = writesOfKey.GetValueOrDefault(placed.Operation.Key, []);
+        var ofKey = writesByKey.GetValueOrDefault(placed.Operation.Key, []);
         var low = 0;
         var high = ofKey.Length;
         while (low < high)
@@ -79,7 +79,7 @@ internal sealed class RevisionOrder
         return low == 0 ? null : ofKey[low - 1];
     }
 
-    private void PlaceWhatItSaw(Operation read, List<Operation> unplaced, List<PlacedOperation> placed)
+    private void PlaceObservedWrite(Operation read, List<Operation> unplaced, List<PlacedOperation> placed)
     {
         var revision = read.ModRevision!.Value;
         if (writes.ContainsKey(revision))

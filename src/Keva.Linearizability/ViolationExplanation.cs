@@ -10,7 +10,7 @@ namespace Keva.Linearizability;
 /// </summary>
 internal sealed class ViolationExplanation
 {
-    private const int ShownOfPrefix = 8;
+    private const int MaxPrefixLines = 8;
 
     // Narrowing a violation down to a few operations takes hundreds of searches. A search that takes more steps than this is abandoned. The
     // explanation then shows a few more operations than necessary.
@@ -28,14 +28,14 @@ internal sealed class ViolationExplanation
     }
 
     /// <param name="operations">The operations on one key. No order explains them.</param>
-    public static Violation Of(IReadOnlyList<Operation> operations, long stepLimit)
+    public static Violation Explain(IReadOnlyList<Operation> operations, long stepLimit)
     {
         var explanation = new ViolationExplanation(operations, stepLimit);
         var answers = explanation.FirstImpossibleAnswer();
         var offender = explanation.byCompletion[answers - 1];
         var prefix = explanation.Search(explanation.byCompletion[..(answers - 1)], stepLimit).Order;
-        var conflict = explanation.WithoutNeedlessReads(
-            explanation.WithWhatTheySaw(explanation.Shrink(explanation.byCompletion[..answers])), offender);
+        var conflict = explanation.WithoutRedundantReads(
+            explanation.WithObservedWrites(explanation.Shrink(explanation.byCompletion[..answers])), offender);
         return new Violation(offender.Key, prefix, offender, conflict, Describe(offender, answers, operations.Count, prefix, conflict));
     }
 
@@ -103,11 +103,11 @@ internal sealed class ViolationExplanation
     {
         var kept = known.ToHashSet(ReferenceEqualityComparer.Instance);
         var forgotten = byCompletion.Where(operation => !kept.Contains(operation)).Select(operation => operation with { Completed = null });
-        return KeySearch.Of([.. known, .. forgotten, .. unknown], limit);
+        return KeySearch.Run([.. known, .. forgotten, .. unknown], limit);
     }
 
     /// <summary>Returns the given operations, together with the writes that produced the values which those operations saw.</summary>
-    private Operation[] WithWhatTheySaw(Operation[] known)
+    private Operation[] WithObservedWrites(Operation[] known)
     {
         var kept = known.ToHashSet(ReferenceEqualityComparer.Instance);
         var seen = known.Where(operation => operation.Value is not null).Select(operation => operation.Value!.Value).ToHashSet();
@@ -121,7 +121,7 @@ internal sealed class ViolationExplanation
     /// Leaves out reads that the contradiction no longer needs. For example, a read may serve only to prove that a set had taken effect by
     /// a certain time. If the set's own answer proves that too, the read can be left out.
     /// </summary>
-    private Operation[] WithoutNeedlessReads(Operation[] conflict, Operation offender)
+    private Operation[] WithoutRedundantReads(Operation[] conflict, Operation offender)
     {
         foreach (var read in conflict.Where(operation => operation.Kind == OperationKind.Read && operation != offender))
         {
@@ -151,7 +151,7 @@ internal sealed class ViolationExplanation
         if (prefix.Count > 0)
         {
             text.Append("The order that explains the earlier answers ends with:\n");
-            HistoryText.AppendLines(text, prefix.Skip(prefix.Count - ShownOfPrefix), origin);
+            HistoryText.AppendLines(text, prefix.Skip(prefix.Count - MaxPrefixLines), origin);
         }
 
         return text.ToString();

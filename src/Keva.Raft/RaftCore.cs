@@ -12,7 +12,7 @@ namespace Keva.Raft;
 /// <see cref="Tick"/> and <see cref="Step"/>. After passing inputs, the caller must call <see cref="TakeReady"/> and carry out the outputs
 /// that it returns. <see cref="Driver.RaftDriver"/> does that in the right order.
 /// </summary>
-public sealed class RaftCore : IRoleChanges
+public sealed class RaftCore : IRoleTransitions
 {
     private readonly RaftState state;
     private Role role;
@@ -96,7 +96,7 @@ public sealed class RaftCore : IRoleChanges
     /// </summary>
     public long IgnoredMessages => state.IgnoredMessages;
 
-    Role IRoleChanges.Current => role;
+    Role IRoleTransitions.Current => role;
 
     /// <summary>What the leader knows about each follower. Empty on all other servers.</summary>
     public IEnumerable<FollowerStatus> Followers =>
@@ -136,7 +136,7 @@ public sealed class RaftCore : IRoleChanges
     /// </summary>
     public void Campaign()
     {
-        if (role is FollowerRole && state.Leader.IsNone && state.MayStand)
+        if (role is FollowerRole && state.Leader.IsNone && state.CanCampaign)
         {
             BecomePreCandidate();
         }
@@ -147,21 +147,21 @@ public sealed class RaftCore : IRoleChanges
     /// </summary>
     public void Step(NodeId from, RaftMessage message)
     {
-        if (message is VoteRequest { LeadershipTransfer: false } && message.Term >= state.Term && role.HearsFromLeader)
+        if (message is VoteRequest { LeadershipTransfer: false } && message.Term >= state.Term && role.HasLeaderContact)
         {
             // §4.2.3: a server that was disconnected must not depose a working leader.
             state.Ignore("this server hears from a leader");
             return;
         }
 
-        if (message.Term > state.Term && !SettleLaterTerm(from, message))
+        if (message.Term > state.Term && !HandleHigherTerm(from, message))
         {
             return;
         }
 
         if (message.Term < state.Term)
         {
-            AnswerEarlierTerm(from, message);
+            AnswerStaleTerm(from, message);
             return;
         }
 
@@ -187,7 +187,7 @@ public sealed class RaftCore : IRoleChanges
     /// Records that clients of <paramref name="follower"/> are waiting for the proposals that were just appended. The leader will tell that
     /// follower as soon as the proposals are committed.
     /// </summary>
-    public void TellOfCommit(NodeId follower) => (role as LeaderRole)?.TellOfCommit(follower, state.Log.LastIndex);
+    public void TellOfCommit(NodeId follower) => (role as LeaderRole)?.AwaitCommit(follower, state.Log.LastIndex);
 
     /// <summary>
     /// Asks for a read index (§6.4). The answer is a <see cref="ConfirmedRead"/> with the same id. If the answer does not arrive within
@@ -224,8 +224,8 @@ public sealed class RaftCore : IRoleChanges
     /// <summary>The index of the log entry that has set <see cref="Configuration"/>.</summary>
     internal LogIndex ConfigurationIndex => state.Configurations.LatestIndex;
 
-    /// <inheritdoc cref="RaftState.IsLastChoice"/>
-    internal Func<NodeId, bool> IsLastChoice { get => state.IsLastChoice; init => state.IsLastChoice = value; }
+    /// <inheritdoc cref="RaftState.IsLastResort"/>
+    internal Func<NodeId, bool> IsLastResort { get => state.IsLastResort; init => state.IsLastResort = value; }
 
     /// <inheritdoc cref="RaftState.HoldsReads"/>
     internal Func<bool> HoldsReads { get => state.HoldsReads; init => state.HoldsReads = value; }
@@ -310,11 +310,11 @@ public sealed class RaftCore : IRoleChanges
         return state.TakeReady(mayApply ? state.Log.TakeCommitted(maxCommittedBytes, durableOnly: state.CanPersist) : null);
     }
 
-    void IRoleChanges.BecomeFollower(Term term, NodeId leader) => BecomeFollower(term, leader);
+    void IRoleTransitions.BecomeFollower(Term term, NodeId leader) => BecomeFollower(term, leader);
 
-    void IRoleChanges.BecomePreCandidate() => BecomePreCandidate();
+    void IRoleTransitions.BecomePreCandidate() => BecomePreCandidate();
 
-    void IRoleChanges.BecomeCandidate(bool leadershipTransfer)
+    void IRoleTransitions.BecomeCandidate(bool leadershipTransfer)
     {
         state.EnterTerm(state.Term.Next());
         state.VoteFor(state.Self);
@@ -324,7 +324,7 @@ public sealed class RaftCore : IRoleChanges
         candidate.Begin(leadershipTransfer);
     }
 
-    void IRoleChanges.BecomeLeader()
+    void IRoleTransitions.BecomeLeader()
     {
         Invariant.Check(role is CandidateRole, "only a candidate becomes leader");
         state.Leader = state.Self;
@@ -352,7 +352,7 @@ public sealed class RaftCore : IRoleChanges
     }
 
     /// <summary>Returns false if the message needs no further handling.</summary>
-    private bool SettleLaterTerm(NodeId from, RaftMessage message)
+    private bool HandleHigherTerm(NodeId from, RaftMessage message)
     {
         switch (message)
         {
@@ -370,7 +370,7 @@ public sealed class RaftCore : IRoleChanges
         }
     }
 
-    private void AnswerEarlierTerm(NodeId from, RaftMessage message)
+    private void AnswerStaleTerm(NodeId from, RaftMessage message)
     {
         switch (message)
         {

@@ -88,7 +88,7 @@ internal sealed class RaftState
     public bool CanPersist { get; set; } = true;
 
     /// <summary>Says whether a follower should take over the leadership only if no other follower can.</summary>
-    public Func<NodeId, bool> IsLastChoice { get; set; } = static _ => false;
+    public Func<NodeId, bool> IsLastResort { get; set; } = static _ => false;
 
     /// <summary>Says whether a leader must not confirm reads yet, because its state machine first needs more entries.</summary>
     public Func<bool> HoldsReads { get; set; } = static () => false;
@@ -147,7 +147,7 @@ internal sealed class RaftState
     /// not know how far the log is committed (§6.4, step 1). So this server records the index in only two cases: its log has an entry of
     /// this term at that index, or its log ends before that index.
     /// </summary>
-    public void HearOfCommit(LogIndex index)
+    public void OnLeaderCommit(LogIndex index)
     {
         if (index > Log.LastIndex || Log.TermAt(index) == Term)
         {
@@ -169,7 +169,7 @@ internal sealed class RaftState
     /// only one whose log is complete enough to win. So it may stand until its removal is committed, but it does not count its own vote
     /// (§4.2.2).
     /// </summary>
-    public bool MayStand =>
+    public bool CanCampaign =>
         CanPersist
         && !IsStopping
         && (Configuration.IsVoter(Self) || (!IsConfigurationCommitted && Configurations.BeforeLatest.IsVoter(Self)));
@@ -183,7 +183,7 @@ internal sealed class RaftState
         return !appended.IsEmpty && Configurations.Append(appended.Entries);
     }
 
-    public void HearFromLeader() => TicksSinceLeaderContact = 0;
+    public void OnLeaderContact() => TicksSinceLeaderContact = 0;
 
     public void Tick()
     {
@@ -208,7 +208,7 @@ internal sealed class RaftState
     public void Receive(IncomingSnapshotChunk chunk) => snapshotChunks.Add(chunk);
 
     /// <summary>Chooses an election timeout at random from [ElectionTicks, 2 × ElectionTicks).</summary>
-    public int DrawElectionTimeout() => Options.ElectionTicks + random.Next(Options.ElectionTicks);
+    public int RandomElectionTimeout() => Options.ElectionTicks + random.Next(Options.ElectionTicks);
 
     public Ready TakeReady(EntryBatch? committed)
     {

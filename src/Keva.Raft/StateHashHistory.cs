@@ -8,7 +8,7 @@ namespace Keva.Raft;
 /// </summary>
 internal sealed class StateHashHistory
 {
-    private const int Kept = 32;
+    private const int Capacity = 32;
     private readonly Queue<StateHashMark> marks = new();
 
     public StateHashMark Latest { get; private set; } = StateHashMark.None;
@@ -20,7 +20,7 @@ internal sealed class StateHashHistory
             return;
         }
 
-        if (marks.Count == Kept)
+        if (marks.Count == Capacity)
         {
             marks.Dequeue();
         }

@@ -10,7 +10,7 @@ internal sealed class LamportClock
     /// Lamport times at or above this value are refused. No real cluster gets this far, so such a time is an error or an attack. Accepting
     /// it would leave no higher time for later messages.
     /// </summary>
-    public const ulong Last = 1UL << 62;
+    public const ulong MaxTime = 1UL << 62;
 
     public ulong Time { get; private set; } = 1;
 
@@ -19,7 +19,7 @@ internal sealed class LamportClock
     /// <summary>Moves this clock ahead of <paramref name="seen"/>.</summary>
     public void Witness(ulong seen)
     {
-        if (seen >= Time && seen < Last)
+        if (seen >= Time && seen < MaxTime)
         {
             Time = seen + 1;
         }

@@ -20,12 +20,12 @@ internal sealed class SerfBroadcasts(int retransmitMultiplier, Func<int> cluster
 
     public bool HasAny => Intents.Count + Queries.Count + Events.Count > 0;
 
-    public List<byte[]> Take(int overhead, int budget, int most)
+    public List<byte[]> Take(int overhead, int budget, int max)
     {
         var taken = new List<byte[]>();
         foreach (var queue in (ReadOnlySpan<BroadcastQueue>)[Intents, Queries, Events])
         {
-            var messages = queue.Take(overhead, budget, most - taken.Count);
+            var messages = queue.Take(overhead, budget, max - taken.Count);
             budget -= messages.Sum(message => message.Length + overhead);
             taken.AddRange(messages);
         }

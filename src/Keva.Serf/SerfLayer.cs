@@ -14,7 +14,7 @@ internal sealed class SerfLayer : IMemberlistListener
     private readonly SerfContext context;
     private readonly LamportClock queryClock = new();
     private readonly ReceivedQueries receivedQueries;
-    private readonly NameDispute nameDispute;
+    private readonly NameConflictResolver nameConflicts;
 
     public SerfLayer(SerfContext context)
     {
@@ -22,19 +22,19 @@ internal sealed class SerfLayer : IMemberlistListener
         Coordinates = new CoordinateTracker(context.Random);
         Members = new MemberTable(context) { Forgotten = Coordinates.Forget };
         Events = new UserEvents(context);
-        OwnQueries = new OwnQueries(context, Members, queryClock) { HandleLocally = query => receivedQueries!.Accept(query) };
+        SentQueries = new SentQueries(context, Members, queryClock) { HandleLocally = query => receivedQueries!.Accept(query) };
         receivedQueries = new ReceivedQueries(context, Members, queryClock, new InternalQueries(Members, new KeyringRequests(context)))
         {
-            HandleOwnResponse = OwnQueries.OnResponse,
+            HandleOwnResponse = SentQueries.OnResponse,
         };
-        nameDispute = new NameDispute(context, OwnQueries) { NameLost = () => NameLost!() };
+        nameConflicts = new NameConflictResolver(context, SentQueries) { NameLost = () => NameLost!() };
     }
 
     public MemberTable Members { get; }
 
     public UserEvents Events { get; }
 
-    public OwnQueries OwnQueries { get; }
+    public SentQueries SentQueries { get; }
 
     public CoordinateTracker Coordinates { get; }
 
@@ -65,7 +65,7 @@ internal sealed class SerfLayer : IMemberlistListener
         context.Outbox.Add(new NameConflict(known.Name, known.EndPoint, claimant));
         if (known == context.Memberlist.Self && context.Options.ResolveNameConflicts)
         {
-            nameDispute.OnClaimed(claimant);
+            nameConflicts.OnClaimed(claimant);
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class SerfLayer : IMemberlistListener
         }
     }
 
-    public List<byte[]> TakeBroadcasts(int overhead, int budget, int most) => context.Broadcasts.Take(overhead, budget, most);
+    public List<byte[]> TakeBroadcasts(int overhead, int budget, int max) => context.Broadcasts.Take(overhead, budget, max);
 
     public byte[] LocalState() => SerfEncoder.Encode(new SerfState(
         Members.Clock.Time,
@@ -127,20 +127,20 @@ internal sealed class SerfLayer : IMemberlistListener
     {
         switch (message)
         {
-            case LeaveIntent { LamportTime: < LamportClock.Last } leave:
-                PassOn(Members.OnLeaveIntent(leave), context.Broadcasts.Intents, content);
+            case LeaveIntent { LamportTime: < LamportClock.MaxTime } leave:
+                Rebroadcast(Members.OnLeaveIntent(leave), context.Broadcasts.Intents, content);
                 break;
-            case JoinIntent { LamportTime: < LamportClock.Last } join:
-                PassOn(Members.OnJoinIntent(join), context.Broadcasts.Intents, content);
+            case JoinIntent { LamportTime: < LamportClock.MaxTime } join:
+                Rebroadcast(Members.OnJoinIntent(join), context.Broadcasts.Intents, content);
                 break;
-            case UserEventMessage { LamportTime: < LamportClock.Last } userEvent:
-                PassOn(Events.Accept(userEvent), context.Broadcasts.Events, content);
+            case UserEventMessage { LamportTime: < LamportClock.MaxTime } userEvent:
+                Rebroadcast(Events.Accept(userEvent), context.Broadcasts.Events, content);
                 break;
-            case QueryMessage { LamportTime: < LamportClock.Last } query:
-                PassOn(receivedQueries.Accept(query), context.Broadcasts.Queries, content);
+            case QueryMessage { LamportTime: < LamportClock.MaxTime } query:
+                Rebroadcast(receivedQueries.Accept(query), context.Broadcasts.Queries, content);
                 break;
             case QueryResponseMessage response:
-                OwnQueries.OnResponse(response);
+                SentQueries.OnResponse(response);
                 break;
             case RelayMessage relay:
                 receivedQueries.Relay(relay);
@@ -151,9 +151,9 @@ internal sealed class SerfLayer : IMemberlistListener
         }
     }
 
-    private static void PassOn(bool isNews, BroadcastQueue queue, byte[] content)
+    private static void Rebroadcast(bool isNew, BroadcastQueue queue, byte[] content)
     {
-        if (isNews)
+        if (isNew)
         {
             queue.Add(content);
         }

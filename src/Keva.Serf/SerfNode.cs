@@ -21,7 +21,7 @@ public sealed class SerfNode
     private readonly SerfContext context;
     private readonly SerfLayer layer;
     private readonly Memberlist memberlist;
-    private readonly Departure departure;
+    private readonly GracefulLeave gracefulLeave;
     private IReadOnlyDictionary<string, string> tags;
     private long lastJoin;
 
@@ -46,7 +46,7 @@ public sealed class SerfNode
         layer = serf = new SerfLayer(context) { NameLost = Stop };
         memberlist = new Memberlist(options, random, nonces, timers, keys, outbox, layer);
         context.Memberlist = memberlist;
-        departure = new Departure(context, layer.Members) { Finished = Stop };
+        gracefulLeave = new GracefulLeave(context, layer.Members) { Finished = Stop };
     }
 
     public string Name => options.Name;
@@ -176,7 +176,7 @@ public sealed class SerfNode
             {
                 if (failure is not null)
                 {
-                    failures.Add(new JoinFailure(address, failure.Reason, failure.StrangerTags));
+                    failures.Add(new JoinFailure(address, failure.Reason, failure.ForeignTags));
                 }
 
                 if (--pending == 0)
@@ -197,7 +197,7 @@ public sealed class SerfNode
     {
         if (Advance(now))
         {
-            departure.Begin();
+            gracefulLeave.Begin();
         }
     }
 
@@ -224,7 +224,7 @@ public sealed class SerfNode
         if (Advance(now))
         {
             tags = newTags;
-            memberlist.Redescribe(meta);
+            memberlist.UpdateMeta(meta);
         }
     }
 
@@ -247,7 +247,7 @@ public sealed class SerfNode
         }
 
         Advance(now);
-        return layer.OwnQueries.Start(name, payload, parameters ?? QueryParameters.Default, new ApplicationQuery(outbox));
+        return layer.SentQueries.Start(name, payload, parameters ?? QueryParameters.Default, new ApplicationQuery(outbox));
     }
 
     /// <summary>Answers a query. Returns false if the query's deadline has passed.</summary>
@@ -315,14 +315,14 @@ public sealed class SerfNode
     private QueryId StartKeyOperation(TimeSpan now, string name, byte[]? key)
     {
         Advance(now);
-        var operation = new KeyOperation(outbox, layer.Members.AliveCount) { Complete = layer.OwnQueries.Finish };
-        return layer.OwnQueries.Start(name, SerfEncoder.Encode(new KeyRequestMessage(key)), QueryParameters.Default, operation);
+        var operation = new KeyOperation(outbox, layer.Members.AliveCount) { Complete = layer.SentQueries.Finish };
+        return layer.SentQueries.Start(name, SerfEncoder.Encode(new KeyRequestMessage(key)), QueryParameters.Default, operation);
     }
 
     private bool Advance(TimeSpan now)
     {
         timers.SetNow(now);
-        memberlist.SkipSilentGossip();
+        memberlist.SkipIdleGossip();
         return !IsStopped;
     }
 

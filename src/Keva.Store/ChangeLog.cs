@@ -30,7 +30,7 @@ internal sealed class ChangeLog
         summaryOfQueues = -1;
     }
 
-    public bool HasRoomFor(long bytesOfRemovals) => bytesOfRemovals <= MaxRemovedBytes - removedBytes;
+    public bool HasCapacityFor(long bytesOfRemovals) => bytesOfRemovals <= MaxRemovedBytes - removedBytes;
 
     public void Add(KeyChangeKind kind, long revision, KeyValueRecord record, KeyValueRecord previous)
     {
@@ -42,13 +42,13 @@ internal sealed class ChangeLog
 
         if (kind == KeyChangeKind.Set)
         {
-            changes.Add(new KeyChange(kind, revision, record) { Previous = Keep(previous) });
+            changes.Add(new KeyChange(kind, revision, record) { Previous = KeepPrevious(previous) });
         }
-        else if (HasRoomFor(KeyChange.Overhead + key.Length) || (SystemKeys.Contains(key) && !SystemKeys.IsQueue(key, out _)))
+        else if (HasCapacityFor(KeyChange.Overhead + key.Length) || (SystemKeys.Contains(key) && !SystemKeys.IsQueue(key, out _)))
         {
             // Removals of tokens and of spaces are few, and the node itself must hear of each.
             removedBytes += KeyChange.Overhead + key.Length;
-            changes.Add(new KeyChange(kind, revision, KeyValueRecord.KeyOnly(key)) { Previous = Keep(previous) });
+            changes.Add(new KeyChange(kind, revision, KeyValueRecord.KeyOnly(key)) { Previous = KeepPrevious(previous) });
         }
         else
         {
@@ -59,7 +59,7 @@ internal sealed class ChangeLog
     /// <summary>Records that the keys with this prefix were removed, without naming them.</summary>
     public void AddSummary(ReadOnlySpan<byte> prefix, long revision) => changes?.Add(SummaryOf(prefix, revision));
 
-    private KeyValueRecord Keep(KeyValueRecord previous)
+    private KeyValueRecord KeepPrevious(KeyValueRecord previous)
     {
         if (!KeepsPrevious || previous.IsNone || previousBytes >= MaxRemovedBytes)
         {

@@ -23,13 +23,13 @@ internal sealed class DerivedState
 
     public int SessionCount { get; private set; }
 
-    public int AnswerCount { get; private set; }
+    public int IdempotencyCount { get; private set; }
 
     /// <summary>The total size in bytes of the answers that are kept for retries (<see cref="KeptAnswers"/>).</summary>
-    public long AnswerBytes { get; private set; }
+    public long IdempotencyBytes { get; private set; }
 
     /// <summary>How many kept answers do not name a key, and so cannot move to another group.</summary>
-    public int KeylessAnswerCount { get; private set; }
+    public int KeylessIdempotencyCount { get; private set; }
 
     /// <summary>The spaces, which are key prefixes that have a Raft group of their own.</summary>
     public SpaceTable Spaces { get; private set; } = SpaceTable.Empty;
@@ -47,7 +47,7 @@ internal sealed class DerivedState
     public void Add(KeyValueRecord record, UInt128 contentHash)
     {
         hash.Add(contentHash);
-        if (record.IsLimited)
+        if (record.HasLifetime)
         {
             Lifetimes.Add(record);
         }
@@ -58,7 +58,7 @@ internal sealed class DerivedState
     public void Remove(KeyValueRecord record)
     {
         hash.Remove(record);
-        if (record.IsLimited)
+        if (record.HasLifetime)
         {
             Lifetimes.Remove(record);
         }
@@ -82,9 +82,9 @@ internal sealed class DerivedState
         SessionCount += SystemKeys.IsSession(key, out _) ? change : 0;
         if (SystemKeys.IsAnswer(key))
         {
-            AnswerCount += change;
-            KeylessAnswerCount += KeptAnswers.RoutingKeyOf(record).IsEmpty ? change : 0;
-            AnswerBytes += change * (long)record.ContentSize;
+            IdempotencyCount += change;
+            KeylessIdempotencyCount += KeptAnswers.RoutingKeyOf(record).IsEmpty ? change : 0;
+            IdempotencyBytes += change * (long)record.ContentSize;
         }
         else if (key.SequenceEqual(SystemKeys.Spaces.Span))
         {
@@ -96,7 +96,7 @@ internal sealed class DerivedState
         }
         else if (SystemKeys.IsSpace(key))
         {
-            Spaces = change > 0 ? Spaces.With(Space.Of(record)) : Spaces.Without(SystemKeys.PrefixOfSpace(key));
+            Spaces = change > 0 ? Spaces.With(Space.Decode(record)) : Spaces.Without(SystemKeys.PrefixOfSpace(key));
         }
         else if (key.SequenceEqual(SystemKeys.Layout.Span))
         {
@@ -115,7 +115,7 @@ internal sealed class DerivedState
         }
         else if (SystemKeys.IsRefill(key))
         {
-            Spaces = change > 0 ? Spaces.With(SpaceRefill.Of(record)) : Spaces.Without(SpaceRefill.Of(record));
+            Spaces = change > 0 ? Spaces.With(SpaceRefill.Decode(record)) : Spaces.Without(SpaceRefill.Decode(record));
         }
         else if (SystemKeys.IsLeavingMember(key, out var node))
         {

@@ -63,7 +63,7 @@ internal sealed class ExpiryIndex
     }
 
     /// <summary>The records whose deadline is at or before <paramref name="time"/>, in order.</summary>
-    public IEnumerable<KeyValueRecord> DueAt(long time) =>
+    public IEnumerable<KeyValueRecord> ExpiredAt(long time) =>
         chunks.SelectMany(chunk => chunk).TakeWhile(entry => entry.Deadline <= time).Select(entry => entry.Record);
 
     /// <returns>The chunk to which the entry belongs, and the result of a binary search in that chunk.</returns>

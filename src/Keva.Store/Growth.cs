@@ -33,7 +33,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     public bool OnlyDeletes { get; init; }
 
     /// <summary>Returns a quick and generous estimate, which needs no state and does not decode the command.</summary>
-    public static long EstimateOf(ReadOnlyMemory<byte> payload) => !CommandCodec.TryReadEnvelope(payload, out var envelope)
+    public static long Estimate(ReadOnlyMemory<byte> payload) => !CommandCodec.TryReadEnvelope(payload, out var envelope)
         ? 0
         : envelope.Kind switch
         {
@@ -59,7 +59,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     /// transaction's two branches. For the same reason, a deletion makes no room for the data of other steps: many transactions could
     /// count on deleting the same key.
     /// </summary>
-    public static Growth Of(ReadOnlyMemory<byte> payload, StateMachine state)
+    public static Growth Measure(ReadOnlyMemory<byte> payload, StateMachine state)
     {
         if (!CommandCodec.TryReadCommand(payload, out var command))
         {
@@ -69,10 +69,10 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         switch (command)
         {
             case SetCommand set:
-                return OfSet(TransactionStep.Set(set.Key, set.Value), state);
+                return ForSet(TransactionStep.Set(set.Key, set.Value), state);
             case Transaction transaction when !IsRetry(transaction, state):
-                var then = Of(transaction, transaction.Then, state);
-                var otherwise = Of(transaction, transaction.Else, state);
+                var then = Measure(transaction, transaction.Then, state);
+                var otherwise = Measure(transaction, transaction.Else, state);
                 return new Growth(Math.Max(then.Data, otherwise.Data), Math.Max(then.Bookkeeping, otherwise.Bookkeeping))
                 {
                     IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
@@ -80,14 +80,14 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
                     OnlyDeletes = DeletesExistingKeys(transaction, state),
                 };
             case RangeTransaction ranges:
-                return Of(ranges, state);
+                return Measure(ranges, state);
             default:
                 return default;
         }
     }
 
     // Adds up the puts of all branches, because nested transactions can combine their branches in many ways.
-    private static Growth Of(RangeTransaction transaction, StateMachine state)
+    private static Growth Measure(RangeTransaction transaction, StateMachine state)
     {
         var sum = default(Growth);
         foreach (var put in transaction.AllSteps.OfType<RangeStep.Put>())
@@ -95,7 +95,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
             var exists = state.TryGet(put.Key.Span, out var old);
             var session = exists && put.KeepsLifetime ? old.Lifetime.Session : Leases.SessionOf(put.Lease);
             var set = TransactionStep.Set(put.Key, exists && put.KeepsValue ? old.Value : put.Value) with { Session = session };
-            var (data, bookkeeping) = OfSet(set, state);
+            var (data, bookkeeping) = ForSet(set, state);
             sum = new Growth(sum.Data + data, sum.Bookkeeping + bookkeeping)
             {
                 IsForCoordination = sum.IsForCoordination || session != UInt128.Zero,
@@ -108,7 +108,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     private static bool DeletesExistingKeys(Transaction transaction, StateMachine state)
     {
         KeyValueRecord Find(ReadOnlyMemory<byte> key) => state.TryGet(key.Span, out var record) ? record : default;
-        return transaction.If.All(one => ConditionCheck.NeedsOnlyItsRecord(one) && ConditionCheck.Holds(one, Find(one.Key)))
+        return transaction.If.All(one => ConditionEvaluator.NeedsOnlyItsRecord(one) && ConditionEvaluator.Holds(one, Find(one.Key)))
             && transaction.Then.All(step => step.Kind is StepKind.Delete or StepKind.DeletePrefix)
             && transaction.Then.Any(step => !(step.Kind == StepKind.Delete ? Find(step.Key) : state.FirstOf(step.Key.Span)).IsNone)
             && transaction.Else.All(step => step.Kind == StepKind.Get);
@@ -117,7 +117,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     private static bool IsRetry(Transaction transaction, StateMachine state) =>
         !transaction.IdempotencyKey.IsEmpty && state.TryGet(SystemKeys.Answer(transaction.IdempotencyKey.Span), out _);
 
-    private static Growth Of(Transaction transaction, ImmutableArray<TransactionStep> steps, StateMachine state)
+    private static Growth Measure(Transaction transaction, ImmutableArray<TransactionStep> steps, StateMachine state)
     {
         var data = 0L;
         var bookkeeping = 0L;
@@ -130,7 +130,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
                 _ when state.TryGet(step.Key.Span, out var found) => found,
                 _ => default,
             };
-            var growth = OfStep(step, record, state);
+            var growth = ForStep(step, record, state);
             data += growth.Data;
             bookkeeping += growth.Bookkeeping;
             var answersValue = step.Form.Answer != StepAnswer.Revision && !record.IsNone;
@@ -145,9 +145,9 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         return new Growth(data, Math.Max(0, bookkeeping));
     }
 
-    private static Growth OfStep(in TransactionStep step, KeyValueRecord record, StateMachine state) => step.Kind switch
+    private static Growth ForStep(in TransactionStep step, KeyValueRecord record, StateMachine state) => step.Kind switch
     {
-        StepKind.Set => OfSet(step, state),
+        StepKind.Set => ForSet(step, state),
 
         // Every node has group 0. So keys that leave group 0 free at least the memory that they need, and may move on full nodes.
         StepKind.ChangeLayout when LayoutCodec.Decode(step.Value) is LayoutChange.Install { Layout.Slice: { } slice } install
@@ -165,7 +165,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         _ => default,
     };
 
-    private static Growth OfSet(in TransactionStep step, StateMachine state)
+    private static Growth ForSet(in TransactionStep step, StateMachine state)
     {
         var hasSession = step.Session != UInt128.Zero;
         var exists = state.TryGet(step.Key.Span, out var old);

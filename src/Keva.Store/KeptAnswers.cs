@@ -37,7 +37,7 @@ public static class KeptAnswers
     public const long MostValueBytes = 1 << 20;
 
     /// <summary>The keys of all answers.</summary>
-    internal static readonly KeyInterval Keys = KeyInterval.OfPrefix(SystemKeys.Answer([]));
+    internal static readonly KeyInterval Keys = KeyInterval.ForPrefix(SystemKeys.Answer([]));
 
     private const byte Succeeded = 1;
     private const byte HasNoValues = 2;
@@ -61,7 +61,7 @@ public static class KeptAnswers
         revision = 0;
         if (!table.Records.TryGet(SystemKeys.Answer(transaction.IdempotencyKey.Span), out var record))
         {
-            return table.Derived.AnswerCount >= Most || table.Derived.AnswerBytes >= MostBytes
+            return table.Derived.IdempotencyCount >= Most || table.Derived.IdempotencyBytes >= MostBytes
                 ? new TransactionResult(false, [], 0) { Refusal = TransactionRefusal.TooManyAnswers }
                 : null;
         }
@@ -83,7 +83,7 @@ public static class KeptAnswers
         };
     }
 
-    internal static void Keep(RecordTable table, Transaction transaction, TransactionResult result, long term, long revision, long keptAt)
+    internal static void Save(RecordTable table, Transaction transaction, TransactionResult result, long term, long revision, long keptAt)
     {
         var steps = result.Succeeded ? transaction.Then : transaction.Else;
         var isBrief = transaction.IsKeptInBrief;
@@ -132,7 +132,7 @@ public static class KeptAnswers
     /// this term's leader may be ahead of the earlier leader's clock. Without the extension, an answer could expire too early, and a write
     /// that a client sends again would be applied twice.
     /// </summary>
-    internal static bool TryProlong(RecordTable table, KeyValueRecord record, long time, long term)
+    internal static bool TryExtend(RecordTable table, KeyValueRecord record, long time, long term)
     {
         if (!SystemKeys.IsAnswer(record.KeySpan)
             || record.Value.Length < HeaderSize
@@ -167,7 +167,7 @@ public static class KeptAnswers
     {
         if (!table.Records.TryGet(moved.KeySpan, out _))
         {
-            // Another leader's clock has set the deadline. No group has term 0, so TryProlong renews the answer once.
+            // Another leader's clock has set the deadline. No group has term 0, so TryExtend renews the answer once.
             var answer = moved.Value.ToArray();
             BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(TermAt), 0);
             table.Set(moved.KeySpan, answer, moved.Lifetime, moved.ModRevision, out _);

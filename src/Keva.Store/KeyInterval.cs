@@ -29,10 +29,10 @@ internal readonly record struct KeyInterval(ReadOnlyMemory<byte> Start, ReadOnly
         }
     }
 
-    public static KeyInterval OfKey(ReadOnlyMemory<byte> key) => new(key, (byte[])[.. key.Span, 0]);
+    public static KeyInterval ForKey(ReadOnlyMemory<byte> key) => new(key, (byte[])[.. key.Span, 0]);
 
     /// <param name="prefix">A prefix of users' keys; empty for all of them.</param>
-    public static KeyInterval OfPrefix(ReadOnlyMemory<byte> prefix)
+    public static KeyInterval ForPrefix(ReadOnlyMemory<byte> prefix)
     {
         var end = prefix[..(prefix.Span.LastIndexOfAnyExcept(byte.MaxValue) + 1)].ToArray();
         if (end.Length == 0)

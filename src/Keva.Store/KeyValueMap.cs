@@ -82,7 +82,7 @@ public sealed class KeyValueMap
         }
 
         Count++;
-        ForgetCountsAbove(record.KeySpan);
+        InvalidateCountsAbove(record.KeySpan);
         if (slot.Leaf.IsFull)
         {
             InsertWithSplit(record);
@@ -96,7 +96,7 @@ public sealed class KeyValueMap
     /// <returns>The removed record, or none.</returns>
     public KeyValueRecord Remove(ReadOnlySpan<byte> key)
     {
-        ForgetCountsAbove(key);
+        InvalidateCountsAbove(key);
         var removed = Remove(root, key);
         if (removed.IsNone)
         {
@@ -200,11 +200,11 @@ public sealed class KeyValueMap
         return ((Leaf)node)[rank];
     }
 
-    private void ForgetCountsAbove(ReadOnlySpan<byte> key)
+    private void InvalidateCountsAbove(ReadOnlySpan<byte> key)
     {
         for (var node = root; isCounted && node is Branch branch; node = branch.Child(branch.ChildIndex(key)))
         {
-            branch.ForgetRecordCount();
+            branch.InvalidateRecordCount();
         }
     }
 
@@ -231,7 +231,7 @@ public sealed class KeyValueMap
         }
     }
 
-    private static Growth Insert(TreeNode node, KeyValueRecord record, bool onRightEdge)
+    private static NodeSplit Insert(TreeNode node, KeyValueRecord record, bool onRightEdge)
     {
         if (node is Leaf leaf)
         {
@@ -266,10 +266,10 @@ public sealed class KeyValueMap
             right.Insert(index - middle - 1, growth.Separator, growth.Right);
         }
 
-        return new Growth(separator, right);
+        return new NodeSplit(separator, right);
     }
 
-    private static Growth SplitLeaf(Leaf leaf, KeyValueRecord record)
+    private static NodeSplit SplitLeaf(Leaf leaf, KeyValueRecord record)
     {
         var position = leaf.Find(record.KeySpan, out _);
 
@@ -287,7 +287,7 @@ public sealed class KeyValueMap
             right.Insert(position - middle, record);
         }
 
-        return new Growth(Separator.Between(leaf[leaf.Count - 1], right[0]), right);
+        return new NodeSplit(Separator.Between(leaf[leaf.Count - 1], right[0]), right);
     }
 
     private static KeyValueRecord Remove(TreeNode node, ReadOnlySpan<byte> key)
@@ -320,5 +320,5 @@ public sealed class KeyValueMap
     /// <summary>
     /// The new right neighbour that results from splitting a node. The parent must insert it. Empty if the node was not split.
     /// </summary>
-    private readonly record struct Growth(KeyValueRecord Separator, TreeNode? Right);
+    private readonly record struct NodeSplit(KeyValueRecord Separator, TreeNode? Right);
 }

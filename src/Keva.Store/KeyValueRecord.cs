@@ -62,7 +62,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     /// </summary>
     public long KeptVersion => Version | LifetimeMarks;
 
-    public Lifetime Lifetime => IsLimited ? Lifetime.Read(LifetimeMarks, ValueSpan) : default;
+    public Lifetime Lifetime => HasLifetime ? Lifetime.Read(LifetimeMarks, ValueSpan) : default;
 
     public RecordView View
     {
@@ -92,7 +92,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     internal byte[] Memory => memory!;
 
     /// <summary>
-    /// Whether the state no longer contains the record. Only <see cref="RecordMemory"/>, which owns the record's memory, may use this flag.
+    /// Whether the state no longer contains the record. Only <see cref="RecordArena"/>, which owns the record's memory, may use this flag.
     /// </summary>
     internal bool IsReleased => (Flags & ReleasedFlag) != 0;
 
@@ -105,7 +105,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     internal bool IsKeyOnly => (Flags & KeyOnlyFlag) != 0;
 
     /// <summary>Whether the record has a <see cref="Lifetime"/> and so may be removed automatically.</summary>
-    internal bool IsLimited => (Flags & LifetimeFlags) != 0;
+    internal bool HasLifetime => (Flags & LifetimeFlags) != 0;
 
     private int Flags => memory![start];
 
@@ -140,7 +140,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
         Varint.Write(bytes, ref at, view.Key.Length);
         Append(bytes, ref at, view.Key);
         Varint.Write(bytes, ref at, view.ValueLength);
-        Append(bytes, ref at, view.Front);
+        Append(bytes, ref at, view.ValuePrefix);
         Append(bytes, ref at, view.Value);
         Varint.Write(bytes, ref at, view.ModRevision);
         Varint.Write(bytes, ref at, view.ModRevision - view.CreateRevision);
@@ -188,13 +188,13 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     }
 
     /// <summary>Whether both are the same record in memory, and not only equal records.</summary>
-    internal bool IsSamePlace(KeyValueRecord other) => ReferenceEquals(memory, other.memory) && start == other.start;
+    internal bool IsSameLocation(KeyValueRecord other) => ReferenceEquals(memory, other.memory) && start == other.start;
 
     /// <summary>Computes the content hash from the bytes, without trusting the stored one.</summary>
     internal UInt128 RecomputeContentHash() => RecordHash.Of(View);
 
     public bool Equals(KeyValueRecord other) =>
-        IsSamePlace(other)
+        IsSameLocation(other)
         || (!IsNone && !other.IsNone && LifetimeMarks == other.LifetimeMarks
             && memory.AsSpan(start + 1, Size - 1).SequenceEqual(other.memory.AsSpan(other.start + 1, other.Size - 1)));
 

@@ -21,41 +21,41 @@ public readonly record struct Lifetime(long EndsAt, UInt128 Session)
     /// <summary>The longest time to live, in milliseconds: a hundred years. Adding it to a time cannot overflow.</summary>
     public const long Longest = 100L * 365 * 24 * 60 * 60 * 1000;
 
-    internal const int LargestSize = EndSize + SessionSize;
+    internal const int MaxSize = ExpirySize + SessionSize;
     internal const int MarksShift = 56;
 
-    private const int EndSize = sizeof(long);
+    private const int ExpirySize = sizeof(long);
     private const int SessionSize = 16;
-    private const long MarkOfEnd = 1L << MarksShift;
-    private const long MarkOfSession = 2L << MarksShift;
+    private const long ExpiryMark = 1L << MarksShift;
+    private const long SessionMark = 2L << MarksShift;
 
     /// <summary><see cref="EndsAt"/> as a date; null for never.</summary>
     public DateTimeOffset? EndDate => EndsAt == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(EndsAt);
 
     /// <summary>The version without the lifetime flags in its highest byte.</summary>
-    internal static long VersionOf(long keptVersion) => keptVersion & (MarkOfEnd - 1);
+    internal static long VersionOf(long keptVersion) => keptVersion & (ExpiryMark - 1);
 
     /// <summary>How many bytes of lifetime precede the value; -1 if the flags in the version are invalid.</summary>
     internal static int SizeOf(long keptVersion) => (keptVersion >> MarksShift) switch
     {
         0 => 0,
-        1 => EndSize,
+        1 => ExpirySize,
         2 => SessionSize,
-        3 => EndSize + SessionSize,
+        3 => ExpirySize + SessionSize,
         _ => -1,
     };
 
     internal static Lifetime Read(long keptVersion, ReadOnlySpan<byte> keptValue)
     {
         var endsAt = 0L;
-        if ((keptVersion & MarkOfEnd) != 0)
+        if ((keptVersion & ExpiryMark) != 0)
         {
             endsAt = BinaryPrimitives.ReadInt64LittleEndian(keptValue);
-            keptValue = keptValue[EndSize..];
+            keptValue = keptValue[ExpirySize..];
         }
 
         return new Lifetime(
-            endsAt, (keptVersion & MarkOfSession) != 0 ? BinaryPrimitives.ReadUInt128LittleEndian(keptValue) : UInt128.Zero);
+            endsAt, (keptVersion & SessionMark) != 0 ? BinaryPrimitives.ReadUInt128LittleEndian(keptValue) : UInt128.Zero);
     }
 
     /// <summary>
@@ -68,14 +68,14 @@ public readonly record struct Lifetime(long EndsAt, UInt128 Session)
         if (EndsAt != 0)
         {
             BinaryPrimitives.WriteInt64LittleEndian(front, EndsAt);
-            version |= MarkOfEnd;
-            size = EndSize;
+            version |= ExpiryMark;
+            size = ExpirySize;
         }
 
         if (Session != UInt128.Zero)
         {
             BinaryPrimitives.WriteUInt128LittleEndian(front[size..], Session);
-            version |= MarkOfSession;
+            version |= SessionMark;
             size += SessionSize;
         }
 

@@ -11,29 +11,29 @@ internal sealed class LifetimeIndex
 {
     private const int SessionSize = 16;
 
-    private readonly ExpiryIndex byEnd = new();
+    private readonly ExpiryIndex byExpiry = new();
 
     // Each entry is the session, big endian, followed by the key of the record.
     private readonly KeyValueMap bySession = new();
-    private readonly Dictionary<UInt128, int> countOfSession = [];
+    private readonly Dictionary<UInt128, int> countBySession = [];
 
     /// <summary>When the next record expires, in milliseconds since 1970; null if no record has an expiry time.</summary>
-    public long? FirstEnd => byEnd.FirstDeadline;
+    public long? FirstExpiry => byExpiry.FirstDeadline;
 
-    public int CountOf(UInt128 session) => countOfSession.GetValueOrDefault(session);
+    public int CountOf(UInt128 session) => countBySession.GetValueOrDefault(session);
 
     public void Add(KeyValueRecord record)
     {
         var (endsAt, session) = record.Lifetime;
         if (endsAt != 0)
         {
-            byEnd.Put(endsAt, record);
+            byExpiry.Put(endsAt, record);
         }
 
         if (session != UInt128.Zero)
         {
             bySession.Put(BySession(session, record.KeySpan));
-            countOfSession[session] = CountOf(session) + 1;
+            countBySession[session] = CountOf(session) + 1;
         }
     }
 
@@ -42,7 +42,7 @@ internal sealed class LifetimeIndex
     {
         if (record.Lifetime.EndsAt is not 0 and var endsAt)
         {
-            byEnd.Put(endsAt, record);
+            byExpiry.Put(endsAt, record);
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class LifetimeIndex
         var (endsAt, session) = record.Lifetime;
         if (endsAt != 0)
         {
-            byEnd.Remove(endsAt, record);
+            byExpiry.Remove(endsAt, record);
         }
 
         if (session != UInt128.Zero)
@@ -60,27 +60,27 @@ internal sealed class LifetimeIndex
             var left = CountOf(session) - 1;
             if (left == 0)
             {
-                countOfSession.Remove(session);
+                countBySession.Remove(session);
             }
             else
             {
-                countOfSession[session] = left;
+                countBySession[session] = left;
             }
         }
     }
 
     /// <summary>
-    /// Returns up to <paramref name="most"/> keys that have expired by the given time. The key that expired first comes first.
+    /// Returns up to <paramref name="limit"/> keys that have expired by the given time. The key that expired first comes first.
     /// </summary>
     /// <param name="layout">Keys that this layout has closed are left out.</param>
-    public List<ReadOnlyMemory<byte>> DueAt(long time, int most, Layout? layout = null) =>
-        [.. byEnd.DueAt(time).Where(record => layout?.IsClosed(record.KeySpan) != true).Take(most).Select(record => record.Key)];
+    public List<ReadOnlyMemory<byte>> ExpiredAt(long time, int limit, Layout? layout = null) =>
+        [.. byExpiry.ExpiredAt(time).Where(record => layout?.IsClosed(record.KeySpan) != true).Take(limit).Select(record => record.Key)];
 
     /// <summary>The keys of all sessions, including their places in lock queues.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> OfSessions() => bySession.All().Select(entry => entry.Key[SessionSize..]);
+    public IEnumerable<ReadOnlyMemory<byte>> AllSessionKeys() => bySession.All().Select(entry => entry.Key[SessionSize..]);
 
     /// <summary>The keys that belong to the session and begin with the prefix.</summary>
-    public List<ReadOnlyMemory<byte>> Of(UInt128 session, ReadOnlySpan<byte> prefix = default)
+    public List<ReadOnlyMemory<byte>> KeysOf(UInt128 session, ReadOnlySpan<byte> prefix = default)
     {
         var found = new List<ReadOnlyMemory<byte>>();
         var beginning = BySession(session, prefix).KeySpan;

@@ -19,7 +19,7 @@ internal static class RecordCharge
             return 0;
         }
 
-        return !record.IsLimited
+        return !record.HasLifetime
             ? PerKey + record.ContentSize
             : Of(record.Key.Length, record.Value.Length, record.Lifetime.EndsAt != 0, record.Lifetime.Session != UInt128.Zero);
     }

@@ -33,7 +33,7 @@ internal static class RecordHash
         var sha = hasher ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var length = HeaderSize;
         Append(sha, input, ref length, record.Key);
-        Append(sha, input, ref length, record.Front);
+        Append(sha, input, ref length, record.ValuePrefix);
         Append(sha, input, ref length, record.Value);
         sha.AppendData(input[..length]);
         sha.GetHashAndReset(input);

@@ -7,7 +7,7 @@ namespace Keva.Store;
 /// Holds the records of a state and the data derived from them, and tracks which records are not in the checkpoint yet. This class deals
 /// with keys and records, and knows nothing about commands.
 /// </summary>
-internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, DerivedState derived, long appliedIndex)
+internal sealed class RecordTable(KeyValueMap records, RecordArena memory, DerivedState derived, long appliedIndex)
 {
     // Up to this many keys, listing the deleted keys costs the checkpoint less than deleting a range.
     private const int MaxListedKeys = 256;
@@ -32,21 +32,21 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         var slot = records.Locate(key);
         var previous = slot.Record;
         var (created, version) = slot.Found ? (previous.CreateRevision, previous.Version + 1) : (revision, 1);
-        Span<byte> front = stackalloc byte[Lifetime.LargestSize];
+        Span<byte> front = stackalloc byte[Lifetime.MaxSize];
         var keptVersion = lifetime.Write(ref front, version);
-        record = memory.Add(new RecordView(key, value, created, revision, keptVersion) { Front = front });
+        record = memory.Add(new RecordView(key, value, created, revision, keptVersion) { ValuePrefix = front });
         Replace(slot, previous, record);
         Changes.Add(KeyChangeKind.Set, revision, record, previous);
         return slot.Found;
     }
 
     /// <summary>Changes the time at which a record expires. Its value and its revisions do not change.</summary>
-    public void Prolong(KeyValueRecord old, long endsAt)
+    public void SetExpiry(KeyValueRecord old, long endsAt)
     {
-        Span<byte> front = stackalloc byte[Lifetime.LargestSize];
+        Span<byte> front = stackalloc byte[Lifetime.MaxSize];
         var keptVersion = (old.Lifetime with { EndsAt = endsAt }).Write(ref front, old.Version);
         var record = memory.Add(
-            new RecordView(old.KeySpan, old.Value.Span, old.CreateRevision, old.ModRevision, keptVersion) { Front = front });
+            new RecordView(old.KeySpan, old.Value.Span, old.CreateRevision, old.ModRevision, keptVersion) { ValuePrefix = front });
 
         // The caller may have found the old record before RecordMemory compacted its segments. The record may have moved since, so locate
         // it again.
@@ -72,7 +72,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         Changes.Add(kind, revision, removed, removed);
         if (SystemKeys.IsSession(removed.KeySpan, out var session))
         {
-            foreach (var owned in derived.Lifetimes.Of(session))
+            foreach (var owned in derived.Lifetimes.KeysOf(session))
             {
                 Remove(owned.Span, KeyChangeKind.Ended, revision);
             }
@@ -101,7 +101,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
     {
         if (!SystemKeys.Contains(prefix.Span))
         {
-            return RemoveAll(KeyInterval.OfPrefix(prefix), revision);
+            return RemoveAll(KeyInterval.ForPrefix(prefix), revision);
         }
 
         // Removing one of the store's own records can remove others with it.
@@ -126,7 +126,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
         }
 
         var mayBeRange = MayDeleteRanges && count > 0;
-        var isSummary = mayBeRange && !Changes.HasRoomFor(changeBytes);
+        var isSummary = mayBeRange && !Changes.HasCapacityFor(changeBytes);
         if (isSummary || (mayBeRange && count > MaxListedKeys))
         {
             RemoveRange(keys, count, revision, isSummary);
@@ -146,7 +146,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordMemory memory, Deri
 
     /// <summary>The records that belong to the session, in the order of their keys.</summary>
     public IEnumerable<KeyValueRecord> RecordsOf(UInt128 session) =>
-        derived.Lifetimes.Of(session).Select(key => records.Locate(key.Span).Record);
+        derived.Lifetimes.KeysOf(session).Select(key => records.Locate(key.Span).Record);
 
     private void RemoveRange(KeyInterval keys, int count, long revision, bool isSummary)
     {

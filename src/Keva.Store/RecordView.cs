@@ -29,9 +29,9 @@ public readonly ref struct RecordView
     public long Version { get; }
 
     /// <summary>The first bytes of the stored value, if they are stored separately and are not part of <see cref="Value"/>.</summary>
-    internal ReadOnlySpan<byte> Front { get; init; }
+    internal ReadOnlySpan<byte> ValuePrefix { get; init; }
 
-    internal int ValueLength => checked(Front.Length + Value.Length);
+    internal int ValueLength => checked(ValuePrefix.Length + Value.Length);
 
     /// <summary>
     /// Whether a state machine could have produced this record. Check this property for every record that comes from outside.

@@ -32,14 +32,14 @@ internal static class Sessions
 
         foreach (var session in sessions)
         {
-            table.Prolong(session, time + TimeToLiveOf(session));
+            table.SetExpiry(session, time + TimeToLiveOf(session));
         }
 
-        NoteTerm(table, term, revision);
+        SaveTerm(table, term, revision);
     }
 
     /// <summary>Stores the term, to show that the expiry times of all sessions come from the clock of this term's leader.</summary>
-    public static void NoteTerm(RecordTable table, long term, long revision)
+    public static void SaveTerm(RecordTable table, long term, long revision)
     {
         Span<byte> value = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(value, term);

@@ -18,7 +18,7 @@ public sealed class StateMachine
 
     /// <summary>The empty state, before the first entry.</summary>
     public StateMachine()
-        : this(new RecordTable(new KeyValueMap(), new RecordMemory(), new DerivedState(), appliedIndex: 0), default)
+        : this(new RecordTable(new KeyValueMap(), new RecordArena(), new DerivedState(), appliedIndex: 0), default)
     {
     }
 
@@ -27,7 +27,7 @@ public sealed class StateMachine
     /// </summary>
     public StateMachine(SpaceStart start)
         : this(
-            new RecordTable(new KeyValueMap(), new RecordMemory(), new DerivedState(), start.Index),
+            new RecordTable(new KeyValueMap(), new RecordArena(), new DerivedState(), start.Index),
             new StoreMetadata(start.Index, start.Term, start.Revision, RecordCount: 0, default(StateHash).At(start.Revision)))
     {
     }
@@ -70,13 +70,13 @@ public sealed class StateMachine
     public int SessionCount => table.Derived.SessionCount;
 
     /// <summary>How many results the store keeps for transactions with an idempotency key (<see cref="KeptAnswers"/>).</summary>
-    public int AnswerCount => table.Derived.AnswerCount;
+    public int AnswerCount => table.Derived.IdempotencyCount;
 
     /// <summary>
     /// When the next record expires, in milliseconds since 1970; null if none does. An <see cref="EndDueCommand"/> has no effect before
     /// that time.
     /// </summary>
-    public long? FirstEnd => table.Derived.Lifetimes.FirstEnd;
+    public long? FirstEnd => table.Derived.Lifetimes.FirstExpiry;
 
     /// <summary>
     /// The spaces, which are key prefixes that have a Raft group of their own. Only the main Raft group (group 0) has this table.
@@ -161,7 +161,7 @@ public sealed class StateMachine
                 var revision = checked(Revision + 1);
                 var existed = table.Set(set.Key.Span, set.Value.Span, default, revision, out _);
                 Revision = revision;
-                NoteApplied(index, term);
+                SetApplied(index, term);
                 return new ApplyResult(envelope.Origin, CommandKind.Set, Revision, existed, Previous: default);
             case CommandKind.Delete when CommandCodec.TryReadDelete(envelope.Body, out var delete):
                 if (!Spaces.Serves(delete.Key.Span))
@@ -171,7 +171,7 @@ public sealed class StateMachine
 
                 var removed = table.Remove(delete.Key.Span, KeyChangeKind.Deleted, checked(Revision + 1));
                 Revision = removed.IsNone ? Revision : Revision + 1;
-                NoteApplied(index, term);
+                SetApplied(index, term);
                 return new ApplyResult(
                     envelope.Origin,
                     CommandKind.Delete,
@@ -185,10 +185,10 @@ public sealed class StateMachine
                 }
 
                 var before = envelope.Kind >= CommandKind.SpaceTransaction
-                    ? Math.Max(Revision, TransactionRun.RevisionBefore(transaction))
+                    ? Math.Max(Revision, TransactionExecutor.RevisionBefore(transaction))
                     : Revision;
                 var result = Execute(transaction, index, term, checked(before + 1), out var revisionAfter);
-                NoteApplied(index, term);
+                SetApplied(index, term);
                 return new ApplyResult(envelope.Origin, envelope.Kind, revisionAfter, Existed: false, Previous: default)
                 {
                     Transaction = result,
@@ -198,15 +198,15 @@ public sealed class StateMachine
                 return ApplyRanges(envelope.Origin, ranges, time, index, term);
             case CommandKind.EndDue when CommandCodec.TryReadEndDue(envelope.Body, out var due):
                 Sessions.BeginTerm(table, due.Time, term, Revision);
-                Revision += DueRecords.End(table, due.Time, term, checked(Revision + 1)) ? 1 : 0;
-                NoteApplied(index, term);
+                Revision += ExpiredRecords.Remove(table, due.Time, term, checked(Revision + 1)) ? 1 : 0;
+                SetApplied(index, term);
                 return new ApplyResult(envelope.Origin, CommandKind.EndDue, Revision, Existed: false, Previous: default)
                 {
                     Time = due.Time,
                 };
             case CommandKinds.Advance when CommandCodec.ReadAdvance(payload) is { } advance:
                 Revision = Math.Max(Revision, advance.Revision);
-                NoteApplied(index, term);
+                SetApplied(index, term);
                 return new ApplyResult(envelope.Origin, envelope.Kind, Revision, Existed: false, Previous: default);
             default:
                 FailUnreadable(index);
@@ -219,7 +219,7 @@ public sealed class StateMachine
     public void ApplyEmpty(long index, long term)
     {
         CheckNext(index, term);
-        NoteApplied(index, term);
+        SetApplied(index, term);
     }
 
     /// <summary>Describes the present state as the metadata of a checkpoint.</summary>
@@ -230,7 +230,7 @@ public sealed class StateMachine
     /// the applied index that the checkpoint stores. The call takes the same short time however many changes there are. A caller may take
     /// the next delta before the previous one is written.
     /// </summary>
-    public CheckpointDelta TakeDelta() => table.Dirty.Take(Describe());
+    public CheckpointDelta TakeDelta() => table.Dirty.TakeDelta(Describe());
 
     /// <summary>
     /// Takes back a delta that the checkpoint did not store, or may not have stored. The next delta contains its changes again. All deltas
@@ -243,7 +243,7 @@ public sealed class StateMachine
             throw new ArgumentException("The delta was taken from another state machine.", nameof(delta));
         }
 
-        table.Dirty.Return(delta, table.Records);
+        table.Dirty.ReturnDelta(delta, table.Records);
     }
 
     /// <summary>
@@ -288,7 +288,7 @@ public sealed class StateMachine
     internal void Discard()
     {
         table.Derived.DiscardIndexes();
-        table = new RecordTable(new KeyValueMap(), new RecordMemory(), table.Derived, AppliedIndex);
+        table = new RecordTable(new KeyValueMap(), new RecordArena(), table.Derived, AppliedIndex);
     }
 
     /// <summary>From now on, each change comes with a copy of the record that it replaces (<see cref="KeyChange.Previous"/>).</summary>
@@ -296,14 +296,14 @@ public sealed class StateMachine
 
     /// <summary>Answers a transaction that only reads.</summary>
     internal RangeResult Read(RangeTransaction transaction, ChangesSince history) =>
-        new RangeTransactionRun(table, transaction, Revision, history).Evaluate();
+        new RangeExecutor(table, transaction, Revision, history).Evaluate();
 
     /// <inheritdoc cref="RecordOverlay.Before"/>
     internal RecordOverlay? Before(KeyInterval keys, IReadOnlyList<KeyChange> changes) =>
         RecordOverlay.Before(table.Records, keys, changes);
 
-    /// <summary>How many records an <see cref="EndDueCommand"/> with this time would find, but at most <paramref name="most"/>.</summary>
-    internal int CountDueAt(long time, int most) => table.Derived.Lifetimes.DueAt(time, most, Spaces.StoredLayout).Count;
+    /// <summary>How many records an <see cref="EndDueCommand"/> with this time would find, but at most <paramref name="limit"/>.</summary>
+    internal int CountExpiredAt(long time, int limit) => table.Derived.Lifetimes.ExpiredAt(time, limit, Spaces.StoredLayout).Count;
 
     /// <inheritdoc cref="DirtyRecords.EstimateRuns"/>
     internal long EstimateDirtyRuns() => table.Dirty.EstimateRuns(table.Records);
@@ -313,8 +313,8 @@ public sealed class StateMachine
     /// <inheritdoc cref="KeyValueMap.SampleOf"/>
     internal IEnumerable<KeyValueRecord> SampleOf(KeyInterval keys, int size) => table.Records.SampleOf(keys, size);
 
-    /// <inheritdoc cref="LifetimeIndex.OfSessions"/>
-    internal IEnumerable<ReadOnlyMemory<byte>> KeysOfSessions() => table.Derived.Lifetimes.OfSessions();
+    /// <inheritdoc cref="LifetimeIndex.AllSessionKeys"/>
+    internal IEnumerable<ReadOnlyMemory<byte>> KeysOfSessions() => table.Derived.Lifetimes.AllSessionKeys();
 
     /// <summary>
     /// Only for a state from which a new group begins: gives the state this layout, and removes the keys that the group does not own.
@@ -323,12 +323,12 @@ public sealed class StateMachine
     {
         table.Changes.Begin(null);
         Revision++;
-        new LayoutRun(table, default).RemoveForeignKeys(KeyInterval.UserKeys, group, layout);
+        new LayoutExecutor(table, default).RemoveForeignKeys(KeyInterval.UserKeys, group, layout);
         table.Set(SystemKeys.Layout.Span, LayoutCodec.Encode(group, layout), default, Revision, out _);
     }
 
     /// <summary>Only for a state from which a new group begins: keeps all keys, and closes them until the group adopts a layout.</summary>
-    internal void Doubt(string group, Layout layout)
+    internal void MarkInDoubt(string group, Layout layout)
     {
         table.Changes.Begin(null);
         Revision++;
@@ -338,10 +338,10 @@ public sealed class StateMachine
     private ApplyResult ApplyRanges(ProposalOrigin origin, RangeTransaction transaction, long time, long index, long term)
     {
         Sessions.BeginTerm(table, time, term, Revision);
-        var run = new RangeTransactionRun(table, transaction, Revision);
+        var run = new RangeExecutor(table, transaction, Revision);
         var result = run.Evaluate();
         Revision += run.Commit() ? 1 : 0;
-        NoteApplied(index, term);
+        SetApplied(index, term);
         return new ApplyResult(origin, transaction.Kind, Revision, Existed: false, Previous: default)
         {
             Transaction = new TransactionResult(result.Succeeded, [], 0) { Ranges = result },
@@ -352,7 +352,7 @@ public sealed class StateMachine
     /// <summary>Refuses a change of a key that another Raft group holds.</summary>
     private ApplyResult RefuseElsewhere(in CommandEnvelope envelope, long index, long term)
     {
-        NoteApplied(index, term);
+        SetApplied(index, term);
         return new ApplyResult(envelope.Origin, envelope.Kind, Revision, Existed: false, Previous: default) { IsElsewhere = true };
     }
 
@@ -365,14 +365,14 @@ public sealed class StateMachine
             return before;
         }
 
-        var result = new TransactionRun(table, transaction, index, term, next).Execute();
+        var result = new TransactionExecutor(table, transaction, index, term, next).Execute();
         revisionAfter = result.HasChanged ? next : Revision;
         if (isRepeatable && result.Refusal is TransactionRefusal.None or TransactionRefusal.NotTogether)
         {
             // The result that is kept for retries is stored as a record, and a record's revision must be between 1 and the store's
             // revision. So the store's revision must be at least 1.
             Revision = Math.Max(1, revisionAfter);
-            KeptAnswers.Keep(table, transaction, result, term, revisionAfter, Revision);
+            KeptAnswers.Save(table, transaction, result, term, revisionAfter, Revision);
             return result;
         }
 
@@ -389,7 +389,7 @@ public sealed class StateMachine
         }
     }
 
-    private void NoteApplied(long index, long term)
+    private void SetApplied(long index, long term)
     {
         AppliedIndex = index;
         AppliedTerm = term;

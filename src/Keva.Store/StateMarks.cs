@@ -1,10 +1,10 @@
 namespace Keva.Store;
 
 /// <summary>
-/// The hashes of the state at the last <see cref="Kept"/> indexes that are multiples of <see cref="Interval"/>.
+/// The hashes of the state at the last <see cref="Capacity"/> indexes that are multiples of <see cref="Interval"/>.
 /// Replicas apply entries at different speeds, so they cannot compare their present states. Instead, all replicas record their hash (a
-/// mark) at the same indexes. Two replicas have a mark in common if their applied indexes are at most (<see cref="Kept"/> - 1) intervals
-/// apart.
+/// mark) at the same indexes. Two replicas have a mark in common if their applied indexes are at most (<see cref="Capacity"/> - 1)
+/// intervals apart.
 /// </summary>
 internal sealed class StateMarks
 {
@@ -14,9 +14,9 @@ internal sealed class StateMarks
     /// </summary>
     public const int Interval = 1024;
 
-    public const int Kept = 16;
+    public const int Capacity = 16;
 
-    private readonly StateMark[] ring = new StateMark[Kept];
+    private readonly StateMark[] ring = new StateMark[Capacity];
     private int count;
 
     public static bool IsDue(long index) => index % Interval == 0;
@@ -26,28 +26,28 @@ internal sealed class StateMarks
     {
         get
         {
-            var marks = new StateMark[Math.Min(count, Kept)];
+            var marks = new StateMark[Math.Min(count, Capacity)];
             for (var i = 0; i < marks.Length; i++)
             {
-                marks[i] = ring[(count - marks.Length + i) % Kept];
+                marks[i] = ring[(count - marks.Length + i) % Capacity];
             }
 
             return marks;
         }
     }
 
-    public StateMark? Latest => count == 0 ? null : ring[(count - 1) % Kept];
+    public StateMark? Latest => count == 0 ? null : ring[(count - 1) % Capacity];
 
     public void Add(StateMark mark)
     {
-        ring[count % Kept] = mark;
+        ring[count % Capacity] = mark;
         // The count never overflows: it is reduced by the size of the ring, which keeps the position in the ring the same.
-        count = count + 1 == 2 * Kept ? Kept : count + 1;
+        count = count + 1 == 2 * Capacity ? Capacity : count + 1;
     }
 
     public bool TryGet(long index, out StateMark mark)
     {
-        for (var i = 0; i < Math.Min(count, Kept); i++)
+        for (var i = 0; i < Math.Min(count, Capacity); i++)
         {
             if (ring[i].Index == index)
             {

@@ -11,7 +11,7 @@ new Thread(() =>
 {
     while (Console.In.ReadLine() is { } order)
     {
-        KevaOutside.Obey(order);
+        ExternalKevaMode.Execute(order);
     }
 
     Environment.Exit(1);
@@ -23,7 +23,7 @@ var builder = Host.CreateApplicationBuilder();
 if (Environment.GetEnvironmentVariable("KEVA_OUTSIDE") is not null)
 {
     builder.Services.AddAkka(
-        "app", akka => KevaOutside.Configure(akka, given["--keva-address"].Single(), given["--join"].Single().Split(',')));
+        "app", akka => ExternalKevaMode.Configure(akka, given["--keva-address"].Single(), given["--join"].Single().Split(',')));
     await builder.Build().RunAsync();
     return;
 }
@@ -39,11 +39,11 @@ var options = new StartOptions
 builder.Services.AddAkka("app", akka => akka
     .WithKeva(options)
     .WithClustering(new ClusterOptions { Roles = ["worker"], SeedNodes = ["akka.tcp://app@127.0.0.1:9"] })
-    .WithSingleton<OnlyOne>("only-one", (_, _, resolver) => resolver.Props<OnlyOne>())
+    .WithSingleton<WriterSingleton>("only-one", (_, _, resolver) => resolver.Props<WriterSingleton>())
     .WithActors((system, _) =>
     {
         system.ActorOf(Props.Create<MemberList>(), "members");
-        system.ActorOf(Props.Create<Parcels>(), "parcels");
+        system.ActorOf(Props.Create<LargeMessageSender>(), "parcels");
     }));
 builder.Services.AddKeva(options);
 await builder.Build().RunAsync();

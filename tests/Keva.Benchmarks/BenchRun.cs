@@ -47,7 +47,7 @@ internal static class BenchRun
             Console.WriteLine(line);
         }
 
-        var budgets = Judge(context);
+        var budgets = EvaluateBudgets(context);
         if (budgets.Length > 0)
         {
             Console.WriteLine();
@@ -69,11 +69,11 @@ internal static class BenchRun
     /// A run against etcd or a commit must keep the budgets. A whole run must keep all of them, and another one those for
     /// which it has figures.
     /// </summary>
-    private static BudgetResult[] Judge(BenchContext context)
+    private static BudgetResult[] EvaluateBudgets(BenchContext context)
     {
         var options = context.Options;
         return options.IsAgainstEtcd || options.Release is not null
-            ? [.. Budgets.Judge(context.Figures, options.Release?.SystemName, options.IsAgainstEtcd)
+            ? [.. Budgets.Evaluate(context.Figures, options.Release?.SystemName, options.IsAgainstEtcd)
                 .Where(result => options.Only.Length == 0 || result.Verdict != Verdict.NotMeasured)]
             : [];
     }

@@ -14,7 +14,7 @@ internal sealed record ProgramOutput(int ExitCode, string Output, string Errors)
 
     /// <summary>Returns what the program wrote to its standard output.</summary>
     /// <exception cref="BenchmarkException">The program failed.</exception>
-    public static async Task<string> OfAsync(string program, IEnumerable<string> arguments, CancellationToken cancellation)
+    public static async Task<string> CaptureAsync(string program, IEnumerable<string> arguments, CancellationToken cancellation)
     {
         var result = await RunAsync(program, arguments, cancellation);
         return result.ExitCode == 0

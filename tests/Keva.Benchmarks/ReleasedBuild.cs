@@ -18,7 +18,7 @@ internal static class ReleasedBuild
     /// <param name="commit">Anything that git accepts as a commit.</param>
     /// <param name="repository">A directory in the repository that contains the commit.</param>
     /// <exception cref="BenchmarkException">There is no git, there is no such commit, or the commit cannot be built.</exception>
-    public static async Task<KevaBuild> OfAsync(string commit, string repository, CancellationToken cancellation)
+    public static async Task<KevaBuild> ForCommitAsync(string commit, string repository, CancellationToken cancellation)
     {
         var root = await RootOfAsync(repository, commit, cancellation);
         var found = await ProgramOutput.RunAsync(
@@ -72,7 +72,7 @@ internal static class ReleasedBuild
         try
         {
             var archive = Path.Combine(sources, "sources.tar");
-            await ProgramOutput.OfAsync("git", ["-C", root, "archive", "--format=tar", $"--output={archive}", hash], cancellation);
+            await ProgramOutput.CaptureAsync("git", ["-C", root, "archive", "--format=tar", $"--output={archive}", hash], cancellation);
             await TarFile.ExtractToDirectoryAsync(archive, sources, overwriteFiles: false, cancellation);
             if (!File.Exists(Path.Combine(sources, Project)))
             {
@@ -84,7 +84,7 @@ internal static class ReleasedBuild
             // Ignore warnings, because a later SDK may report new ones. Leave no process of the build running, because
             // it would disturb the measurement. Tests measure nothing meanwhile, so they share the warm compiler of scripts/test.
             var servers = Environment.GetEnvironmentVariable("KEVA_SHARE_COMPILER") is "1" ? "-nodeReuse:false" : "--disable-build-servers";
-            await ProgramOutput.OfAsync(
+            await ProgramOutput.CaptureAsync(
                 "dotnet",
                 [
                     "publish", Path.Combine(sources, Project), "-c", "Release", "-p:AheadOfTime=true",

@@ -12,7 +12,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task A_majority_forms_the_actor_cluster_again_and_moved_or_wiped_nodes_rejoin()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         output.WriteLine($"formed after {await cluster.Nodes.WaitForActorClusterAsync()}");
         await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
 
@@ -43,7 +43,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task All_members_learn_of_a_new_member_despite_a_broken_link_between_them()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, canBeCut: true);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, canBeCut: true);
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         var (first, second, third) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
@@ -71,7 +71,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     public async Task The_actor_cluster_recovers_from_consecutive_restarts_under_load()
     {
         const int Restarts = 6;
-        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ElectionTimeouts.Quick);
         for (var i = 0; i < Restarts; i++)
         {
             var node = scenario.Cluster.Nodes[i % scenario.Cluster.Nodes.Length];
@@ -81,6 +81,6 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
         }
 
         await scenario.Cluster.Nodes.WaitForActorClusterAsync();
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
     }
 }

@@ -14,73 +14,73 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
     private const int Writes = 30;
 
     private static readonly TimeSpan AdviceIsTrue = TimeLimit.OfSeconds(20);
-    private static readonly TimeSpan LongestGap = TimeLimit.OfSeconds(5);
+    private static readonly TimeSpan MaxGap = TimeLimit.OfSeconds(5);
 
     [Fact]
-    public Task Advice_is_true_while_a_process_hangs() => FollowAsync(new Trouble(
-        Begin: static troubled => troubled.Victim.Pause(),
-        End: static troubled => troubled.Victim.KillAsync(),
-        ToDo: "start host1 again with its directory, and kill a process that hangs first")
+    public Task Advice_is_true_while_a_process_hangs() => FollowAsync(new Fault(
+        Begin: static faulty => faulty.Victim.Pause(),
+        End: static faulty => faulty.Victim.KillAsync(),
+        Remedy: "start host1 again with its directory, and kill a process that hangs first")
     {
         IsHeard = false,
         Answers = false,
     });
 
     [FactIfMayMount(canStall: true)]
-    public Task Advice_is_true_while_a_disk_is_full() => FollowAsync(new Trouble(
-        Begin: static troubled => troubled.Disk.Fill(),
-        End: static troubled => Task.Run(troubled.Disk.MakeSpace),
-        ToDo: "free space on the disk of host1")
+    public Task Advice_is_true_while_a_disk_is_full() => FollowAsync(new Fault(
+        Begin: static faulty => faulty.Disk.Fill(),
+        End: static faulty => Task.Run(faulty.Disk.MakeSpace),
+        Remedy: "free space on the disk of host1")
     {
         Warning = "disk_full",
     });
 
     [FactIfMayMount(canStall: true)]
-    public Task Advice_is_true_while_a_disk_stalls() => FollowAsync(new Trouble(
-        Begin: static troubled => troubled.Disk.Stall(),
-        End: static troubled => Task.Run(troubled.Disk.GoOn),
-        ToDo: "look at the disk of host1: it does not finish its writes")
+    public Task Advice_is_true_while_a_disk_stalls() => FollowAsync(new Fault(
+        Begin: static faulty => faulty.Disk.Stall(),
+        End: static faulty => Task.Run(faulty.Disk.Resume),
+        Remedy: "look at the disk of host1: it does not finish its writes")
     {
         Warning = "slow_disk",
     });
 
     [Fact]
-    public Task Advice_is_true_while_a_node_is_cut_off() => FollowAsync(new Trouble(
-        Begin: static troubled => troubled.Cluster.Network.Isolate(troubled.Victim),
-        End: static troubled => Task.Run(troubled.Cluster.Network.Heal),
-        ToDo: "start host1 again with its directory, and kill a process that hangs first; "
+    public Task Advice_is_true_while_a_node_is_cut_off() => FollowAsync(new Fault(
+        Begin: static faulty => faulty.Cluster.Network.Isolate(faulty.Victim),
+        End: static faulty => Task.Run(faulty.Cluster.Network.Heal),
+        Remedy: "start host1 again with its directory, and kill a process that hangs first; "
             + "if it answers on its own machine, look at the network instead")
     {
         IsHeard = false,
-        StatusToDo = "host1 runs, but the leader gets no answer: look at the network between the nodes",
+        StatusRemedy = "host1 runs, but the leader gets no answer: look at the network between the nodes",
         Warning = "no_leader",
     });
 
     [FactIfProgram(ProcessClock.Program)]
-    public Task Advice_is_true_while_a_clock_is_off() => FollowAsync(new Trouble(
-        Begin: static troubled => troubled.Clock.Set(TimeSpan.FromHours(-1)),
-        End: static troubled => Task.Run(() => troubled.Clock.Set(TimeSpan.Zero)),
-        ToDo: "safe: stopping any ")
+    public Task Advice_is_true_while_a_clock_is_off() => FollowAsync(new Fault(
+        Begin: static faulty => faulty.Clock.Set(TimeSpan.FromHours(-1)),
+        End: static faulty => Task.Run(() => faulty.Clock.Set(TimeSpan.Zero)),
+        Remedy: "safe: stopping any ")
     {
         IsHarmless = true,
         Warning = "clock_off",
     });
 
-    private Task FollowAsync(Trouble trouble) => Task.WhenAll(clusters.All.Select(troubled => FollowAsync(troubled, trouble)));
+    private Task FollowAsync(Fault fault) => Task.WhenAll(clusters.All.Select(faulty => FollowAsync(faulty, fault)));
 
-    private async Task FollowAsync(TroubledCluster troubled, Trouble trouble)
+    private async Task FollowAsync(FaultyCluster faulty, Fault fault)
     {
-        var (cluster, victim) = (troubled.Cluster, troubled.Victim);
+        var (cluster, victim) = (faulty.Cluster, faulty.Victim);
         var spare = (cluster.Nodes.Length - 1) / 2;
         await Eventually.BecomesTrueAsync(async () => (await victim.AdviceAsync()).Survives == spare, "all is well");
 
         // The fault hits a follower in the three-node cluster, and the leader in the five-node cluster.
-        await cluster.LetLeadAsync(cluster.Nodes.Length == 3 ? cluster.Nodes[1] : victim);
+        await cluster.MakeLeaderAsync(cluster.Nodes.Length == 3 ? cluster.Nodes[1] : victim);
         await using var load = new WriteLoad("advice", cluster.AllBut(victim), writers: 2);
-        trouble.Begin(troubled);
+        fault.Begin(faulty);
         var began = Stopwatch.GetTimestamp();
         var advice = await Eventually.ResultOfAsync(
-            () => TrueAdviceAsync(troubled, trouble), "all advice is true", AdviceIsTrue, Eventually.BetweenPrograms);
+            () => TrueAdviceAsync(faulty, fault), "all advice is true", AdviceIsTrue, Eventually.ProgramPollInterval);
         output.WriteLine($"{cluster.Nodes.Length} nodes, true after {Stopwatch.GetElapsedTime(began).TotalSeconds:f1} s: {advice}");
 
         // Among the nodes that may be stopped, prefer the leader: it is the worst case.
@@ -93,7 +93,7 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
         var moment = Stopwatch.GetTimestamp();
         Array.ForEach(stopped, static node => node.Process.Send(UnixSignal.Terminate));
         await load.WaitForMoreAsync(Writes);
-        await trouble.End(troubled);
+        await fault.End(faulty);
         await Task.WhenAll(stopped.Select(static node => node.Process.WaitForEndAsync()));
         foreach (var node in cluster.Nodes.Where(static node => !node.IsRunning))
         {
@@ -102,54 +102,56 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
 
         await cluster.WaitUntilReadyAsync();
         await load.WaitForMoreAsync(Writes);
-        Assert.InRange(load.LongestGapSince(moment), TimeSpan.Zero, LongestGap);
+        Assert.InRange(load.LongestGapSince(moment), TimeSpan.Zero, MaxGap);
     }
 
     /// <summary>Returns the advice if all sources give the correct one. Otherwise throws an exception that names the mismatch.</summary>
-    private static async Task<ToldAdvice?> TrueAdviceAsync(TroubledCluster troubled, Trouble trouble)
+    private static async Task<ReportedAdvice?> TrueAdviceAsync(FaultyCluster faulty, Fault fault)
     {
-        var (cluster, victim) = (troubled.Cluster, troubled.Victim);
+        var (cluster, victim) = (faulty.Cluster, faulty.Victim);
         var others = cluster.AllBut(victim);
-        var survives = ((cluster.Nodes.Length - 1) / 2) - (trouble.IsHarmless ? 0 : 1);
+        var survives = ((cluster.Nodes.Length - 1) / 2) - (fault.IsHarmless ? 0 : 1);
         var mayStop = survives == 0 ? [victim.Name] : cluster.Nodes.Select(node => node.Name).ToArray();
-        ToldAdvice? first = null;
-        foreach (var node in trouble.IsHeard ? cluster.Nodes : others)
+        ReportedAdvice? first = null;
+        foreach (var node in fault.IsHeard ? cluster.Nodes : others)
         {
-            var told = await node.AdviceAsync();
-            Expect(node, told, trouble.ToDo);
-            Say(first is null || told.ToString() == first.ToString(), $"{node.Name} says '{told}', and {cluster.Nodes[^1].Name} '{first}'");
-            Say(
-                (node == victim && !trouble.IsHarmless) != await node.Client.IsReadyAsync(),
+            var reported = await node.AdviceAsync();
+            Expect(node, reported, fault.Remedy);
+            Require(
+                first is null || reported.ToString() == first.ToString(),
+                $"{node.Name} says '{reported}', and {cluster.Nodes[^1].Name} '{first}'");
+            Require(
+                (node == victim && !fault.IsHarmless) != await node.Client.IsReadyAsync(),
                 $"{node.Name} says the wrong thing about whether it is ready");
-            first ??= told;
+            first ??= reported;
         }
 
-        if (trouble.Warning is { } warning)
+        if (fault.Warning is { } warning)
         {
-            Say((await victim.WarningsAsync()).ContainsKey(warning), $"{victim.Name} does not warn of {warning}");
+            Require((await victim.WarningsAsync()).ContainsKey(warning), $"{victim.Name} does not warn of {warning}");
         }
 
-        if (trouble is { IsHeard: false, Answers: true })
+        if (fault is { IsHeard: false, Answers: true })
         {
-            var told = ToldAdvice.Of(await victim.HealthAsync());
-            Say(told is { Survives: 0, MayStop: [] }, $"{victim.Name} hears nobody, and says '{told}'");
+            var reported = ReportedAdvice.Of(await victim.HealthAsync());
+            Require(reported is { Survives: 0, MayStop: [] }, $"{victim.Name} hears nobody, and says '{reported}'");
         }
 
         // The status command asks all nodes, so it can start at any node that answers.
-        var asked = trouble.Answers ? victim : others[0];
+        var asked = fault.Answers ? victim : others[0];
         var (status, mayGoOn) = await asked.StatusAdviceAsync();
-        Expect(asked, status, trouble.StatusToDo ?? trouble.ToDo);
-        Say(mayGoOn == trouble.IsHarmless, "a script is told the wrong thing");
+        Expect(asked, status, fault.StatusRemedy ?? fault.Remedy);
+        Require(mayGoOn == fault.IsHarmless, "a script is told the wrong thing");
         return first;
 
-        void Expect(NodeUnderTest node, ToldAdvice told, string toDo) => Say(
-            told.Survives == survives
-                && told.MayStop.Order(StringComparer.Ordinal).SequenceEqual(mayStop)
-                && told.ToDo[0].StartsWith(toDo, StringComparison.Ordinal),
-            $"{node.Name} says '{told}'");
+        void Expect(NodeUnderTest node, ReportedAdvice reported, string remedy) => Require(
+            reported.Survives == survives
+                && reported.MayStop.Order(StringComparer.Ordinal).SequenceEqual(mayStop)
+                && reported.Remedy[0].StartsWith(remedy, StringComparison.Ordinal),
+            $"{node.Name} says '{reported}'");
     }
 
-    private static void Say(bool isTrue, string what)
+    private static void Require(bool isTrue, string what)
     {
         if (!isTrue)
         {
@@ -159,12 +161,12 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
 
     /// <summary>What goes wrong for one node, and how an operator is told to end it.</summary>
     /// <param name="Begin">Causes the trouble.</param>
-    /// <param name="End">Does what <paramref name="ToDo"/> says.</param>
-    /// <param name="ToDo">How the advice begins.</param>
-    private sealed record Trouble(Action<TroubledCluster> Begin, Func<TroubledCluster, Task> End, string ToDo)
+    /// <param name="End">Does what <paramref name="Remedy"/> says.</param>
+    /// <param name="Remedy">How the advice begins.</param>
+    private sealed record Fault(Action<FaultyCluster> Begin, Func<FaultyCluster, Task> End, string Remedy)
     {
         /// <summary>How the advice of <c>keva cluster status</c> begins, if the command finds out more than a node.</summary>
-        public string? StatusToDo { get; init; }
+        public string? StatusRemedy { get; init; }
 
         /// <summary>The warning of the affected node; null if it has none.</summary>
         public string? Warning { get; init; }
@@ -182,16 +184,16 @@ public sealed class AdviceTests(AdviceTests.Clusters clusters, ITestOutputHelper
     /// <summary>The clusters that all these tests share.</summary>
     public sealed class Clusters(IMessageSink sink) : IAsyncLifetime
     {
-        internal TroubledCluster[] All { get; private set; } = [];
+        internal FaultyCluster[] All { get; private set; } = [];
 
         public async Task InitializeAsync() =>
-            All = await Task.WhenAll(new[] { 3, 5 }.Select(size => TroubledCluster.StartAsync(new SinkOutput(sink), size)));
+            All = await Task.WhenAll(new[] { 3, 5 }.Select(size => FaultyCluster.StartAsync(new SinkOutput(sink), size)));
 
         public async Task DisposeAsync()
         {
-            foreach (var troubled in All)
+            foreach (var faulty in All)
             {
-                await troubled.DisposeAsync();
+                await faulty.DisposeAsync();
             }
         }
     }

@@ -15,11 +15,11 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     private const int Pairs = 20;
     private const int Steady = 1_500;
 
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory temporary = new();
 
-    private string BackupFile => place.Sub("nightly.backup");
+    private string BackupFile => temporary.Sub("nightly.backup");
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => temporary.Dispose();
 
     [Fact]
     public async Task A_backup_of_a_busy_follower_is_consistent_and_the_restored_cluster_rejects_old_revisions()
@@ -55,10 +55,10 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
             Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("of a session")).Status);
         }
 
-        var heir = restored.Nodes[1].Client;
-        Assert.True(await LockAsync(heir) > fence);
-        Assert.Equal(HttpStatusCode.Gone, (await heir.SendAsync(HttpMethod.Get, $"/v1/storage/watch?since={late}")).Status);
-        Assert.True((await heir.SetAsync("steady/0", "anew")).Revision > late + 1_000_000_000);
+        var successor = restored.Nodes[1].Client;
+        Assert.True(await LockAsync(successor) > fence);
+        Assert.Equal(HttpStatusCode.Gone, (await successor.SendAsync(HttpMethod.Get, $"/v1/storage/watch?since={late}")).Status);
+        Assert.True((await successor.SetAsync("steady/0", "anew")).Revision > late + 1_000_000_000);
         using var http = new HttpClient();
         foreach (var old in new[] { revision, late })
         {
@@ -81,8 +81,8 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
             Assert.Equal(0, (await cluster.Nodes[0].OperateAsync("backup", BackupFile)).ExitCode);
         }
 
-        var (pipe, directory) = (place.Sub("pipe"), place.Sub("work"));
-        await BashCommand.RunAsync($"mkfifo '{pipe}'", place.Path, new Dictionary<string, string>());
+        var (pipe, directory) = (temporary.Sub("pipe"), temporary.Sub("work"));
+        await BashCommand.RunAsync($"mkfifo '{pipe}'", temporary.Path, new Dictionary<string, string>());
         await using (var restore = KevaProcess.Start(["restore", pipe, "--working-directory", directory]))
         {
             await using var half = new FileStream(pipe, FileMode.Open, FileAccess.Write);
@@ -113,16 +113,16 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         await cluster.Nodes[0].StopAsync();
         Assert.Equal(1, (await cluster.Nodes[0].OperateAsync("backup", BackupFile)).ExitCode);
         Assert.Equal("older", await File.ReadAllTextAsync(BackupFile));
-        Assert.Single(Directory.GetFileSystemEntries(place.Path));
+        Assert.Single(Directory.GetFileSystemEntries(temporary.Path));
 
         cluster.Nodes[0].Start();
         await cluster.WaitUntilReadyAsync();
-        File.CreateSymbolicLink(place.Sub("latest"), BackupFile);
-        var renewed = await cluster.Nodes[0].OperateAsync("backup", place.Sub("latest"));
+        File.CreateSymbolicLink(temporary.Sub("latest"), BackupFile);
+        var renewed = await cluster.Nodes[0].OperateAsync("backup", temporary.Sub("latest"));
         Assert.True(renewed.ExitCode == 0, renewed.Errors);
         Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(BackupFile) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
         Assert.Equal(0, (await KevaProcess.RunAsync("backup", "check", BackupFile)).ExitCode);
-        Assert.NotNull(new FileInfo(place.Sub("latest")).LinkTarget);
+        Assert.NotNull(new FileInfo(temporary.Sub("latest")).LinkTarget);
 
         var piped = await cluster.Nodes[0].OperateAsync("backup", "-");
         var check = await KevaProcess.RunAsync(["backup", "check", "-"], piped.OutputBytes);

@@ -20,7 +20,7 @@ public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
     private const int Threads = 200;
 
     /// <summary>A pool that has to grow to so many threads needs 45 s.</summary>
-    private static readonly TimeSpan LongestTime = TimeLimit.OfSeconds(30);
+    private static readonly TimeSpan MaxTime = TimeLimit.OfSeconds(30);
 
     [Fact]
     public async Task Synchronous_cache_and_lock_calls_need_no_free_thread()
@@ -28,7 +28,7 @@ public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         using var services = new ServiceCollection()
             .AddKevaClient(cluster.Nodes[0].Url)
-            .AddKevaCache(options => options.Timeout = LongestTime)
+            .AddKevaCache(options => options.Timeout = MaxTime)
             .BuildServiceProvider();
         var cache = services.GetRequiredService<IDistributedCache>();
         var locks = new KevaDistributedSynchronizationProvider(services.GetRequiredService<KevaClient>());
@@ -70,6 +70,6 @@ public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
         await Task.WhenAll(Enumerable.Range(0, Threads).Select(number => Task.Run(() => work(number))));
         var time = Stopwatch.GetElapsedTime(began);
         output.WriteLine($"{name}: {time.TotalSeconds:f1} s");
-        Assert.InRange(time, TimeSpan.Zero, LongestTime);
+        Assert.InRange(time, TimeSpan.Zero, MaxTime);
     }
 }

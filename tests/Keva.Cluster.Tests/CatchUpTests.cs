@@ -35,8 +35,8 @@ public sealed class CatchUpTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                var picture = await leader.Client.ClusterAsync();
-                return picture[away.Name].AppliedIndex >= Keys && picture[away.Name].Status == "up";
+                var view = await leader.Client.ClusterAsync();
+                return view[away.Name].AppliedIndex >= Keys && view[away.Name].Status == "up";
             },
             "the leader sees that the node has caught up");
         await away.WaitUntilReadyAsync();

@@ -11,13 +11,13 @@ namespace Keva.Cluster.Tests;
 [Trait(Tier.Name, Tier.Timed)]
 public sealed class ClientFailoverTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan LongestCall = TimeLimit.OfSeconds(6);
+    private static readonly TimeSpan MaxCall = TimeLimit.OfSeconds(6);
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(3);
 
     [Fact]
     public async Task Clients_keep_their_lock_and_write_exactly_once_while_each_node_is_killed_in_turn()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var addresses = string.Join(',', cluster.Nodes.Select(node => node.Url));
         await using var first = new KevaClient(addresses);
         await using var second = new KevaClient(addresses);
@@ -45,7 +45,7 @@ public sealed class ClientFailoverTests(ITestOutputHelper output)
         var last = counted.Sum(count => count.Successes);
         Assert.Equal(last.ToString(CultureInfo.InvariantCulture), (await first.GetAsync("count"))?.Text);
         Assert.InRange(last, 100, int.MaxValue);
-        Assert.All(counted, count => Assert.True(count.Longest < LongestCall, $"a call took {count.Longest.TotalSeconds:f1} s"));
+        Assert.All(counted, count => Assert.True(count.Longest < MaxCall, $"a call took {count.Longest.TotalSeconds:f1} s"));
 
         // The watch saw every written number once and in order.
         await Eventually.BecomesTrueAsync(() => watched.IsCompleted || values.Count >= last, "the watch has seen the last number");

@@ -15,7 +15,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     [Fact]
     public async Task A_recovered_node_keeps_its_writes_rejects_old_members_and_admits_a_wiped_node()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. ShortLog]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. ElectionTimeouts.Quick, .. ShortLog]);
         var survivor = cluster.AllBut(await cluster.LeaderAsync())[0];
         var (old, wiped) = (cluster.AllBut(survivor)[0], cluster.AllBut(survivor)[1]);
         for (var i = 0; i < Writes; i++)
@@ -34,7 +34,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
         Directory.Delete(wiped.DataDirectory, recursive: true);
         await survivor.StopAsync();
 
-        var before = await LookAsync(survivor);
+        var before = await InspectAsync(survivor);
         Assert.Equal(3, before.GetProperty("members").GetArrayLength());
         var recovered = await RecoverAsync(survivor, "--yes", "--format", "json");
         Assert.Equal(0, recovered.ExitCode);
@@ -56,7 +56,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
         Assert.Null((await old.Client.ClusterAsync()).Leader);
 
         await survivor.StopAsync();
-        var after = await LookAsync(survivor);
+        var after = await InspectAsync(survivor);
         Assert.Equal(newCluster, after.GetProperty("cluster").GetString());
         Assert.Equal(1, after.GetProperty("members").GetArrayLength());
 
@@ -77,7 +77,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     [Fact]
     public async Task Recover_without_confirmation_shows_the_possible_loss_and_changes_nothing()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         foreach (var node in cluster.Nodes)
         {
             Assert.True((await node.Client.SetAsync(KeyOf(1), "value")).IsSuccess);
@@ -126,12 +126,12 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
         }
 
         Assert.True((await survivor.Client.SetAsync("after", "recovery")).IsSuccess);
-        var picture = await survivor.Client.ClusterAsync();
-        Assert.Equal(survivor.Name, picture.Leader);
-        Assert.Equal(survivor.Name, Assert.Single(picture.Members).Name);
+        var view = await survivor.Client.ClusterAsync();
+        Assert.Equal(survivor.Name, view.Leader);
+        Assert.Equal(survivor.Name, Assert.Single(view.Members).Name);
     }
 
-    private static async Task<JsonElement> LookAsync(NodeUnderTest node)
+    private static async Task<JsonElement> InspectAsync(NodeUnderTest node)
     {
         var shown = await RecoverAsync(node, "--format", "json");
         Assert.Equal(2, shown.ExitCode);

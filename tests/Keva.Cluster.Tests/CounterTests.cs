@@ -17,7 +17,8 @@ public sealed class CounterTests(ITestOutputHelper output)
     [Fact]
     public async Task Without_an_upgrade_the_first_increment_needs_all_members_and_later_ones_work_everywhere()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. Elections.Quick, NotUpgraded.Setting]);
+        await using var cluster =
+            await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);
         await cluster.CreateSpacesAsync("calls/");
         var (asked, down) = (cluster["host1"], cluster["host4"]);
         await down.KillAsync();
@@ -49,7 +50,7 @@ public sealed class CounterTests(ITestOutputHelper output)
 
     private async Task CountAsync(int clients, int increments)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var (leader, third) = (await cluster.LeaderAsync(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
         var counting = Task.WhenAll(Enumerable.Range(0, clients).Select(async number =>

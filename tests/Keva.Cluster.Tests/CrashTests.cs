@@ -15,13 +15,13 @@ public sealed class CrashTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Quick)]
     public async Task After_the_death_of_the_leader_another_node_leads_and_nothing_acknowledged_is_lost()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
         await leader.KillAsync();
         await scenario.WaitForOtherLeaderAsync(leader, scenario.Cluster.AllBut(leader));
         await scenario.Clients.WaitForMoreAsync(100);
         leader.Start();
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         await leader.WaitUntilLogIsTrimmedPastAsync(follower);
         follower.Start();
 
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
         Assert.Contains("Installed the snapshot of entry", follower.Log, StringComparison.Ordinal);
         Assert.Equal(term, (await leader.Client.ClusterAsync()).Term);
     }
@@ -48,10 +48,10 @@ public sealed class CrashTests(ITestOutputHelper output)
     {
         await using var scenario = await FaultScenario.StartAsync(
             output,
-            settings: [.. Elections.Quick, .. ShortLog, $"journal.plugin={journal}"],
+            settings: [.. ElectionTimeouts.Quick, .. ShortLog, $"journal.plugin={journal}"],
             program: journal == "sql" ? KevaProcess.OrdinaryPath : null);
         await Task.WhenAll(scenario.Cluster.Nodes.Select(node => node.KillAsync()));
         scenario.Cluster.StartAll();
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
     }
 }

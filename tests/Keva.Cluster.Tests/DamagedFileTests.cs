@@ -15,7 +15,7 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
     public async Task A_node_with_a_damaged_file_refuses_to_start_and_names_the_file()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
+            output, settings: [.. ElectionTimeouts.Quick, "journal.checkpoint-interval=200ms"]);
         var damaged = cluster.AllBut(await cluster.LeaderAsync())[0];
         var others = cluster.AllBut(damaged);
         await BulkLoad.RunAsync(others.Select(node => node.UserPort).ToArray(), connections: 16, Keys, Encoding.ASCII.GetBytes(Needle));
@@ -53,7 +53,7 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_lacks_a_file_refuses_to_start_and_says_which()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: ElectionTimeouts.Quick);
         var node = cluster.Nodes[1];
         await node.StopAsync();
         foreach (var name in new[] { "node.json", "journal.db" })

@@ -13,7 +13,7 @@ public sealed class DamagedJournalTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_refuses_to_start_while_its_journal_is_corrupted_or_truncated()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ElectionTimeouts.Quick);
         var node = scenario.Cluster.AllBut(await scenario.Cluster.LeaderAsync())[0];
         Assert.Equal(0, (await node.StopAsync()).ExitCode);
         using (var flipped = DamagedJournal.WithFlippedBit(node, "hot/"))
@@ -26,7 +26,7 @@ public sealed class DamagedJournalTests(ITestOutputHelper output)
         await node.KillAsync();
         using var shortened = DamagedJournal.WithTailCutOff(node, transactions: 3);
         await AssertStaysOutAsync(scenario, node, shortened);
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
     }
 
     private async Task AssertStaysOutAsync(FaultScenario scenario, NodeUnderTest node, DamagedJournal damaged)
@@ -40,7 +40,7 @@ public sealed class DamagedJournalTests(ITestOutputHelper output)
         Assert.Contains("refuses to vote on a damaged journal", said, StringComparison.Ordinal);
         await scenario.Clients.WaitForMoreAsync(150);
 
-        damaged.PutBack();
+        damaged.Restore();
         node.Start();
     }
 }

@@ -20,7 +20,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task The_dashboard_survives_the_death_of_the_leader_that_served_it_and_shows_the_new_leader()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         await using var page = await OpenAsync(leader);
         await SeesAllIsWellAsync(page, cluster, leader);
@@ -112,7 +112,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     {
         const string Overflowing = "[...document.querySelectorAll('#overview .panel, html')]"
             + ".filter(part => part.scrollWidth > part.clientWidth + 1).map(part => part.className || 'page').join()";
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         await cluster.CreateSpacesAsync("cache/", "orders/");
         await cluster["host3"].KillAsync();
         await using var page = await BrowserPage.StartAsync(width: 1280, height: 860, isPhone: false);

@@ -13,7 +13,7 @@ public sealed class DeletedFileTests(ITestOutputHelper output)
         var node = cluster.Nodes[0];
         foreach (var name in new[] { "journal.db", "journal.db-wal" })
         {
-            var (path, away) = (Path.Combine(node.DataDirectory, name), Path.Combine(cluster.Place, name));
+            var (path, away) = (Path.Combine(node.DataDirectory, name), Path.Combine(cluster.DirectoryPath, name));
             File.Move(path, away);
 
             Assert.False((await node.Client.SetAsync("while away", name)).IsSuccess);

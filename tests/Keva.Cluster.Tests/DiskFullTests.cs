@@ -64,23 +64,23 @@ public sealed class DiskFullTests(ITestOutputHelper output)
         using var disk = new SmallDisk(DiskMebibytes);
         await using var scenario = await FaultScenario.StartAsync(
             output,
-            settings: [.. Elections.Quick, .. Settings],
+            settings: [.. ElectionTimeouts.Quick, .. Settings],
             directoryOf: name => name == "host1" ? Path.Combine(disk.Path, "data") : null);
         var cramped = scenario.Cluster["host1"];
 
-        await scenario.Cluster.LetLeadAsync(cramped);
+        await scenario.Cluster.MakeLeaderAsync(cramped);
         disk.Fill();
         await scenario.Clients.WriteBallastUntilAsync(
             async () => cramped.Log.Contains("The journal takes no writes", StringComparison.Ordinal)
                 && (await scenario.Cluster.Nodes[1].Client.ClusterAsync()).Leader is { } leader && leader != "host1",
             "another node leads");
         await scenario.Clients.WaitForMoreAsync(150);
-        await scenario.Clients.AssertTakesWritesAsync(cramped);
+        await scenario.Clients.AssertAcceptsWritesAsync(cramped);
         Assert.True((await cramped.Client.GetAsync("hot/1")).IsSuccess);
 
         disk.MakeSpace();
         await cramped.WaitForLogAsync("The journal takes writes again");
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
     }
 
     [FactIfMayMount]
@@ -94,10 +94,10 @@ public sealed class DiskFullTests(ITestOutputHelper output)
         disk.Fill();
         Assert.Equal("disk_full", (await FillUntilRefusedAsync(node, [])).Code);
 
-        await using var watcher = await HandWatcher.FromNowAsync([node], "a/");
+        await using var watcher = await RawHttpWatcher.FromNowAsync([node], "a/");
         await node.DoAsync("kv", "delete", "a/old");
 
-        await Eventually.BecomesTrueAsync(() => watcher.Heard is [(_, "a/old")], "the watch has the deletion");
+        await Eventually.BecomesTrueAsync(() => watcher.Received is [(_, "a/old")], "the watch has the deletion");
     }
 
     [FactIfMayMount]
@@ -119,7 +119,7 @@ public sealed class DiskFullTests(ITestOutputHelper output)
 
         await Eventually.BecomesTrueAsync(async () => (await node.DeletePrefixAsync("ballast")).IsSuccess, "the node deletes the keys");
 
-        await node.WaitUntilTakesAsync(512 * 1024);
+        await node.WaitUntilAcceptsAsync(512 * 1024);
         await Eventually.BecomesTrueAsync(
             () => new DirectoryInfo(node.DataDirectory).GetFiles("*.db").Sum(file => file.Length) < 50 << 20, "the files have shrunk");
         await node.KillAsync();

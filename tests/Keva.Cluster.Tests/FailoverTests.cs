@@ -16,7 +16,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     public async Task Writes_resume_within_1500_ms_of_a_leader_crash_and_no_acknowledged_write_is_lost(
         int size, int rounds)
     {
-        await using var scenario = await FaultScenario.StartAsync(output, size, settings: Elections.Quick);
+        await using var scenario = await FaultScenario.StartAsync(output, size, settings: ElectionTimeouts.Quick);
         var gaps = new List<TimeSpan>();
         for (var round = 0; round < rounds; round++)
         {
@@ -29,7 +29,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
             await leader.WaitUntilReadyAsync();
         }
 
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
         output.WriteLine($"failover: {string.Join(", ", gaps.Select(gap => $"{gap.TotalMilliseconds:f0} ms"))}");
         Assert.All(gaps, gap => Assert.True(gap <= FailoverLimit, $"writes stood still for {gap.TotalMilliseconds:f0} ms"));
     }

@@ -15,7 +15,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     [Fact]
     public async Task A_write_that_has_waited_for_a_hung_member_never_replaces_a_later_one()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         await cluster.CreateSpacesAsync("s/");
         var guest = cluster.AllBut(await cluster.ReplicasOfAsync("s/")).Single().Client;
         foreach (var isLeader in (bool[])[false, true])

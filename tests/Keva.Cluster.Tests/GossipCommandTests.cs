@@ -13,7 +13,7 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
     public async Task Gossip_commands_work_and_force_leave_needs_no_leader()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=500ms"]);
+            output, size: 2, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=500ms"]);
         var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);
         await first.WaitUntilSeesAsync("host1 alive", "host2 alive");
         await using var monitor = KevaProcess.Start(["monitor", "--address", second.Url, "--format", "json"]);
@@ -38,7 +38,7 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             async () => (await first.OperateAsync("rtt", "host2")).ExitCode == 0,
             "the nodes have measured each other",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
         Assert.Matches(@"^Estimated host2 <-> host1 rtt: \d+\.\d{3} ms\n$", (await first.OperateAsync("rtt", "host2")).Output);
         Assert.StartsWith(
             "agent:\n\tname = host1\nevent_handlers:\nruntime:\n\tarch = ",

@@ -25,7 +25,7 @@ public sealed class GossipTextTests
         + "bravo-long  127.0.0.1:27951  alive  b=2,role=db\n"
         + "c           127.0.0.1:27952  left   \n"
         + "d           127.0.0.1:27953  left",
-        MembersText.Of(Members, isDetailed: false));
+        MembersText.Format(Members, isDetailed: false));
 
     [Fact]
     public void The_detailed_member_list_shows_protocol_versions() => Assert.Equal(
@@ -33,10 +33,10 @@ public sealed class GossipTextTests
         + "bravo-long  127.0.0.1:27951  alive  b=2,role=db       Protocol Version: 5  Available Protocol Range: [2, 5]\n"
         + "c           127.0.0.1:27952  left                     Protocol Version: 5  Available Protocol Range: [2, 5]\n"
         + "d           127.0.0.1:27953  left                     Protocol Version: 5  Available Protocol Range: [2, 5]",
-        MembersText.Of(Members, isDetailed: true));
+        MembersText.Format(Members, isDetailed: true));
 
     [Fact]
-    public void An_empty_member_list_prints_no_text() => Assert.Equal("", MembersText.Of([], isDetailed: false));
+    public void An_empty_member_list_prints_no_text() => Assert.Equal("", MembersText.Format([], isDetailed: false));
 
     [Fact]
     public void Keys_are_listed_with_how_many_nodes_have_them() => Assert.Equal(
@@ -44,7 +44,7 @@ public sealed class GossipTextTests
         + "\n"
         + "d/toMUi66wyOSfigHftxUkk21uUq9tLYHHadLvt5HXI=  [2/2]\n"
         + "l8VgTFa6Pgsv1n/+8eP+pU/IniFNjgHDMcZTO4zSpKE=  [1/2]",
-        new KeysText("list").Success(
+        new KeyringText("list").Success(
             Result(2, [], ("l8VgTFa6Pgsv1n/+8eP+pU/IniFNjgHDMcZTO4zSpKE=", 1), ("d/toMUi66wyOSfigHftxUkk21uUq9tLYHHadLvt5HXI=", 2))));
 
     [Fact]
@@ -53,12 +53,12 @@ public sealed class GossipTextTests
         + "failed:  bravo-long  Removing the primary key is not allowed\n"
         + "\n"
         + "Error removing key: 2/2 nodes reported failure",
-        new KeysText("remove").Failure(
+        new KeyringText("remove").Failure(
             Result(2, [("bravo-long", "Removing the primary key is not allowed"), ("a", "Removing the primary key is not allowed")])));
 
     [Fact]
     public void Nodes_that_do_not_answer_are_counted() =>
-        Assert.Equal("\nError installing key: 1/2 nodes reported success", new KeysText("install").Failure(Result(1, [])));
+        Assert.Equal("\nError installing key: 1/2 nodes reported success", new KeyringText("install").Failure(Result(1, [])));
 
     [Fact]
     public void Query_prints_acks_responses_and_totals()
@@ -71,8 +71,8 @@ public sealed class GossipTextTests
         ];
         Assert.Equal(
             ["Ack from 'a'", "Response from 'a': 3 days", "Total Acks: 1", "Total Responses: 1"],
-            lines.SelectMany(line => QueryText.Of(line, noAck: false)));
-        Assert.Equal(["Total Responses: 1"], QueryText.Of(lines[2], noAck: true));
+            lines.SelectMany(line => QueryText.Format(line, noAck: false)));
+        Assert.Equal(["Total Responses: 1"], QueryText.Format(lines[2], noAck: true));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class GossipTextTests
         Assert.Equal(
             "Query time: 3.20 sec, time to last response: 0.06 sec\nSuccessfully contacted all live nodes",
             report.Conclusion((TimeSpan.FromSeconds(3.2), TimeSpan.FromSeconds(0.061))));
-        Assert.True(report.IsGood);
+        Assert.True(report.IsSuccess);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class GossipTextTests
             + "\nTroubleshooting tips:\n* Ensure that the bind addr:port is accessible by all other nodes\n",
             report.Conclusion(times: null),
             StringComparison.Ordinal);
-        Assert.False(report.IsGood);
+        Assert.False(report.IsSuccess);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
         await cluster.WaitUntilReadyAsync();
         clients.Use(cluster.Nodes);
         await clients.WaitForMoreAsync(100);
-        output.WriteLine($"grown; {clients.MostFailuresInARow} failures in a row");
+        output.WriteLine($"grown; {clients.MaxFailuresInARow} failures in a row");
 
         // The leader of the five nodes leaves, and then its successor.
         for (var left = 5; left > 3; left--)
@@ -45,14 +45,14 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
             await clients.WaitForMoreAsync(100);
             var gap = clients.LongestGapSince(moment);
             output.WriteLine(
-                $"{leader.Name} left; {clients.MostFailuresInARow} failures in a row; "
+                $"{leader.Name} left; {clients.MaxFailuresInARow} failures in a row; "
                 + $"writes stood still for {gap.TotalMilliseconds:f0} ms");
         }
 
         await clients.StopAsync();
-        await clients.WaitUntilAllShowTheSameAsync();
+        await clients.WaitForConvergenceAsync();
         clients.History.AssertStrictlySerializable();
         output.WriteLine(clients.History.ToString());
-        Assert.True(clients.MostFailuresInARow <= 1, $"{clients.MostFailuresInARow} requests of one client failed in a row");
+        Assert.True(clients.MaxFailuresInARow <= 1, $"{clients.MaxFailuresInARow} requests of one client failed in a row");
     }
 }

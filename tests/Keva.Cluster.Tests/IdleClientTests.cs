@@ -8,28 +8,28 @@ namespace Keva.Cluster.Tests;
 /// <summary>More idle client connections than the node's limit on open files allows.</summary>
 public sealed class IdleClientTests(ITestOutputHelper output)
 {
-    private const long MostGrowthBytes = 64 << 20;
+    private const long MaxGrowthBytes = 64 << 20;
 
     [FactOnLinux]
     public Task A_leader_refuses_idle_clients_beyond_its_file_limit_and_stays_leader() =>
-        HoldIdleClientsAtLeaderAsync(files: 1024, fewestAnswered: 340);
+        HoldIdleClientsAtLeaderAsync(files: 1024, minAnswered: 340);
 
     [FactOnLinux]
     public Task A_leader_with_a_very_low_file_limit_serves_some_clients_and_stays_leader() =>
-        HoldIdleClientsAtLeaderAsync(files: 256, fewestAnswered: 2);
+        HoldIdleClientsAtLeaderAsync(files: 256, minAnswered: 2);
 
     [Fact]
     public async Task A_node_with_enough_file_descriptors_accepts_clients_up_to_max_connections()
     {
-        const int Most = 300;
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [$"http.max-connections={Most}"]);
+        const int MaxClients = 300;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [$"http.max-connections={MaxClients}"]);
 
         // The test's own client may hold one or two connections.
-        Assert.InRange(await HoldIdleClientsAsync(cluster.Nodes[0], 2 * Most), Most - 5, Most);
+        Assert.InRange(await HoldIdleClientsAsync(cluster.Nodes[0], 2 * MaxClients), MaxClients - 5, MaxClients);
         Assert.DoesNotContain("(http.max-connections): the process may open", cluster.Nodes[0].Log, StringComparison.Ordinal);
     }
 
-    private async Task HoldIdleClientsAtLeaderAsync(int files, int fewestAnswered)
+    private async Task HoldIdleClientsAtLeaderAsync(int files, int minAnswered)
     {
         await using var cluster = new ClusterUnderTest(output, size: 3);
         foreach (var node in cluster.Nodes)
@@ -50,7 +50,7 @@ public sealed class IdleClientTests(ITestOutputHelper output)
             }
         });
 
-        Assert.InRange(answered, fewestAnswered, files);
+        Assert.InRange(answered, minAnswered, files);
         Assert.Equal((leader.Name, term), ((await cluster.LeaderAsync()).Name, (await leader.Client.ClusterAsync()).Term));
         Assert.Contains($"(http.max-connections): the process may open {files} files", leader.Log, StringComparison.Ordinal);
     }
@@ -83,7 +83,7 @@ public sealed class IdleClientTests(ITestOutputHelper output)
 
         var growth = MemoryOf(node) - before;
         output.WriteLine($"{answered} of {count} were answered; the node grew by {growth >> 20} MiB");
-        Assert.True(growth < MostGrowthBytes, $"the node grew by {growth >> 20} MiB");
+        Assert.True(growth < MaxGrowthBytes, $"the node grew by {growth >> 20} MiB");
         await Eventually.BecomesTrueAsync(
             async () => (await node.Client.SetAsync("after", "x")).IsSuccess, "the node serves others when the idle ones are gone");
         Assert.Single(node.Log.Split('\n'), line => line.Contains("there are too many connections of users", StringComparison.Ordinal));

@@ -10,21 +10,21 @@ namespace Keva.Cluster.Tests;
 public sealed class ImportTests(ITestOutputHelper output) : IDisposable
 {
     // As the two programs print it; the values are "hello", "" and the bytes ff 00.
-    private const string OfConsul =
+    private const string ConsulExport =
         "[\n\t{\n\t\t\"key\": \"app/name\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"aGVsbG8=\"\n\t},\n\t{\n\t\t\"key\": \"app/\",\n"
             + "\t\t\"flags\": 42,\n\t\t\"value\": \"\"\n\t},\n"
             + "\t{\n\t\t\"key\": \"app/ünï\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"/wA=\"\n\t}\n]\n";
 
-    private const string OfEtcd =
+    private const string EtcdExport =
         """{"header":{"cluster_id":14841639068965178418,"member_id":10276657743932975437,"revision":9,"raft_term":2},"kvs":["""
             + """{"key":"YXBwL25hbWU=","create_revision":2,"mod_revision":2,"version":1,"value":"aGVsbG8="},"""
             + """{"key":"YXBwLw==","create_revision":3,"mod_revision":3,"version":1,"lease":7587848390000000000},"""
             + """{"key":"YXBwL8O8bsOv","create_revision":4,"mod_revision":8,"version":2,"value":"/wA="},{"key":"/w==","create_revision":4,"mod_revision":8,"version":2,"value":"YQ=="}],"count":4}"""
             + "\n";
 
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task Importing_an_export_is_idempotent()
@@ -43,7 +43,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         var exported = await node.OperateAsync("export");
         Assert.Equal((0, ""), (exported.ExitCode, exported.Errors));
         Assert.DoesNotContain(exported.OutputBytes, one => one >= 0x80);
-        var file = place.WriteFile("keys.jsonl", exported.Output);
+        var file = directory.WriteFile("keys.jsonl", exported.Output);
         Assert.Equal("keys deleted", await DeleteAllAsync(node, keys.Length + 2));
         for (var round = 0; round < 2; round++)
         {
@@ -65,13 +65,13 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         var lines = Enumerable.Range(0, 1_000).Select(number => $$"""{"key":"k/{{number:0000}}","val":"{{number}}"}""").ToArray();
-        var file = place.WriteFile("keys.jsonl", string.Join('\n', lines[..900]) + "\n{\"key\":\"k/0900\",\"va");
+        var file = directory.WriteFile("keys.jsonl", string.Join('\n', lines[..900]) + "\n{\"key\":\"k/0900\",\"va");
         var broken = await node.OperateAsync("import", file);
         Assert.Equal(1, broken.ExitCode);
         Assert.Contains("line 901: it ends here in the middle", Assert.Single(broken.ErrorLines), StringComparison.Ordinal);
         Assert.Equal("", (await node.OperateAsync("export")).Output);
 
-        place.WriteFile("keys.jsonl", string.Join("\r\n", lines));
+        directory.WriteFile("keys.jsonl", string.Join("\r\n", lines));
         var rest = await node.OperateAsync("import", file, "--skip", "900");
         Assert.True(rest.ExitCode == 0, rest.Errors);
         Assert.Equal(lines[900..], (await node.OperateAsync("export")).Output.TrimEnd().Split('\n'));
@@ -85,7 +85,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         var (longKey, longValue) = (new string('k', 5_000), new string('v', (1 << 20) + 1));
         string[] lines =
             [LineOf("app/a", "1"), LineOf("app/long", longValue), LineOf(longKey, "1"), LineOf("app/b", "22"), LineOf("app/c", "")];
-        var file = place.WriteFile("keys.jsonl", string.Join('\n', lines));
+        var file = directory.WriteFile("keys.jsonl", string.Join('\n', lines));
         var tried = await node.OperateAsync("import", file, "--dry-run");
         Assert.Equal((1, "3 keys can be imported; nothing was changed"), (tried.ExitCode, tried.Output.Trim()));
         Assert.Equal(2, tried.ErrorLines.Length);
@@ -93,14 +93,14 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         Assert.Contains("kkk…': ", tried.Errors, StringComparison.Ordinal);
         Assert.Equal("", (await node.OperateAsync("export")).Output);
 
-        var (admin, app) = (place.Sub("admin"), place.Sub("app"));
+        var (admin, app) = (directory.Sub("admin"), directory.Sub("app"));
         var made = await node.OperateAsync(
             "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory, "--output", admin);
         Assert.True(made.ExitCode == 0, made.Errors);
         Assert.Equal(
             0,
             (await node.OperateAsync("token", "create", "app", "--allow", "write:app/*", "--output", app, "--token-file", admin)).ExitCode);
-        place.WriteFile("keys.jsonl", string.Join('\n', LineOf("app/a", "1"), LineOf("shop/a", "1")));
+        directory.WriteFile("keys.jsonl", string.Join('\n', LineOf("app/a", "1"), LineOf("shop/a", "1")));
         var forbidden = await node.OperateAsync("import", file, "--dry-run", "--token-file", app);
         Assert.Equal(1, forbidden.ExitCode);
         Assert.Contains("write:shop/a", Assert.Single(forbidden.ErrorLines), StringComparison.Ordinal);
@@ -112,7 +112,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         Assert.True((await node.Client.SendAsync(HttpMethod.Put, "/v1/storage/key/ends?ttl=1h", "x"u8.ToArray())).IsSuccess);
-        var file = place.WriteFile("list.json", (await node.OperateAsync("kv", "list", "--values", "--format", "json")).Output);
+        var file = directory.WriteFile("list.json", (await node.OperateAsync("kv", "list", "--values", "--format", "json")).Output);
         Assert.True((await node.Client.DeleteAsync("ends")).IsSuccess);
 
         Assert.Equal("1 keys imported", (await node.OperateAsync("import", file)).Output.Trim());
@@ -125,9 +125,9 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
-        foreach (var (text, exitCode, said) in new[] { (OfConsul, 0, "keys with flags"), (OfEtcd, 1, "keys with a lease") })
+        foreach (var (text, exitCode, said) in new[] { (ConsulExport, 0, "keys with flags"), (EtcdExport, 1, "keys with a lease") })
         {
-            var imported = await node.OperateAsync("import", place.WriteFile("theirs.json", text));
+            var imported = await node.OperateAsync("import", directory.WriteFile("theirs.json", text));
             Assert.Equal((exitCode, "3 keys imported"), (imported.ExitCode, imported.Output.Trim()));
             Assert.Contains(said, imported.Errors, StringComparison.Ordinal);
             Assert.Equal("hello", (await node.Client.GetAsync("app/name")).Text);
@@ -145,7 +145,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     public async Task Import_reads_common_text_encodings(string name, bool hasMark)
     {
         var encoding = Encoding.GetEncoding(name);
-        byte[] file = [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(OfConsul.ReplaceLineEndings("\r\n"))];
+        byte[] file = [.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(ConsulExport.ReplaceLineEndings("\r\n"))];
         var read = await KevaProcess.RunAsync(["import", "--dry-run", "--address", $"http://127.0.0.1:{FreePorts.Next()}"], file);
         Assert.Equal((0, "3 keys can be imported; nothing was changed"), (read.ExitCode, read.Output.Trim()));
         Assert.Contains("only the file was checked", read.Errors, StringComparison.Ordinal);

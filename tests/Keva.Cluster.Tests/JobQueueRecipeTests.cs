@@ -11,7 +11,7 @@ public sealed class JobQueueRecipeTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_job_outlives_an_expired_claim_and_only_its_next_worker_finishes_it()
     {
-        var blocks = (await PageBlock.OfAsync("HTTP.md")).Where(block => block.Section == "A job queue");
+        var blocks = (await PageCodeBlock.ReadAllAsync("HTTP.md")).Where(block => block.Section == "A job queue");
         var steps = blocks.SelectMany(block => block.Commands).Select(command => command.Line).ToArray();
         Assert.Equal(5, steps.Length);
         var (add, list, claim, renew, finish) = (steps[0], steps[1], steps[2], steps[3], steps[4]);

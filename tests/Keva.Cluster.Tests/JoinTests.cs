@@ -16,7 +16,7 @@ public sealed class JoinTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Quick)]
     public async Task A_node_that_joins_through_a_follower_becomes_a_voter_and_serves_earlier_writes()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, "membership.voters=4"]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. ElectionTimeouts.Quick, "membership.voters=4"]);
         var follower = cluster.AllBut(await cluster.LeaderAsync())[0];
         Assert.True((await follower.Client.SetAsync("before", "there already")).IsSuccess);
 
@@ -73,7 +73,7 @@ public sealed class JoinTests(ITestOutputHelper output)
         await using var load = new WriteLoad("twice", cluster.Nodes);
         await load.WaitForMoreAsync(100);
         var before = await cluster.Nodes[0].Client.ClusterAsync();
-        await using var watch = MembershipWatch.ForDoubles([.. cluster.Nodes]);
+        await using var watch = MembershipMonitor.ForDuplicates([.. cluster.Nodes]);
         var first = cluster.Nodes[1];
         var second = cluster.Add(first.Name, cluster.Nodes[0], cluster.Nodes[2]);
         second.Start();
@@ -93,7 +93,7 @@ public sealed class JoinTests(ITestOutputHelper output)
             await load.AssertAllThereAsync(node);
         }
 
-        await watch.AssertNothingWasWrongAsync();
+        await watch.AssertNoViolationAsync();
         var after = await cluster.Nodes[0].Client.ClusterAsync();
         Assert.Equal(before.Members.Select(member => member.Id), after.Members.Select(member => member.Id));
     }
@@ -114,9 +114,9 @@ public sealed class JoinTests(ITestOutputHelper output)
         guest.Start();
         await guest.WaitUntilReadyAsync();
 
-        var stranger = cluster.Add("stranger", first);
-        stranger.Start("cluster.name=billing");
-        output.WriteLine(await stranger.WaitUntilNotReadyAsync("in the cluster 'orders', and this node was given the name 'billing'"));
+        var outsider = cluster.Add("stranger", first);
+        outsider.Start("cluster.name=billing");
+        output.WriteLine(await outsider.WaitUntilNotReadyAsync("in the cluster 'orders', and this node was given the name 'billing'"));
         Assert.Equal(2, (await first.Client.ClusterAsync()).Members.Count);
     }
 

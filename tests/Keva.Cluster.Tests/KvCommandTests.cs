@@ -81,7 +81,7 @@ public sealed class KvCommandTests(ITestOutputHelper output)
     public async Task Get_exits_with_3_without_a_leader_and_suggests_the_address_option_without_a_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=500ms"]);
+            output, size: 2, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=500ms"]);
         var survivor = cluster.Nodes[0];
         Assert.Equal(0, (await KevaProcess.RunAsync("kv", "set", "a", "b", "--address", survivor.Url)).ExitCode);
         await cluster.Nodes[1].KillAsync();

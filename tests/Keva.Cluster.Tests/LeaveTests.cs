@@ -77,7 +77,7 @@ public sealed class LeaveTests(ITestOutputHelper output)
     [Fact]
     public async Task A_downed_or_replaced_node_exits_when_restarted()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var witness = await cluster.LeaderAsync();
         var (replaced, lost) = (cluster.AllBut(witness)[0], cluster.AllBut(witness)[1]);
         await replaced.KillAsync();

@@ -13,7 +13,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task One_program_runs_at_a_time_also_when_the_node_it_asked_is_killed()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         using var directory = new TemporaryDirectory();
         var go = directory.Sub("go");
         await using var first = KevaProcess.Start(

@@ -12,7 +12,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Transfer_moves_leadership_to_the_named_member_or_to_any_follower()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var first = await cluster.LeaderAsync();
         var named = cluster.AllBut(first)[1];
         var other = cluster.AllBut(first)[0];
@@ -41,7 +41,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Removing_a_member_needs_confirmation_if_it_puts_the_quorum_at_risk()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var fourth = cluster.Add("host4", cluster.Nodes[0]);
         fourth.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);
@@ -86,7 +86,7 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
     {
         var cleanup = TimeSpan.FromSeconds(2);
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. Elections.Quick, "membership.dead-server-cleanup=2s"]);
+            output, settings: [.. ElectionTimeouts.Quick, "membership.dead-server-cleanup=2s"]);
         var fourth = cluster.Add("host4", cluster.Nodes[0]);
         fourth.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);

@@ -14,7 +14,7 @@ public sealed class MinorityTests(ITestOutputHelper output)
     public async Task A_lone_survivor_refuses_writes_and_serves_stale_reads_until_a_second_node_is_back()
     {
         string[] settings = ["http.leader-wait=1s", "http.request-timeout=2s"];
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. settings]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. ElectionTimeouts.Quick, .. settings]);
         var leader = await cluster.LeaderAsync();
         Assert.True((await leader.Client.SetAsync("before", "kept")).IsSuccess);
 
@@ -34,8 +34,8 @@ public sealed class MinorityTests(ITestOutputHelper output)
         Assert.Equal(HttpStatusCode.ServiceUnavailable, read.Status);
         Assert.Equal("no_leader", read.Code);
         Assert.False(await leader.Client.IsReadyAsync());
-        var picture = await leader.Client.ClusterAsync();
-        Assert.All(gone, node => Assert.Equal("failed", picture[node.Name].Status));
+        var view = await leader.Client.ClusterAsync();
+        Assert.All(gone, node => Assert.Equal("failed", view[node.Name].Status));
 
         var stale = await leader.Client.GetStaleAsync("before");
         Assert.Equal("kept", stale.Text);

@@ -9,7 +9,7 @@ public sealed class MoveTests(ITestOutputHelper output)
     [Fact]
     public async Task A_cluster_whose_nodes_have_all_moved_is_up_again_with_its_data()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         Assert.True((await cluster.Nodes[0].Client.SetAsync("kept", "x")).IsSuccess);
         var ids = IdsOf(await cluster.Nodes[0].Client.ClusterAsync());
         await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
@@ -21,7 +21,7 @@ public sealed class MoveTests(ITestOutputHelper output)
         cluster.WriteConfiguration();
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
-        await WaitUntilAllShowWhereAllAreAsync(cluster);
+        await WaitForNewAddressesAsync(cluster);
         Assert.Equal(ids, IdsOf(await cluster.Nodes[0].Client.ClusterAsync()));
         foreach (var node in cluster.Nodes)
         {
@@ -38,7 +38,7 @@ public sealed class MoveTests(ITestOutputHelper output)
             cluster.WriteConfiguration();
             moved.Start();
             await moved.WaitUntilReadyAsync();
-            output.WriteLine($"all show where it is after {await WaitUntilAllShowWhereAllAreAsync(cluster)}");
+            output.WriteLine($"all show where it is after {await WaitForNewAddressesAsync(cluster)}");
         }
 
         // Gossip sees two nodes with this name until it declares the old address failed. The moved node must survive that.
@@ -52,9 +52,9 @@ public sealed class MoveTests(ITestOutputHelper output)
         Assert.Equal("y", (await cluster.AllBut(moved)[1].Client.GetAsync("by two")).Text);
     }
 
-    private static IEnumerable<string> IdsOf(ClusterPicture picture) => picture.Members.Select(member => member.Id);
+    private static IEnumerable<string> IdsOf(ClusterResponse view) => view.Members.Select(member => member.Id);
 
-    private static async Task<TimeSpan> WaitUntilAllShowWhereAllAreAsync(ClusterUnderTest cluster)
+    private static async Task<TimeSpan> WaitForNewAddressesAsync(ClusterUnderTest cluster)
     {
         var took = await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: cluster.Nodes.Length);
         foreach (var node in cluster.Nodes)
@@ -62,8 +62,8 @@ public sealed class MoveTests(ITestOutputHelper output)
             await Eventually.BecomesTrueAsync(
                 async () =>
                 {
-                    var picture = await node.Client.ClusterAsync();
-                    return cluster.Nodes.All(other => picture[other.Name].KevaAddress == other.PeerAddress);
+                    var view = await node.Client.ClusterAsync();
+                    return cluster.Nodes.All(other => view[other.Name].KevaAddress == other.PeerAddress);
                 },
                 $"{node.Name} shows where all nodes are");
         }

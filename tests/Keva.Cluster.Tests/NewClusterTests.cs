@@ -14,18 +14,18 @@ public sealed class NewClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task A_new_cluster_counts_and_watches_all_keys_of_all_groups_while_a_node_is_down()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var node = cluster.Nodes[0];
         await cluster.CreateSpacesAsync("s/");
-        await node.SeeKilledAsync(cluster.Nodes[2]);
+        await node.KillAndDetectAsync(cluster.Nodes[2]);
         await node.WriteToAllAsync(["", "s/"]);
-        await using var watcher = await HandWatcher.FromNowAsync([node], "");
+        await using var watcher = await RawHttpWatcher.FromNowAsync([node], "");
         await using var keva = new KevaClient(node.Url);
 
         Assert.Equal((1, 1), (await keva.IncrementAsync("n"), await keva.IncrementAsync("s/n")));
 
         await Eventually.BecomesTrueAsync(
-            () => watcher.Heard.Count(change => change.Key is "n" or "s/n") == 2, "the watch has both increments");
+            () => watcher.Received.Count(change => change.Key is "n" or "s/n") == 2, "the watch has both increments");
         Assert.Equal(CommandVersions.Latest, await VersionAsync(node));
     }
 
@@ -44,7 +44,7 @@ public sealed class NewClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task One_founder_chooses_a_lower_version_and_the_cluster_keeps_it_until_the_upgrade_that_status_advises()
     {
-        await using var cluster = new ClusterUnderTest(output, size: 2, Elections.Quick);
+        await using var cluster = new ClusterUnderTest(output, size: 2, ElectionTimeouts.Quick);
         var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);
         first.Start();
         second.Start("cluster.command-version=9");
@@ -58,7 +58,7 @@ public sealed class NewClusterTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             async () => (await StatusAsync(first)).Contains("It adds: spread keys;", StringComparison.Ordinal),
             "status names the first missing feature",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
 
         await first.DoAsync("cluster", "upgrade");
 
@@ -78,13 +78,13 @@ public sealed class NewClusterTests(ITestOutputHelper output)
     [InlineData(6)]
     public async Task A_restored_cluster_has_the_latest_version_unless_an_option_chooses_another(int? chosen)
     {
-        using var place = new TemporaryDirectory();
-        await BackUpSpaceAsync(place, NotUpgraded.Setting);
+        using var directory = new TemporaryDirectory();
+        await BackUpSpaceAsync(directory, NotUpgraded.Setting);
 
-        var restore = await RestoreAsync(place, chosen?.ToString(CultureInfo.InvariantCulture));
+        var restore = await RestoreAsync(directory, chosen?.ToString(CultureInfo.InvariantCulture));
 
         Assert.True(restore.ExitCode == 0, restore.Errors);
-        await using var restored = await ClusterUnderTest.StartAsync(output, size: 1, directoryOf: _ => place.Sub("restored"));
+        await using var restored = await ClusterUnderTest.StartAsync(output, size: 1, directoryOf: _ => directory.Sub("restored"));
         await using var keva = new KevaClient(restored.Nodes[0].Url);
         Assert.Equal(7, (await keva.GetJsonAsync<int>("s/key"))!.Value);
         Assert.Equal(chosen ?? CommandVersions.Latest, await VersionAsync(restored.Nodes[0]));
@@ -93,23 +93,23 @@ public sealed class NewClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task A_restore_refuses_a_version_that_is_unknown_or_too_low_for_the_backup()
     {
-        using var place = new TemporaryDirectory();
-        await BackUpSpaceAsync(place);
+        using var directory = new TemporaryDirectory();
+        await BackUpSpaceAsync(directory);
 
         foreach (var (version, reason) in new[] { ("5", "from 6"), ("999", "from 6"), ("new", "from 6"), ("11", "version 12") })
         {
-            var refused = await RestoreAsync(place, version);
+            var refused = await RestoreAsync(directory, version);
             Assert.NotEqual(0, refused.ExitCode);
             Assert.Contains(reason, refused.Errors, StringComparison.Ordinal);
-            Assert.False(Directory.Exists(place.Sub("restored")));
+            Assert.False(Directory.Exists(directory.Sub("restored")));
         }
     }
 
-    private static Task<ProgramResult> RestoreAsync(TemporaryDirectory place, string? version)
+    private static Task<ProgramResult> RestoreAsync(TemporaryDirectory directory, string? version)
     {
         string[] option = version is null ? [] : ["--command-version", version];
         return KevaProcess.RunAsync(
-            ["restore", place.Sub("backup"), "--working-directory", place.Sub("restored"), "--node-identity", "host1", .. option]);
+            ["restore", directory.Sub("backup"), "--working-directory", directory.Sub("restored"), "--node-identity", "host1", .. option]);
     }
 
     private static async Task<string> StatusAsync(NodeUnderTest node) =>
@@ -122,11 +122,11 @@ public sealed class NewClusterTests(ITestOutputHelper output)
         return (await node.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("command_version").GetInt32();
     }
 
-    private async Task BackUpSpaceAsync(TemporaryDirectory place, params string[] settings)
+    private async Task BackUpSpaceAsync(TemporaryDirectory directory, params string[] settings)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings);
         await cluster.CreateSpacesAsync("s/");
         Assert.True((await cluster.Nodes[0].Client.SetAsync("s/key", "7")).IsSuccess);
-        await cluster.Nodes[0].DoAsync("backup", place.Sub("backup"));
+        await cluster.Nodes[0].DoAsync("backup", directory.Sub("backup"));
     }
 }

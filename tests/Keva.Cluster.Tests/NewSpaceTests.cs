@@ -27,7 +27,7 @@ public sealed class NewSpaceTests(ITestOutputHelper output)
         var node = cluster.Nodes[0];
         await node.DoAsync("cluster", "upgrade");
         await node.DoAsync("space", "create", "s/");
-        await using var watcher = await HandWatcher.FromNowAsync([node], "s/");
+        await using var watcher = await RawHttpWatcher.FromNowAsync([node], "s/");
         var first = (await node.Client.SetAsync("s/y/key", "x")).Revision;
         await node.DoAsync("unspread", "s/", "--yes");
 
@@ -40,8 +40,8 @@ public sealed class NewSpaceTests(ITestOutputHelper output)
 
         Assert.Equal("x", (await node.Client.GetAsync("s/y/key")).Text);
         var last = (await node.Client.SetAsync("s/x/key", "x")).Revision;
-        await Eventually.BecomesTrueAsync(() => watcher.Heard.Length >= 2, "the watch has both changes");
-        Assert.Equal([first, last], watcher.Heard.Select(change => change.Revision));
+        await Eventually.BecomesTrueAsync(() => watcher.Received.Length >= 2, "the watch has both changes");
+        Assert.Equal([first, last], watcher.Received.Select(change => change.Revision));
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests;
 /// <summary>
 /// The procedures of docs/OPERATIONS.md, as an operator does them. Other tests cover the remaining procedures: a node is replaced in
 /// <see cref="WipedNodeTests"/>, a disk is full in <see cref="DiskFullTests"/>, a majority is lost in <see cref="ClusterRecoverTests"/>, a
-/// node joins in <see cref="JoinTests"/>, a node stops in <see cref="Timed.StopTests"/>.
+/// node joins in <see cref="JoinTests"/>, a node stops in <see cref="StopTests"/>.
 /// </summary>
 public sealed class OperationsTests(ITestOutputHelper output)
 {
@@ -51,7 +51,7 @@ public sealed class OperationsTests(ITestOutputHelper output)
     [Fact]
     public async Task A_lost_cluster_can_be_recovered_from_a_copy_of_a_stopped_node()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. ShortLog]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. ElectionTimeouts.Quick, .. ShortLog]);
         using var backup = new TemporaryDirectory();
         var copied = cluster.AllBut(await cluster.LeaderAsync())[0];
         var others = cluster.AllBut(copied);
@@ -126,7 +126,7 @@ public sealed class OperationsTests(ITestOutputHelper output)
                     && status.RootElement.GetProperty("advice")[0].GetString()!.StartsWith("safe:", StringComparison.Ordinal);
             },
             $"{asked.Name} says that one node may stop",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
 
     private static void CopyFiles(string from, string to)
     {

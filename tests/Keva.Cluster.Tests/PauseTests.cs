@@ -14,7 +14,7 @@ public sealed class PauseTests(ITestOutputHelper output)
     [Fact]
     public async Task A_paused_leader_serves_no_stale_read_after_resuming()
     {
-        await using var scenario = await FaultScenario.StartAsync(output, settings: Elections.Quick);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await scenario.Cluster.LeaderAsync();
         var paused = Stopwatch.GetTimestamp();
         leader.Pause();
@@ -22,7 +22,7 @@ public sealed class PauseTests(ITestOutputHelper output)
         await scenario.Clients.GapAfterAsync(paused);
         await Eventually.BecomesTrueAsync(() => Stopwatch.GetElapsedTime(paused) >= LeaderPause, "the pause is over");
         leader.Resume();
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class PauseTests(ITestOutputHelper output)
         follower.Pause();
         await Eventually.BecomesTrueAsync(() => Stopwatch.GetElapsedTime(paused) >= FollowerPause, "the pause is over");
         follower.Resume();
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
         Assert.Equal(term, (await leader.Client.ClusterAsync()).Term);
     }
 }

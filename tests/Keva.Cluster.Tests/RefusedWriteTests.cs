@@ -27,7 +27,7 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
     public async Task A_write_without_a_responding_quorum_gets_outcome_unknown_and_the_nodes_agree_later()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, size: 2, settings: [.. Elections.Quick, "http.leader-wait=1s", "http.request-timeout=1s"]);
+            output, size: 2, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=1s", "http.request-timeout=1s"]);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.AllBut(leader)[0];
         follower.Pause();

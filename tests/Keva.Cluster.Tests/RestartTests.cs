@@ -18,7 +18,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     public async Task Acknowledged_writes_and_revision_order_survive_kill_9_of_all_nodes_under_load()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
+            output, settings: [.. ElectionTimeouts.Quick, "journal.checkpoint-interval=200ms"]);
         await using var load = new WriteLoad("before", cluster.Nodes, writers: 32);
         await load.WaitForMoreAsync(2_000);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
@@ -42,7 +42,7 @@ public sealed class RestartTests(ITestOutputHelper output)
     public async Task Peers_reconnect_to_a_restarted_node_without_waiting_for_the_backoff()
     {
         string[] settings = ["transport.reconnect-backoff-min=1m", "transport.reconnect-backoff-max=1m"];
-        await using var cluster = new ClusterUnderTest(output, size: 2, [.. Elections.Quick, .. settings]);
+        await using var cluster = new ClusterUnderTest(output, size: 2, [.. ElectionTimeouts.Quick, .. settings]);
         var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);
         first.Start();
         await Eventually.BecomesTrueAsync(async () => (await first.Client.GetAsync("a")).Code == "joining", "the first node has loaded");

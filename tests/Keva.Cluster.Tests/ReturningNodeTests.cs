@@ -11,9 +11,9 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_that_was_removed_while_it_was_down_joins_again_with_its_directory()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var (stays, away) = (cluster.Nodes[0], cluster.Nodes[2]);
-        await stays.SeeKilledAsync(away);
+        await stays.KillAndDetectAsync(away);
         await stays.DoAsync("cluster", "down", away.Name);
 
         away.Seeds = [stays.PeerAddress];
@@ -28,7 +28,7 @@ public sealed class ReturningNodeTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);
         var (leader, cut) = (cluster.Nodes[0], cluster.Nodes[2]);
-        await cluster.LetLeadAsync(leader);
+        await cluster.MakeLeaderAsync(leader);
         var known = (await leader.Client.SetAsync("k", "old")).Revision;
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Get, $"{cut.Url}/v1/storage/key/k?wait=15s");

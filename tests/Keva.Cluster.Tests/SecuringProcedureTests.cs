@@ -20,7 +20,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
     {
         var began = Stopwatch.GetTimestamp();
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
-        var directory = cluster.Place;
+        var directory = cluster.DirectoryPath;
         var rounds = await StepsOfAsync("TLS for a running cluster");
         Assert.Equal(3, rounds.Length);
         await RunAsync(rounds[0], directory, []);
@@ -29,7 +29,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
         using var http = ClientTrusting(ca);
         await using var dotnet = new DotnetApplication(AddressesOf(cluster, "http"), ca);
         await using var scripts = new Scripts(AddressesOf(cluster, "http"), ca);
-        ApplicationAtWork[] applications = [.. dotnet.Parts, .. scripts.Parts];
+        ApplicationLoad[] applications = [.. dotnet.Parts, .. scripts.Parts];
 
         await RestartAllAsync(isLast: false);
         await dotnet.RestartAsync(AddressesOf(cluster, "https"));
@@ -65,15 +65,15 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
             async () =>
                 (await RunAsync(steps[2], directory, environment)).Contains("came to this node from 127.0.0.1 (", StringComparison.Ordinal),
             "the status says who still comes without a token",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
         await scripts.RestartAsync(AddressesOf(cluster, "https"), token);
 
         await RunAsync(steps[3], directory, environment);
         await Task.WhenAll(applications.Select(application => application.WaitForMoreAsync(count: 2)));
         var errors = applications.SelectMany(application => application.Errors).ToArray();
         Assert.True(errors.Length == 0, string.Join('\n', errors));
-        using var stranger = await http.GetAsync(new Uri($"{AddressesOf(cluster, "https")[0]}/v1/storage/key/shop/x"));
-        Assert.Equal(HttpStatusCode.Unauthorized, stranger.StatusCode);
+        using var outsider = await http.GetAsync(new Uri($"{AddressesOf(cluster, "https")[0]}/v1/storage/key/shop/x"));
+        Assert.Equal(HttpStatusCode.Unauthorized, outsider.StatusCode);
         output.WriteLine($"tokens after {Stopwatch.GetElapsedTime(began).TotalSeconds:f1} s");
     }
 
@@ -82,7 +82,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
 
     /// <summary>The commands of the section's numbered steps, one for each.</summary>
     private static async Task<string[]> StepsOfAsync(string section) =>
-        [.. (await PageBlock.OfAsync("SECURITY.md"))
+        [.. (await PageCodeBlock.ReadAllAsync("SECURITY.md"))
             .Where(block => block.Section == section)
             .Select(block => block.Commands.Single().Line)];
 
@@ -123,7 +123,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
             Parts = [new("orders", OrderAsync), new("locks", LockAsync), new("watch", WatchAsync)];
         }
 
-        public ApplicationAtWork[] Parts { get; }
+        public ApplicationLoad[] Parts { get; }
 
         public async Task RestartAsync(string[] addresses, string? token = null)
         {
@@ -191,10 +191,10 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
         {
             this.ca = ca;
             SetEnvironment(addresses, token: null);
-            Parts = [.. Commands.Select(script => new ApplicationAtWork(script.Name, _ => RunAsync(script.Command)))];
+            Parts = [.. Commands.Select(script => new ApplicationLoad(script.Name, _ => RunAsync(script.Command)))];
         }
 
-        public ApplicationAtWork[] Parts { get; }
+        public ApplicationLoad[] Parts { get; }
 
         public Task RestartAsync(string[] addresses, string? token = null)
         {

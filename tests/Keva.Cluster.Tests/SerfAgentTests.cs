@@ -19,7 +19,7 @@ public sealed class SerfAgentTests(ITestOutputHelper output)
     private async Task AgentSeesAllAsync(string? key)
     {
         string[] encryption = key is null ? [] : [$"gossip.encrypt-key={key}"];
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. Elections.Quick, .. encryption]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. ElectionTimeouts.Quick, .. encryption]);
         await using var agent = await SerfAgentUnderTest.StartAsync("agent", key is null ? [] : [$"-encrypt={key}"]);
         await agent.RunAsync("join", $"127.0.0.1:{cluster.Nodes[0].PeerPort}");
 

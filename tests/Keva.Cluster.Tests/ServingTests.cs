@@ -121,11 +121,11 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                var pictures = await Task.WhenAll(Cluster.Nodes.Select(node => node.Client.ClusterAsync()));
-                return pictures.All(picture => picture.Leader == leader.Name
-                    && picture.Term == pictures[0].Term
-                    && picture.Members.Count == 3
-                    && picture.Members.All(member =>
+                var views = await Task.WhenAll(Cluster.Nodes.Select(node => node.Client.ClusterAsync()));
+                return views.All(view => view.Leader == leader.Name
+                    && view.Term == views[0].Term
+                    && view.Members.Count == 3
+                    && view.Members.All(member =>
                         member.Status == "up" && member.Role == (member.Name == leader.Name ? "leader" : "voter")))
                     && (await leader.Client.ClusterAsync()) is var own && own.Members.All(member => member.AppliedIndex == own.CommitIndex);
             },

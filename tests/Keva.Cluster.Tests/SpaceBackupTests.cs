@@ -8,9 +8,9 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly string[] Spaces = ["a/", "c/", "e/"];
 
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
@@ -36,7 +36,7 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_backup_download_fails_if_the_members_of_a_space_die_during_it()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         var created = await cluster.Nodes[0].Client.SendAsync(HttpMethod.Put, "/v1/spaces/a/");
         Assert.True(created.IsSuccess, created.Text);
 
@@ -77,7 +77,7 @@ public sealed class SpaceBackupTests(ITestOutputHelper output) : IDisposable
     {
         var backup = await node.Client.SendAsync(HttpMethod.Get, "/v1/backup");
         Assert.True(backup.IsSuccess, $"{node.Name}: {backup.Text}");
-        var file = place.Sub($"{node.Name}.backup");
+        var file = directory.Sub($"{node.Name}.backup");
         await File.WriteAllBytesAsync(file, backup.Body);
         return file;
     }

@@ -62,13 +62,13 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         await using var cluster = await StartAsync();
         await using var load = Load(cluster);
         var witness = cluster.Nodes[^1];
-        Assert.Equal("safe: stopping any one at a time", (await witness.AdviceAsync()).ToDo[^1]);
+        Assert.Equal("safe: stopping any one at a time", (await witness.AdviceAsync()).Remedy[^1]);
 
         foreach (var victim in cluster.Nodes[..2])
         {
-            await witness.SeeKilledAsync(victim);
+            await witness.KillAndDetectAsync(victim);
             var groups = (await witness.SpacesAsync())
-                .Select(space => ToldAdvice.TextsOf(space, "members"))
+                .Select(space => ReportedAdvice.TextsOf(space, "members"))
                 .Append([.. cluster.Nodes.Select(node => node.Name)])
                 .ToArray();
             var running = cluster.Running.Select(node => node.Name).ToArray();
@@ -78,9 +78,9 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
             // While a space elects a new leader, the advice is to stop no node at all.
             await Eventually.BecomesTrueAsync(
                 async () => (await SafeAdviceAsync(witness, needed))
-                    .All(advice => needed.All(name => advice.ToDo[^1].Contains(name, StringComparison.Ordinal))),
+                    .All(advice => needed.All(name => advice.Remedy[^1].Contains(name, StringComparison.Ordinal))),
                 $"the advice names {string.Join(", ", needed)}",
-                pause: Eventually.BetweenPrograms);
+                pause: Eventually.ProgramPollInterval);
         }
 
         // The advice is to start both nodes again. Whoever removes them instead is stopped.
@@ -91,10 +91,10 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         await witness.WaitForWholeSpacesAsync();
 
         // With one node down for good, the advice is to remove it. Afterwards any one node may stop.
-        await witness.SeeKilledAsync(cluster.Nodes[0]);
+        await witness.KillAndDetectAsync(cluster.Nodes[0]);
         await witness.DoAsync("cluster", "down", cluster.Nodes[0].Name);
         await Eventually.BecomesTrueAsync(
-            async () => (await witness.StatusAdviceAsync()).MayGoOn, "a node may stop", SpaceSteps.MaxWait, Eventually.BetweenPrograms);
+            async () => (await witness.StatusAdviceAsync()).MayGoOn, "a node may stop", SpaceSteps.MaxWait, Eventually.ProgramPollInterval);
         await cluster.Nodes[1].KillAsync();
         await witness.WriteToAllAsync(Spaces);
         await load.StopAsync();
@@ -106,7 +106,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
     public async Task A_backup_under_load_restores_one_space_and_a_whole_cluster_with_every_earlier_write()
     {
         await using var cluster = await StartAsync();
-        var (nodes, file) = (cluster.Nodes, Path.Combine(cluster.Place, "nightly.backup"));
+        var (nodes, file) = (cluster.Nodes, Path.Combine(cluster.DirectoryPath, "nightly.backup"));
         await using var before = Load(cluster);
         await before.WaitForMoreAsync(400);
         await before.StopAsync();
@@ -139,14 +139,14 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
     public async Task After_the_loss_of_three_nodes_recover_rebuild_and_restore_bring_every_space_back()
     {
         await using var cluster = await StartAsync();
-        var (nodes, file) = (cluster.Nodes, Path.Combine(cluster.Place, "nightly.backup"));
+        var (nodes, file) = (cluster.Nodes, Path.Combine(cluster.DirectoryPath, "nightly.backup"));
         await using var before = Load(cluster);
         await before.WaitForMoreAsync(400);
         await before.StopAsync();
         await using var during = Load(cluster, "later");
         await nodes[0].DoAsync("backup", file);
         var withoutSurvivor = (await nodes[0].SpacesAsync())
-            .Where(space => !ToldAdvice.TextsOf(space, "members").Intersect([nodes[0].Name, nodes[1].Name]).Any())
+            .Where(space => !ReportedAdvice.TextsOf(space, "members").Intersect([nodes[0].Name, nodes[1].Name]).Any())
             .Select(space => space.GetProperty("prefix").GetString()!)
             .ToArray();
         await Task.WhenAll(nodes.Select(node => node.KillAsync()));
@@ -196,11 +196,11 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
         };
 
     /// <summary>The advice of the command and of the node. Fails if either allows to stop a node that a group needs.</summary>
-    private async Task<ToldAdvice[]> SafeAdviceAsync(NodeUnderTest witness, string[] needed)
+    private async Task<ReportedAdvice[]> SafeAdviceAsync(NodeUnderTest witness, string[] needed)
     {
         var (status, mayGoOn) = await witness.StatusAdviceAsync();
         Assert.False(mayGoOn);
-        ToldAdvice[] both = [status, ToldAdvice.Of(await witness.HealthAsync())];
+        ReportedAdvice[] both = [status, ReportedAdvice.Of(await witness.HealthAsync())];
         foreach (var advice in both)
         {
             output.WriteLine(advice.ToString());
@@ -213,7 +213,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
 
     private async Task<ClusterUnderTest> StartAsync()
     {
-        var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         try
         {
             await cluster.CreateSpacesAsync(Spaces);

@@ -9,9 +9,9 @@ namespace Keva.Cluster.Tests;
 /// <summary>Two of the three nodes of a space die, while the rest of the cluster goes on.</summary>
 public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Theory]
     [InlineData("null")]
@@ -22,7 +22,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
         await cluster.Nodes[0].DoAsync("space", "create", "a/");
         await cluster.Nodes[0].WriteToAllAsync(["a/"]);
         var lies = 0;
-        await using var liar = new LyingServer(cluster.Nodes[0], async (request, forward) =>
+        await using var proxy = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
         {
             var answer = await forward();
             var lie = answer.Text.Replace("\"has_quorum\":true", $"\"has_quorum\":{hasQuorum}", StringComparison.Ordinal);
@@ -31,7 +31,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
                 : answer;
         });
 
-        var result = await KevaProcess.RunAsync("space", "rebuild", "--yes", "--address", liar.Url);
+        var result = await KevaProcess.RunAsync("space", "rebuild", "--yes", "--address", proxy.Url);
 
         Assert.Equal((0, "", "no space needs a rebuild"), (result.ExitCode, result.Errors, result.Output.Trim()));
         Assert.Equal(2, lies);
@@ -41,7 +41,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
     [ClassData(typeof(NewAndNotUpgraded))]
     public async Task A_space_is_rebuilt_only_after_its_nodes_are_removed_and_they_cannot_bring_the_old_group_back(string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, version]);
         var (survivor, lost, other) = await BreakAsync(cluster);
         var before = (await survivor.Client.SendAsync(HttpMethod.Get, "/v1/storage/key/a/1?consistency=stale")).TaggedRevision;
 
@@ -78,8 +78,8 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task With_a_dead_space_the_rest_is_listed_and_backed_up_and_a_restore_never_reports_its_keys_missing()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
-        var (whole, partial) = (place.Sub("whole.backup"), place.Sub("partial.backup"));
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
+        var (whole, partial) = (directory.Sub("whole.backup"), directory.Sub("partial.backup"));
         var (_, _, other) = await BreakAsync(cluster, whole);
 
         await RefuseAsync(other, null, "--skip-unavailable", "backup", partial);
@@ -140,7 +140,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
             await other.DoAsync("backup", backup);
         }
 
-        await other.SeeKilledAsync(members[1..]);
+        await other.KillAndDetectAsync(members[1..]);
         await Eventually.BecomesTrueAsync(
             async () => (await other.HealthAsync()).GetProperty("spaces").GetProperty("without_quorum").GetInt32() == 1,
             "the space has no quorum");

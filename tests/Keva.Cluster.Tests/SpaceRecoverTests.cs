@@ -18,14 +18,14 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
 
     private static readonly string[] Spaces = ["a/", "b/", "c/"];
 
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task Recovery_keeps_every_acknowledged_write_that_any_survivor_had()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var members = new Dictionary<string, string[]>(StringComparer.Ordinal);
         foreach (var space in Spaces)
         {
@@ -39,21 +39,22 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
             lost.Wipe();
         }
 
-        var looks = await Task.WhenAll(survivors.Select(async node => (Node: node, Look: await RecoverAsync(node, expected: 2))));
+        var inspections = await Task.WhenAll(survivors.Select(async node => (Node: node, Look: await RecoverAsync(node, expected: 2))));
         var backups = await Task.WhenAll(survivors.Select(async node => (Node: node, File: await BackUpAsync(node))));
         var survived = (await Task.WhenAll(backups.Select(backup => KeysAsync(backup.File))))
             .SelectMany(keys => keys)
             .ToHashSet(StringComparer.Ordinal);
 
-        var first = looks.MaxBy(one => (one.Look.GetProperty("last_term").GetInt64(), one.Look.GetProperty("last_index").GetInt64())).Node;
+        var first =
+            inspections.MaxBy(one => (one.Look.GetProperty("last_term").GetInt64(), one.Look.GetProperty("last_index").GetInt64())).Node;
         var recovered = await RecoverAsync(first, expected: 0, "--yes");
         var own = recovered.GetProperty("spaces_backup").GetString();
         Assert.Equal(await KeysAsync(backups.Single(backup => backup.Node == first).File), await KeysAsync(own!));
-        await StartAgainAsync(cluster, first, survivors.Single(node => node != first), recovered.GetProperty("new_cluster").GetString()!);
+        await RestartAsync(cluster, first, survivors.Single(node => node != first), recovered.GetProperty("new_cluster").GetString()!);
         output.WriteLine(await first.DoAsync("space", "rebuild", "--yes"));
         await first.WaitForWholeSpacesAsync();
 
-        var all = place.Sub("after.backup");
+        var all = directory.Sub("after.backup");
         Assert.Equal(0, (await first.OperateAsync("backup", all)).ExitCode);
         var present = await KeysAsync(all);
         Assert.Empty(acknowledged.Where(survived.Contains).Except(present, StringComparer.Ordinal));
@@ -64,7 +65,8 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_space_without_a_majority_is_restored_from_its_survivor_while_the_cluster_serves()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, NotUpgraded.Setting]);
+        await using var cluster =
+            await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);
         var members = (await CreateSpaceAsync(cluster.Nodes[0], "a/")).Select(name => cluster[name]).ToArray();
         var (survivor, lost) = (members[0], members[1..]);
         Assert.True((await survivor.Client.SetAsync("a/1", "a/1")).IsSuccess);
@@ -115,7 +117,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
         var writers = Spaces.Append("k").Select((prefix, i) => WriteAsync(nodes[i], prefix, acknowledged)).ToArray();
         await WaitForWritesAsync(acknowledged, WritesBeforePause);
         late.Pause();
-        await WaitForWritesAsync(acknowledged, CountOfMost(acknowledged) + WritesBeforePause);
+        await WaitForWritesAsync(acknowledged, MaxCountPerPrefix(acknowledged) + WritesBeforePause);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         await Task.WhenAll(writers);
         return acknowledged;
@@ -126,7 +128,8 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
         () => Spaces.Append("k").All(prefix => acknowledged.Count(key => key.StartsWith(prefix, StringComparison.Ordinal)) >= count),
         $"each space has {count} keys");
 
-    private static int CountOfMost(ConcurrentBag<string> acknowledged) => acknowledged.CountBy(key => key[0]).Max(count => count.Value);
+    private static int MaxCountPerPrefix(ConcurrentBag<string> acknowledged) =>
+        acknowledged.CountBy(key => key[0]).Max(count => count.Value);
 
     private static async Task WriteAsync(NodeUnderTest node, string prefix, ConcurrentBag<string> acknowledged)
     {
@@ -166,7 +169,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
     }
 
     /// <summary>Starts the recovered node, the other survivor with its replicas, and a node with an empty directory.</summary>
-    private static async Task StartAgainAsync(ClusterUnderTest cluster, NodeUnderTest first, NodeUnderTest second, string newCluster)
+    private static async Task RestartAsync(ClusterUnderTest cluster, NodeUnderTest first, NodeUnderTest second, string newCluster)
     {
         first.Start();
         await first.WaitUntilReadyAsync();
@@ -208,7 +211,7 @@ public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
 
     private async Task<string> BackUpAsync(NodeUnderTest node)
     {
-        var file = place.Sub($"{node.Name}.backup");
+        var file = directory.Sub($"{node.Name}.backup");
         var backup = await KevaProcess.RunAsync("backup", file, "--working-directory", node.DataDirectory);
         Assert.True(backup.ExitCode == 0, backup.Errors);
         return file;

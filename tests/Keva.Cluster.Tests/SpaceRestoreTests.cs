@@ -7,9 +7,9 @@ namespace Keva.Cluster.Tests;
 /// <summary><c>keva restore --space</c>: a backup goes into a running cluster, space by space.</summary>
 public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
@@ -55,7 +55,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
         await CreateSpaceAsync(node, "cache/");
         await CreateSpaceAsync(node, "users/");
 
-        var cut = place.Sub("cut.backup");
+        var cut = directory.Sub("cut.backup");
         await File.WriteAllBytesAsync(cut, (await File.ReadAllBytesAsync(file))[..^1]);
         await AssertRefusedAsync(1, "is not whole", "restore", cut, "--space", "cache/", "--address", node.Url);
         await AssertRefusedAsync(1, "has no keys that begin with 'users/'", "restore", file, "--space", "users/", "--address", node.Url);
@@ -131,7 +131,7 @@ public sealed class SpaceRestoreTests(ITestOutputHelper output) : IDisposable
 
     private async Task<string> BackUpAsync(NodeUnderTest node)
     {
-        var file = place.Sub("all.backup");
+        var file = directory.Sub("all.backup");
         var backup = await node.OperateAsync("backup", file);
         Assert.True(backup.ExitCode == 0, backup.Errors);
         return file;

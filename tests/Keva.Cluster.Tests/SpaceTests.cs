@@ -12,13 +12,14 @@ namespace Keva.Cluster.Tests;
 public sealed class SpaceTests(ITestOutputHelper output)
 {
     // Mostly it is a fraction of a second. The space may also need an election.
-    private static readonly TimeSpan LongestPause = TimeLimit.OfSeconds(5);
+    private static readonly TimeSpan MaxPause = TimeLimit.OfSeconds(5);
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
     public async Task Any_of_six_nodes_serves_a_space_on_three_of_them_whatever_happens_to_its_members()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: [.. Elections.Quick, NotUpgraded.Setting]);
+        await using var cluster =
+            await ClusterUnderTest.StartAsync(output, size: 6, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);
         var guest = cluster.Nodes[^1];
         var created = await guest.Client.SendAsync(HttpMethod.Put, "/v1/spaces/cache/");
         Assert.True(created.IsSuccess, created.Text);
@@ -53,7 +54,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
         var pause = clients.LongestGapSince(moment);
         output.WriteLine(
             $"while a replica moved to {guest.Name}, which then left, writes stood still for {pause.TotalMilliseconds:f0} ms at most");
-        Assert.InRange(pause, TimeSpan.Zero, LongestPause);
+        Assert.InRange(pause, TimeSpan.Zero, MaxPause);
 
         await Task.WhenAll(cluster.AllBut(guest).Select(node => node.KillAsync()));
         foreach (var node in cluster.AllBut(guest))
@@ -65,7 +66,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
         await clients.WaitForMoreAsync(200);
 
         await clients.StopAsync();
-        await clients.WaitUntilAllShowTheSameAsync();
+        await clients.WaitForConvergenceAsync();
         clients.History.AssertStrictlySerializable(long.Parse(begin, CultureInfo.InvariantCulture));
         output.WriteLine(clients.History.ToString());
     }
@@ -154,7 +155,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
     [ClassData(typeof(NewAndNotUpgraded))]
     public async Task A_space_that_has_lost_most_of_its_nodes_for_good_can_be_deleted_and_created_again(string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. Elections.Quick, version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, version]);
         var created = await cluster.Nodes[0].OperateAsync("space", "create", "cache/");
         Assert.True(created.ExitCode == 0, created.Errors);
         var written = await cluster.Nodes[0].Client.SetAsync("cache/x", "old");
@@ -168,13 +169,13 @@ public sealed class SpaceTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             async () => (await node.OperateAsync("space", "delete", "cache/", "--yes", "--force")).ExitCode == 0,
             "the space is deleted",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
 
         Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("cache/x")).Status);
         await Eventually.BecomesTrueAsync(
             async () => (await node.OperateAsync("space", "create", "cache/")).ExitCode == 0,
             "the others have a new space",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
         Assert.True(RevisionOf(await node.Client.SetAsync("cache/x", "new")) > RevisionOf(written));
 
         Array.ForEach(lost, back => back.Start());

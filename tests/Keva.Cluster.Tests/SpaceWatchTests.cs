@@ -16,7 +16,7 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
     public async Task A_watch_through_a_node_without_a_replica_misses_and_repeats_nothing_while_replicas_are_killed_and_stopped(
         string version)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. Elections.Quick, version]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. ElectionTimeouts.Quick, version]);
         var guest = await CreateSpaceAsync(cluster);
         var written = 0;
         await WriteAsync();

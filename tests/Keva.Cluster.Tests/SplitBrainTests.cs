@@ -20,11 +20,11 @@ public sealed class SplitBrainTests(ITestOutputHelper output)
     [InlineData(1)]
     public async Task Exactly_one_side_of_a_split_brain_survives_and_the_singleton_never_runs_twice(int seed)
     {
-        var dice = new Random(seed);
+        var random = new Random(seed);
         var began = Stopwatch.GetTimestamp();
-        await using var keva = new ClusterUnderTest(output, settings: Elections.Quick);
+        await using var keva = new ClusterUnderTest(output, settings: ElectionTimeouts.Quick);
         keva.StartAll();
-        await using var application = await ApplicationOutside.StartAsync(output, Size, keva);
+        await using var application = await ExternalKevaApplication.StartAsync(output, Size, keva);
         await keva.WaitUntilReadyAsync();
         for (var split = 0; split < Splits; split++)
         {
@@ -32,11 +32,11 @@ public sealed class SplitBrainTests(ITestOutputHelper output)
             await Eventually.BecomesTrueAsync(
                 async () => (await keva.Nodes[0].Client.GetAsync(LeaseOfResolver)).Text == "", "the lease of the last split is released");
             var drawn = application.Nodes.ToArray();
-            dice.Shuffle(drawn);
-            var size = dice.Next(1, Size);
+            random.Shuffle(drawn);
+            var size = random.Next(1, Size);
             var (some, others) = (drawn[..size], drawn[size..]);
             output.WriteLine($"all run after {Stopwatch.GetElapsedTime(began).TotalSeconds:f0} s");
-            var leader = dice.Next(2) == 0 ? await keva.LeaderAsync() : null;
+            var leader = random.Next(2) == 0 ? await keva.LeaderAsync() : null;
             await application.SplitAsync(some, others);
             await (leader?.KillAsync() ?? Task.CompletedTask);
 
@@ -46,7 +46,7 @@ public sealed class SplitBrainTests(ITestOutputHelper output)
             output.WriteLine(
                 $"{string.Join(", ", survivors.Select(node => node.Name))} survived the split into {some.Length} and {others.Length}, "
                 + $"{leader?.Name ?? "nobody"} was killed; {Stopwatch.GetElapsedTime(began).TotalSeconds:f0} s");
-            await ApplicationOutside.WaitForMembersAsync(survivors);
+            await ExternalKevaApplication.WaitForMembersAsync(survivors);
             await Eventually.BecomesTrueAsync(() => survivors.Any(SingletonRuns.IsRunningOn), "the singleton runs");
             Assert.All(survivors, node => Assert.True(node.IsRunning, $"{node.Name} has ended, too"));
 

@@ -10,14 +10,14 @@ namespace Keva.Cluster.Tests;
 /// <summary>The bad days of a cluster whose keys are spread.</summary>
 public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task Backups_in_mid_move_have_each_key_once_and_fill_another_cluster_with_equal_revisions_and_deadlines()
     {
-        var file = place.Sub("moving.backup");
+        var file = directory.Sub("moving.backup");
         List<string> expected;
         await using (var old = await ClusterUnderTest.StartAsync(output, size: 1))
         {
@@ -54,7 +54,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     public async Task After_a_recovery_parts_return_from_the_survivor_from_a_backup_or_empty()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
-        var (node, whole, partial) = (cluster.Nodes[0], place.Sub("whole.backup"), place.Sub("partial.backup"));
+        var (node, whole, partial) = (cluster.Nodes[0], directory.Sub("whole.backup"), directory.Sub("partial.backup"));
         await BulkLoad.RunAsync([node.UserPort], connections: 8, count: 100, "value"u8.ToArray());
         await node.SpreadAsync(parts: 8);
         await node.WaitForEndOfMoveAsync();
@@ -65,14 +65,14 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
         var expected = await RecordsOfAsync(await File.ReadAllBytesAsync(whole));
         Assert.Equal(100, expected.Count);
         var lost = (await node.SpacesAsync())
-            .Where(part => !ToldAdvice.TextsOf(part, "members").Contains(node.Name, StringComparer.Ordinal))
+            .Where(part => !ReportedAdvice.TextsOf(part, "members").Contains(node.Name, StringComparer.Ordinal))
             .Select(NameOf).ToArray();
         Assert.InRange(lost.Length, 2, 3);
         await Task.WhenAll(cluster.Nodes.Select(one => one.KillAsync()));
 
         var made = await KevaProcess.RunAsync("backup", partial, "--working-directory", node.DataDirectory);
         Assert.Contains($"'{lost[0]}'", made.Errors, StringComparison.Ordinal);
-        var refused = await KevaProcess.RunAsync("restore", partial, "--working-directory", place.Sub("restored"));
+        var refused = await KevaProcess.RunAsync("restore", partial, "--working-directory", directory.Sub("restored"));
         Assert.Contains("Nothing was restored", refused.Errors, StringComparison.Ordinal);
         Assert.Equal(0, (await KevaProcess.RunAsync("cluster", "recover", "--working-directory", node.DataDirectory, "--yes")).ExitCode);
         node.Start();

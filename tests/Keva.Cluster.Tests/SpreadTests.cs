@@ -14,14 +14,14 @@ namespace Keva.Cluster.Tests;
 /// <summary>An operator spreads live keys with the command line, and brings them back.</summary>
 public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_move_stays_linearizable_through_crashes_of_the_mover_a_part_leader_and_all_nodes()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         var other = cluster.AllBut(leader)[0];
 
@@ -54,7 +54,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         await Task.WhenAll(load.StopAsync(), clients.StopAsync());
         await cluster.WaitUntilReadyAsync();
         await other.WaitForWholeSpacesAsync();
-        await clients.WaitUntilAllShowTheSameAsync();
+        await clients.WaitForConvergenceAsync();
         clients.History.AssertLinearizable();
         output.WriteLine(clients.History.ToString());
         Assert.Null((await LayoutAsync(other)).Move);
@@ -153,7 +153,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task The_plan_for_five_replicas_counts_their_memory_and_the_keys_then_survive_two_failures()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var node = cluster.Nodes[0];
         await node.SpreadAsync(parts: 5);
         await node.WaitForEndOfMoveAsync();
@@ -166,10 +166,10 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         var said = await node.DoAsync("spread", "--replicas", "5", "--yes");
 
         Assert.Contains("done: the keys are spread", said, StringComparison.Ordinal);
-        Assert.All(await node.SpacesAsync(), part => Assert.Equal(5, ToldAdvice.TextsOf(part, "members").Count()));
+        Assert.All(await node.SpacesAsync(), part => Assert.Equal(5, ReportedAdvice.TextsOf(part, "members").Count()));
         await node.WaitForWholeSpacesAsync();
         await WaitForGrowthAsync(node, replicas: "3", bytes: -2_000_000);
-        await node.SeeKilledAsync(cluster.Nodes[3], cluster.Nodes[4]);
+        await node.KillAndDetectAsync(cluster.Nodes[3], cluster.Nodes[4]);
         await node.WriteToAllAsync(Enumerable.Range(0, 50).Select(BulkLoad.KeyOf));
         Assert.Equal(before, await ListAsync(node, "user:"));
     }
@@ -180,7 +180,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
                 await node.DoAsync("spread", "--replicas", replicas, "--dry-run", "--format", "json"), ApiJson.Default.SpreadPlanModel)!
             .Nodes.Sum(one => one.BytesAfter - one.BytesBefore) / bytes is > 1 and < 1.2,
         $"the plan counts {replicas} replicas",
-        pause: Eventually.BetweenPrograms);
+        pause: Eventually.ProgramPollInterval);
 
     private async Task UseSpreadKeysAsync(NodeUnderTest node)
     {
@@ -209,7 +209,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
 
     private async Task<string> WriteKeysAsync(string prefix, int count, int valueLength = 10)
     {
-        var file = place.Sub($"{Guid.NewGuid():N}.jsonl");
+        var file = directory.Sub($"{Guid.NewGuid():N}.jsonl");
         await File.WriteAllTextAsync(file, string.Concat(Enumerable.Range(0, count)
             .Select(number => number.ToString("d4", CultureInfo.InvariantCulture))
             .Select(number => $$"""{"key":"{{prefix}}{{number}}","val":"{{number.PadRight(valueLength, 'v')}}"}""" + "\n")));

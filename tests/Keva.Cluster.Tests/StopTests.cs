@@ -88,7 +88,7 @@ public sealed class StopTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task All_nodes_can_stop_cleanly_at_the_same_time(int size)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size, settings: ElectionTimeouts.Quick);
         var moment = Stopwatch.GetTimestamp();
         var ends = await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
         Assert.All(ends, end => Assert.Equal(0, end.ExitCode));

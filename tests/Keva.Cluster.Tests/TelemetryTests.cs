@@ -56,7 +56,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     [Fact]
     public async Task A_dead_member_raises_a_warning_that_clears_when_the_member_returns()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var gone = cluster.AllBut(await cluster.LeaderAsync())[0];
         var other = cluster.AllBut(gone)[0];
         Assert.DoesNotContain("member_down", await WarningsOfAsync(other), StringComparison.Ordinal);

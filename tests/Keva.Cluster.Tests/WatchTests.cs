@@ -12,7 +12,7 @@ public sealed class WatchTests(ITestOutputHelper output)
     public async Task A_watch_misses_nothing_and_repeats_nothing_while_its_nodes_are_killed_and_started_again()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. Elections.Quick, "journal.checkpoint-interval=200ms"]);
+            output, settings: [.. ElectionTimeouts.Quick, "journal.checkpoint-interval=200ms"]);
         await using var watch = KevaProcess.Start(["kv", "watch", "a/", "--address", cluster.Nodes[0].Url]);
         var written = 0;
         await Eventually.BecomesTrueAsync(
@@ -78,7 +78,7 @@ public sealed class WatchTests(ITestOutputHelper output)
         // Several times the size of a node's buffer of recent changes.
         const int Writes = 800;
         var value = new byte[64 * 1024];
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         var watched = cluster.AllBut(leader)[0];
         await using var watch = KevaProcess.Start(["kv", "watch", "quiet/", "--address", watched.Url]);

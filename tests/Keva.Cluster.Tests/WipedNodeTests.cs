@@ -13,14 +13,14 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task Wiped_founders_and_joiners_rejoin_with_new_ids_and_replace_their_old_members()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var joiner = cluster.Add("joiner", cluster.Nodes[0]);
         joiner.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);
         var listed = cluster.AllBut(await cluster.LeaderAsync(), joiner)[0];
         Assert.True((await listed.Client.SetAsync("before", "x")).IsSuccess);
 
-        await using var watch = MembershipWatch.ForDoubles(cluster.Nodes);
+        await using var watch = MembershipMonitor.ForDuplicates(cluster.Nodes);
         foreach (var wiped in new[] { listed, joiner })
         {
             var old = (await cluster.Nodes[0].Client.ClusterAsync())[wiped.Name].Id;
@@ -37,13 +37,13 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
             Assert.True((await wiped.Client.SetAsync("by " + wiped.Name, "y")).IsSuccess);
         }
 
-        await watch.AssertNothingWasWrongAsync();
+        await watch.AssertNoViolationAsync();
     }
 
     [Fact]
     public async Task A_wiped_node_rejoins_automatically_under_its_name_at_a_new_address()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var wiped = cluster.AllBut(await cluster.LeaderAsync())[0];
         Assert.True((await wiped.Client.SetAsync("before", "x")).IsSuccess);
         await wiped.KillAsync();
@@ -62,7 +62,7 @@ public sealed class WipedNodeTests(ITestOutputHelper output)
     public async Task A_wiped_node_does_not_count_towards_the_old_quorum()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. Elections.Quick, "http.leader-wait=500ms", "http.request-timeout=1s"]);
+            output, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=500ms", "http.request-timeout=1s"]);
         var (wiped, dead, last) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await Eventually.BecomesTrueAsync(async () => (await last.Client.SetAsync("before", "x")).IsSuccess, "a write is in time");
         await Task.WhenAll(wiped.KillAsync(), dead.KillAsync());

@@ -32,11 +32,12 @@ public sealed class BugFileReaderTests
         Assert.Equal(("two-votes", "election", "A server: it votes twice.", 17), (bug.Name, bug.Area, bug.What, bug.Seed));
         Assert.Equal(
             [
-                new BugEdit(6, "FollowerRole.On(VoteRequest)", PlaceKind.Test, "from", With: null, "true"),
+                new BugEdit(6, "FollowerRole.On(VoteRequest)", BugSiteKind.Test, "from", With: null, "true"),
                 new BugEdit(
-                    7, "FollowerRole.On(VoteRequest)", PlaceKind.After, "Send", "granted", "if (granted)\n    {\n        return;\n\n    }"),
-                new BugEdit(15, "RaftState.VoteFor", PlaceKind.Skip, "Check", With: null, ""),
-                new BugEdit(16, "RaftState.VoteFor", PlaceKind.Begin, Name: null, With: null, "return;"),
+                    7, "FollowerRole.On(VoteRequest)", BugSiteKind.After, "Send", "granted",
+                    "if (granted)\n    {\n        return;\n\n    }"),
+                new BugEdit(15, "RaftState.VoteFor", BugSiteKind.Skip, "Check", With: null, ""),
+                new BugEdit(16, "RaftState.VoteFor", BugSiteKind.Begin, Name: null, With: null, "return;"),
             ],
             bug.Edits);
     }

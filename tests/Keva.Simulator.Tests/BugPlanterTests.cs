@@ -179,7 +179,7 @@ public sealed class BugPlanterTests
     private static string Sell(Assembly shop, string? awake)
     {
         shop.GetType("Keva.PlantedBug", throwOnError: true)!
-            .GetField(Awakening.Field, BindingFlags.Static | BindingFlags.NonPublic)!
+            .GetField(BugActivator.Field, BindingFlags.Static | BindingFlags.NonPublic)!
             .SetValue(obj: null, awake);
         var till = shop.GetTypes().Single(type => type.Name == "Till");
         return (string)till.GetMethod("Sell", [typeof(int), typeof(int)])!.Invoke(Activator.CreateInstance(till, [true]), [3, 5])!;

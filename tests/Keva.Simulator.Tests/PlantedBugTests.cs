@@ -10,7 +10,7 @@ public sealed class PlantedBugTests
     /// <summary>Whether the simulator catches the bugs is the job of <c>scripts/simulate --planted</c>.</summary>
     [Fact]
     public void Every_planted_bug_matches_a_location_in_the_sources() =>
-        Assert.True(PlantedRuns.CheckPlaces().Count >= 25, "bugs of all kinds are planted");
+        Assert.True(PlantedRuns.CheckSites().Count >= 25, "bugs of all kinds are planted");
 
     [Theory]
     [InlineData("a rule")]
@@ -20,13 +20,13 @@ public sealed class PlantedBugTests
         var result = new SeedResult(
             17, broken, broken, [], 0, new RunCounts { SimulatedTime = TimeSpan.FromSeconds(12.34) }, new SituationCounts(), 0, 0);
 
-        Assert.True(Awakening.TryRead(Awakening.Line("some-bug", result), out var name, out var seed, out var time, out var rule));
+        Assert.True(BugActivator.TryRead(BugActivator.Line("some-bug", result), out var name, out var seed, out var time, out var rule));
 
         Assert.Equal(("some-bug", 17, TimeSpan.FromSeconds(12.3), broken), (name, seed, time, rule));
-        Assert.False(Awakening.TryRead("something else", out _, out _, out _, out _));
+        Assert.False(BugActivator.TryRead("something else", out _, out _, out _, out _));
 
-        Assert.True(Awakening.TryReadBeginning(Awakening.Beginning("some-bug"), out name));
+        Assert.True(BugActivator.TryReadBeginLine(BugActivator.BeginLine("some-bug"), out name));
         Assert.Equal("some-bug", name);
-        Assert.False(Awakening.TryReadBeginning(Awakening.Line("some-bug", result), out _));
+        Assert.False(BugActivator.TryReadBeginLine(BugActivator.Line("some-bug", result), out _));
     }
 }

@@ -65,7 +65,7 @@ internal sealed class ManualTime : TimeProvider
                 next.Due = null;
             }
 
-            next.Ring();
+            next.Fire();
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed class ManualTime : TimeProvider
     {
         public TimeSpan? Due { get; set; }
 
-        public void Ring() => callback(state);
+        public void Fire() => callback(state);
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {

@@ -6,8 +6,8 @@ namespace Keva.Coordination;
 internal sealed class HeldLease(
     KevaClient client, KevaSession session, string key, long revision, TimeSpan timeToLive, TimeSpan heartbeat, TimeProvider clock)
 {
-    public const string TimeIsOver = "Keva has not answered its renewals for too long.";
-    private const string IsTaken = "another process has written or deleted its key.";
+    public const string ExpiredReason = "Keva has not answered its renewals for too long.";
+    private const string TakenReason = "another process has written or deleted its key.";
 
     /// <summary>
     /// A safety margin: the owner considers the lease lost this long before another owner can acquire it. The owner can use this time to
@@ -19,14 +19,14 @@ internal sealed class HeldLease(
     private int isWatched;
 
     /// <summary>Whether it is certain that no other owner has the lease.</summary>
-    public bool IsCertain => session.TimeLeft > margin;
+    public bool IsSafelyHeld => session.TimeLeft > margin;
 
     /// <summary>
     /// Whether more than half of the time to live is left, so that the owner keeps the lease for a while even without a renewal.
     /// </summary>
     public bool IsFresh => session.TimeLeft > timeToLive / 2;
 
-    public Action<Exception>? WhenLost { get; set; }
+    public Action<Exception>? OnLost { get; set; }
 
     /// <summary>
     /// Waits until the lease is lost, and returns the reason. Returns null if the lease was released, or if another
@@ -44,12 +44,12 @@ internal sealed class HeldLease(
             var left = session.TimeLeft - margin;
             if (left <= TimeSpan.Zero)
             {
-                return TimeIsOver;
+                return ExpiredReason;
             }
 
             if (await IsTakenAsync(left).ConfigureAwait(false))
             {
-                return IsTaken;
+                return TakenReason;
             }
         }
 
@@ -57,7 +57,7 @@ internal sealed class HeldLease(
     }
 
     /// <summary>Releases the lease at once.</summary>
-    public async Task GiveBackAsync(CancellationToken cancellation)
+    public async Task ReleaseAsync(CancellationToken cancellation)
     {
         await ended.CancelAsync().ConfigureAwait(false);
         try
@@ -74,7 +74,7 @@ internal sealed class HeldLease(
     /// Waits for the safety margin and then releases the lease, as if the lease had expired. The delay is needed because the owner may
     /// still be stopping the work that the lease protects.
     /// </summary>
-    public async Task LetGoAsync()
+    public async Task ReleaseAfterMarginAsync()
     {
         await ended.CancelAsync().ConfigureAwait(false);
         await Task.Delay(margin, clock).ConfigureAwait(false);

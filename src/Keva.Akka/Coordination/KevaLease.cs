@@ -30,7 +30,7 @@ public sealed class KevaLease : Lease
     private const int MaxKeyBytes = 4096;
 
     // The shortest and the longest time to live that Keva allows for a session. It is safe to raise a shorter time to live to this minimum.
-    private static readonly TimeSpan ShortestTimeToLive = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(1);
 
     private readonly KevaClient client;
@@ -38,7 +38,7 @@ public sealed class KevaLease : Lease
     private readonly ILoggingAdapter log;
     private readonly string key;
     private readonly TimeSpan timeToLive;
-    private readonly SemaphoreSlim turn = new(1);
+    private readonly SemaphoreSlim mutex = new(1);
     private HeldLease? held;
 
     /// <summary>Used by Akka.Coordination, which creates the leases of an actor system.</summary>
@@ -59,14 +59,14 @@ public sealed class KevaLease : Lease
         var prefix = settings.LeaseConfig.GetString("key-prefix", DefaultKeyPrefix);
         key = prefix + SafeName.Of(settings.LeaseName, MaxKeyBytes - Encoding.UTF8.GetByteCount(prefix));
         var timeout = settings.TimeoutSettings.HeartbeatTimeout;
-        timeToLive = TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, ShortestTimeToLive.Ticks, MaxTimeToLive.Ticks));
+        timeToLive = TimeSpan.FromTicks(Math.Clamp(timeout.Ticks, MinTimeToLive.Ticks, MaxTimeToLive.Ticks));
     }
 
     /// <summary>The configuration that <c>WithKevaLease</c> adds.</summary>
     public static Config DefaultConfiguration() => ConfigurationFactory.FromResource<KevaLease>("Keva.Coordination.reference.conf");
 
     /// <inheritdoc/>
-    public override bool CheckLease() => Volatile.Read(ref held) is { IsCertain: true };
+    public override bool CheckLease() => Volatile.Read(ref held) is { IsSafelyHeld: true };
 
     /// <inheritdoc/>
     public override Task<bool> Acquire() => Acquire(null);
@@ -74,25 +74,25 @@ public sealed class KevaLease : Lease
     /// <inheritdoc/>
     public override Task<bool> Acquire(Action<Exception>? leaseLostCallback)
     {
-        var acquiring = InTurnAsync(cancellation => AcquireAsync(leaseLostCallback, cancellation));
+        var acquiring = RunLockedAsync(cancellation => AcquireAsync(leaseLostCallback, cancellation));
         _ = WatchAfterAsync(acquiring);
         return acquiring;
     }
 
     /// <inheritdoc/>
-    public override Task<bool> Release() => InTurnAsync(ReleaseAsync);
+    public override Task<bool> Release() => RunLockedAsync(ReleaseAsync);
 
     /// <summary>
     /// Runs the operations one after the other. So a release that is called while the lease is being acquired takes effect after the
     /// acquisition.
     /// </summary>
-    private async Task<bool> InTurnAsync(Func<CancellationToken, Task<bool>> operation)
+    private async Task<bool> RunLockedAsync(Func<CancellationToken, Task<bool>> operation)
     {
         var limit = Settings.TimeoutSettings.OperationTimeout;
         using var deadline = new CancellationTokenSource(limit, clock);
 
         // This wait needs no time limit: the previous operation began earlier, so it times out before this one does.
-        await turn.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        await mutex.WaitAsync(CancellationToken.None).ConfigureAwait(false);
         try
         {
             return await operation(deadline.Token).ConfigureAwait(false);
@@ -108,22 +108,22 @@ public sealed class KevaLease : Lease
         }
         finally
         {
-            turn.Release();
+            mutex.Release();
         }
     }
 
-    private async Task<bool> AcquireAsync(Action<Exception>? whenLost, CancellationToken cancellation)
+    private async Task<bool> AcquireAsync(Action<Exception>? onLost, CancellationToken cancellation)
     {
         if (held is { } known)
         {
-            if (known.IsCertain)
+            if (known.IsSafelyHeld)
             {
-                known.WhenLost = whenLost ?? known.WhenLost;
+                known.OnLost = onLost ?? known.OnLost;
                 return true;
             }
 
             // Do not acquire the lease again silently: the code that relied on the lease must learn that the lease was lost.
-            Lose(known, HeldLease.TimeIsOver);
+            ReportLoss(known, HeldLease.ExpiredReason);
         }
 
         KevaSession? session = null;
@@ -144,7 +144,7 @@ public sealed class KevaLease : Lease
                 {
                     var taken = new HeldLease(client, session, key, revision, timeToLive, Settings.TimeoutSettings.HeartbeatInterval, clock)
                     {
-                        WhenLost = whenLost,
+                        OnLost = onLost,
                     };
                     if (!taken.IsFresh)
                     {
@@ -170,7 +170,7 @@ public sealed class KevaLease : Lease
         // Mark the lease as not held first, because another owner can acquire it as soon as it is released.
         if (Interlocked.Exchange(ref held, null) is { } given)
         {
-            await given.GiveBackAsync(cancellation).ConfigureAwait(false);
+            await given.ReleaseAsync(cancellation).ConfigureAwait(false);
         }
 
         return true;
@@ -187,11 +187,11 @@ public sealed class KevaLease : Lease
         await acquiring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Volatile.Read(ref held) is { } lease && await lease.WatchAsync().ConfigureAwait(false) is { } reason)
         {
-            Lose(lease, reason);
+            ReportLoss(lease, reason);
         }
     }
 
-    private void Lose(HeldLease lease, string reason)
+    private void ReportLoss(HeldLease lease, string reason)
     {
         if (Interlocked.CompareExchange(ref held, null, lease) != lease)
         {
@@ -199,8 +199,8 @@ public sealed class KevaLease : Lease
         }
 
         log.Warning("The lease '{0}' of {1} is lost: {2}", Settings.LeaseName, Settings.OwnerName, reason);
-        _ = lease.LetGoAsync();
-        lease.WhenLost?.Invoke(new LeaseException($"The lease '{Settings.LeaseName}' is lost: {reason}"));
+        _ = lease.ReleaseAfterMarginAsync();
+        lease.OnLost?.Invoke(new LeaseException($"The lease '{Settings.LeaseName}' is lost: {reason}"));
     }
 
     /// <summary>

@@ -10,8 +10,8 @@ namespace Keva.Coordination;
 /// </summary>
 public sealed class KevaLeaseOption : LeaseOptionBase
 {
-    private const int LeastRenewals = 5;
-    private static readonly TimeSpan AkkaShortestInterval = TimeSpan.FromSeconds(5);
+    private const int MinRenewals = 5;
+    private static readonly TimeSpan AkkaMinInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The URLs of nodes, separated by commas. The default is <c>KEVA_ADDRESS</c>.</summary>
     public string? Address { get; set; }
@@ -44,7 +44,7 @@ public sealed class KevaLeaseOption : LeaseOptionBase
     /// heartbeat timeout, the interval must be shorter than Akka's default. This property returns that interval, or null if Akka's default
     /// is suitable.
     /// </summary>
-    private TimeSpan? ShortInterval => HeartbeatTimeout / LeastRenewals < AkkaShortestInterval ? HeartbeatTimeout / LeastRenewals : null;
+    private TimeSpan? ShortInterval => HeartbeatTimeout / MinRenewals < AkkaMinInterval ? HeartbeatTimeout / MinRenewals : null;
 
     /// <inheritdoc/>
     public override string ConfigPath => KevaLease.ConfigPath;
@@ -55,7 +55,7 @@ public sealed class KevaLeaseOption : LeaseOptionBase
     /// <inheritdoc/>
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
-        new SettingLines()
+        new HoconLines()
             .Add(ConfigPath + ".address", Address?.ToHocon())
             .Add(ConfigPath + ".token", Token?.ToHocon())
             .Add(ConfigPath + ".authority-file", AuthorityFile?.ToHocon())
@@ -63,7 +63,7 @@ public sealed class KevaLeaseOption : LeaseOptionBase
             .Add(ConfigPath + ".heartbeat-timeout", HeartbeatTimeout?.ToHocon())
             .Add(ConfigPath + ".heartbeat-interval", (HeartbeatInterval ?? ShortInterval)?.ToHocon())
             .Add(ConfigPath + ".lease-operation-timeout", LeaseOperationTimeout?.ToHocon())
-            .PutBefore(builder);
+            .PrependTo(builder);
         builder.AddHocon(KevaLease.DefaultConfiguration(), HoconAddMode.Append);
     }
 }

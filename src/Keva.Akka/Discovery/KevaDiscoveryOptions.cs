@@ -34,13 +34,13 @@ public sealed class KevaDiscoveryOptions : IDiscoveryOptions
     public void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
         var block = "akka.discovery." + ConfigPath;
-        new SettingLines()
+        new HoconLines()
             .Add(block + ".class", $"{Class.FullName}, {Class.Assembly.GetName().Name}".ToHocon())
             .Add(block + ".address", Address?.ToHocon())
             .Add(block + ".token", Token?.ToHocon())
             .Add(block + ".authority-file", AuthorityFile?.ToHocon())
             .Add("akka.discovery.method", IsDefaultPlugin ? ConfigPath.ToHocon() : null)
-            .PutBefore(builder);
+            .PrependTo(builder);
         builder.AddHocon(SerfDiscovery.DefaultConfiguration(), HoconAddMode.Append);
     }
 }

@@ -39,7 +39,7 @@ public sealed class SerfDiscovery : ServiceDiscovery
         try
         {
             var members = await client.Operations.GetGossipMembersAsync(deadline.Token).ConfigureAwait(false);
-            return new Resolved(lookup.ServiceName, SerfTargets.Of(members, lookup));
+            return new Resolved(lookup.ServiceName, SerfTargets.Resolve(members, lookup));
         }
         catch (OperationCanceledException exception)
         {

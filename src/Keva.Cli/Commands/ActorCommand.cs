@@ -25,7 +25,7 @@ internal static class ActorCommand
             var tree = await connection.GetAsync("/v1/actors", ApiJson.Default.ActorsModel, cancellation);
             var lines = (tree.Actors ?? []).Select(LineOf);
             var text = string.Join('\n', tree.More ? lines.Append("(the node has more actors)") : lines);
-            output.Show(tree, CliJson.Default.ActorsModel, text);
+            output.Print(tree, CliJson.Default.ActorsModel, text);
             return ExitCode.Ok;
         }));
         return new Command("actor", "Shows the Akka.NET actors of a node.") { hierarchy };

@@ -82,13 +82,13 @@ internal static class CertCommand
 
         try
         {
-            var made = certificates.Make(
+            var made = certificates.Issue(
                 nodes, TimeSpan.FromDays(days), configFile is null ? "." : Path.GetDirectoryName(Path.GetFullPath(configFile))!);
-            output.Show(
+            output.Print(
                 new CertificatesOutput(
                     certificates.AuthorityFile,
                     certificates.SettingsFile,
-                    made.Select(one => new CertificateOutput(one.Node, one.File, one.Names, one.Ends.UtcDateTime))),
+                    made.Select(one => new CertificateOutput(one.Node, one.File, one.Names, one.Expiry.UtcDateTime))),
                 CliJson.Default.CertificatesOutput,
                 TextOf(certificates, made));
             return ExitCode.Ok;
@@ -129,7 +129,7 @@ internal static class CertCommand
                 parts.Length > 0 && (node.Member.Name == parts[0] || node.Member.PeerEndpoint.Host == parts[0]))?.Member;
             var identity = known?.Name ?? parts.FirstOrDefault("");
             string[] addresses = [.. known is null ? Array.Empty<string>() : [known.HttpEndpoint.Host], .. parts.Skip(1)];
-            if (FindProblem(identity, addresses) is { } problem)
+            if (ValidateNode(identity, addresses) is { } problem)
             {
                 problems.Add(problem);
             }
@@ -140,9 +140,9 @@ internal static class CertCommand
         return nodes;
     }
 
-    private static string? FindProblem(string identity, string[] addresses)
+    private static string? ValidateNode(string identity, string[] addresses)
     {
-        if (NodeName.ProblemWith(identity) is { } problem)
+        if (NodeName.Validate(identity) is { } problem)
         {
             return $"{problem}; write the node's addresses after its identity, with a comma before each";
         }
@@ -159,10 +159,10 @@ internal static class CertCommand
             : addresses.Select(HostAndPort.ProblemWithHost).FirstOrDefault(wrong => wrong is not null);
     }
 
-    private static string TextOf(CertificateDirectory certificates, IReadOnlyList<MadeCertificate> made)
+    private static string TextOf(CertificateDirectory certificates, IReadOnlyList<NewCertificate> made)
     {
         var lines = made.Select(one => string.Create(
-            CultureInfo.InvariantCulture, $"{one.File}: for {string.Join(", ", one.Names)}; valid until {one.Ends:yyyy-MM-dd}"));
+            CultureInfo.InvariantCulture, $"{one.File}: for {string.Join(", ", one.Names)}; valid until {one.Expiry:yyyy-MM-dd}"));
         return $"""
             {string.Join('\n', lines)}
 

@@ -63,14 +63,14 @@ internal static class ConfigCommand
             var named = parsed.GetValue(names) ?? [];
             if (named.FirstOrDefault(name => !all.Any(value => IsNamedBy(value, name))) is { } unknown)
             {
-                Terminal.Error($"there is no setting '{unknown}'{NearMiss.Suggest(unknown, all.Select(value => value.Path))}");
+                Terminal.Error($"there is no setting '{unknown}'{NameSuggestion.Suggest(unknown, all.Select(value => value.Path))}");
                 return ExitCode.Usage;
             }
 
             EffectiveValue[] values = [.. all.Where(value => named.Length == 0 || named.Any(name => IsNamedBy(value, name)))];
-            format.Read(parsed).Show(
+            format.Read(parsed).Print(
                 values.Select(value => new SettingOutput(
-                    value.Path, value.Value, value.Origin.ToString()!, string.Join(' ', SettingDescriptions.Of(value.Path)))),
+                    value.Path, value.Value, value.Origin.ToString()!, string.Join(' ', SettingDescriptions.Get(value.Path)))),
                 CliJson.Default.SettingOutputs,
                 named.Length == 0 ? ListOf(values) : string.Join("\n\n", values.Select(Describe)));
 
@@ -112,7 +112,7 @@ internal static class ConfigCommand
             var hocon = start.Hocon.Where(name => !BuiltInConfiguration.TryGetProfile(name, out _));
             string[] files = start.ConfigFile is { } toml ? [toml, .. hocon] : [.. hocon];
             var verdict = warnings is [] ? "The configuration is good." : "The configuration is valid, but has warnings.";
-            output.Show(
+            output.Print(
                 new ConfigCheckOutput(Valid: problems is [], problems, warnings, files),
                 CliJson.Default.ConfigCheckOutput,
                 files is [] ? $"{verdict}\nNo configuration file was read. To check one, add --config-file keva.toml." : verdict);
@@ -132,7 +132,7 @@ internal static class ConfigCommand
 
     /// <summary>Formats a setting, followed by the indented lines of its description.</summary>
     private static string Describe(EffectiveValue value) =>
-        string.Join("\n  ", SettingDescriptions.Of(value.Path).Prepend(LineOf(value, width: 0)));
+        string.Join("\n  ", SettingDescriptions.Get(value.Path).Prepend(LineOf(value, width: 0)));
 
     private static string LineOf(EffectiveValue value, int width) => $"{value.Path.PadRight(width)} = {value.Value}  ({value.Origin})";
 }

@@ -56,10 +56,10 @@ internal static class DevCommand
         var command = new Command("dev", Description) { nodes, directory, basePort, etcd, verify };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var place = new DevPlace(Path.GetFullPath(parsed.GetValue(directory)!)) { ServesEtcd = parsed.GetValue(etcd) };
+            var workspace = new DevWorkspace(Path.GetFullPath(parsed.GetValue(directory)!)) { ServesEtcd = parsed.GetValue(etcd) };
             var count = parsed.GetResult(nodes) is { Implicit: false }
                 ? parsed.GetValue(nodes)
-                : place.KnownNodes ?? parsed.GetValue(nodes);
+                : workspace.KnownNodes ?? parsed.GetValue(nodes);
             var port = parsed.GetValue(basePort);
             if (count is < 1 or > MaxNodes)
             {
@@ -67,7 +67,7 @@ internal static class DevCommand
                 return ExitCode.Usage;
             }
 
-            var maxPort = 65535 - (place.ServesEtcd ? 200 : 100) - MaxNodes;
+            var maxPort = 65535 - (workspace.ServesEtcd ? 200 : 100) - MaxNodes;
             if (port < 1 || port > maxPort)
             {
                 Terminal.Error($"--base-port must be from 1 to {maxPort}, not {port}");
@@ -76,7 +76,7 @@ internal static class DevCommand
 
             var duration = parsed.GetValue(verify) is { } text ? VerifyCommand.ReadTime(text) : null;
             return await DevCluster.RunAsync(
-                place,
+                workspace,
                 count,
                 port,
                 parsed.GetResult(verify) is null ? null : (cluster, stop) => DevVerification.RunAsync(cluster, duration, stop),

@@ -33,7 +33,7 @@ internal static class HealthCommand
             async (connection, output) =>
             {
                 var health = await AskAsync(connection, parsed.GetValue(live) ? "/health/live" : "/health/ready", cancellation);
-                output.Show(health, CliJson.Default.ProbeModel, health.Status);
+                output.Print(health, CliJson.Default.ProbeModel, health.Status);
                 return ExitCode.Ok;
             },
             Timeout));
@@ -52,7 +52,7 @@ internal static class HealthCommand
             return await connection.GetAsync(path, ApiJson.Default.ProbeModel, cancellation);
         }
 
-        var node = connection.Node with { TakesAnyCertificate = true, Token = null };
+        var node = connection.Node with { AcceptsAnyCertificate = true, Token = null };
         try
         {
             using var local = new NodeConnection(node, Timeout);

@@ -36,7 +36,7 @@ internal static class KevaCommands
         root.Subcommands.Add(ShellCommand.Create());
         root.Subcommands.Add(CertCommand.Create());
         root.Subcommands.Add(CompletionCommand.Create(root));
-        return WithOwnHelp(root);
+        return WithCustomHelp(root);
     }
 
     /// <summary>The commands that are useful at the prompt of <c>keva shell</c>.</summary>
@@ -44,7 +44,7 @@ internal static class KevaCommands
     {
         var root = new RootCommand("Type a command, or 'exit'. Tab completes, arrows bring back earlier lines.");
         AddForRunningNodes(root, CommandInput.Commands);
-        return WithOwnHelp(root);
+        return WithCustomHelp(root);
     }
 
     private static void AddForRunningNodes(RootCommand root, CommandInput input)
@@ -74,7 +74,7 @@ internal static class KevaCommands
         root.Subcommands.Add(ConfigCommand.Create());
     }
 
-    private static RootCommand WithOwnHelp(RootCommand root)
+    private static RootCommand WithCustomHelp(RootCommand root)
     {
         root.Options.Remove(root.Options.OfType<HelpOption>().Single());
         root.Options.Add(new HelpOption("--help", "-h", "-?") { Description = "shows this", Action = new HelpTextAction() });

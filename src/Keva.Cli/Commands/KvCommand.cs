@@ -96,7 +96,7 @@ internal static class KvCommand
             var value = answer.Body.ToArray();
             if (output.IsJson)
             {
-                output.Show(OutputOf(name, value, answer.Revision), CliJson.Default.ValueOutput, "");
+                output.Print(OutputOf(name, value, answer.Revision), CliJson.Default.ValueOutput, "");
                 return ExitCode.Ok;
             }
 
@@ -179,7 +179,7 @@ internal static class KvCommand
             var answer = await connection.Requester.AskAsync(request, cancellation);
             var result = KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage);
             var value = result.Results is [{ Val: { } digits }] ? Encoding.ASCII.GetString(digits) : throw KevaJson.NotReadable(null);
-            output.Show(new CounterOutput(step.Key, value, result.Revision), CliJson.Default.CounterOutput, value);
+            output.Print(new CounterOutput(step.Key, value, result.Revision), CliJson.Default.CounterOutput, value);
             return ExitCode.Ok;
         }));
         return increment;
@@ -226,9 +226,9 @@ internal static class KvCommand
         {
             if (parsed.GetValue(prefix) is { } begin)
             {
-                var path = SpreadClient.PathOfDeletion(begin, isAtomic: !parsed.GetValue(noAtomic));
+                var path = SpreadClient.DeletePath(begin, isAtomic: !parsed.GetValue(noAtomic));
                 var (deleted, last) = await connection.AskAsync(HttpMethod.Delete, path, KevaJson.Default.DeletedMessage, cancellation);
-                output.Show(
+                output.Print(
                     new PrefixDeletionOutput(begin, deleted, last),
                     CliJson.Default.PrefixDeletionOutput,
                     string.Create(CultureInfo.InvariantCulture, $"{deleted} deleted, revision {last}"));
@@ -266,7 +266,7 @@ internal static class KvCommand
 
         var revision = KevaJson.Read(answer.Body.Span, KevaJson.Default.RevisionMessage).Revision;
         var text = string.Create(CultureInfo.InvariantCulture, $"revision {revision}");
-        output.Show(new WriteOutput(key, revision), CliJson.Default.WriteOutput, text);
+        output.Print(new WriteOutput(key, revision), CliJson.Default.WriteOutput, text);
         return ExitCode.Ok;
     }
 

@@ -61,22 +61,22 @@ internal static class KvListCommand
     /// store as it was when that page was requested.
     /// </summary>
     private static async IAsyncEnumerable<IReadOnlyList<KevaKey>> ReadAsync(
-        KevaClient client, KevaRange range, int most, [EnumeratorCancellation] CancellationToken cancellation)
+        KevaClient client, KevaRange range, int maxKeys, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var skipped = new HashSet<string>(StringComparer.Ordinal);
         do
         {
-            var page = await client.ListPageAsync(range with { Limit = Math.Min(most, range.Limit) }, cancellation);
+            var page = await client.ListPageAsync(range with { Limit = Math.Min(maxKeys, range.Limit) }, cancellation);
             foreach (var space in page.Skipped?.Where(skipped.Add) ?? [])
             {
-                Terminal.Error($"the list lacks the keys of {Terminal.OneLine(NameList.OfSpaces([space]))}, which does not serve");
+                Terminal.Error($"the list lacks the keys of {Terminal.OneLine(NameList.JoinSpaces([space]))}, which does not serve");
             }
 
             yield return page.Keys;
-            most -= page.Keys.Count;
-            range = range.Following(page);
+            maxKeys -= page.Keys.Count;
+            range = range.NextRange(page);
         }
-        while (range.After is not null && most > 0);
+        while (range.After is not null && maxKeys > 0);
     }
 
     private static async Task PrintLinesAsync(IAsyncEnumerable<IReadOnlyList<KevaKey>> pages, bool withValues)

@@ -66,11 +66,11 @@ internal static class KvWatchCommand
         await using var client = new KevaClient(connection.ForCluster(Forever));
         await foreach (var change in client.WatchAsync(prefix, since, cancellation))
         {
-            Show(change, output);
+            Print(change, output);
         }
     }
 
-    private static void Show(KevaChange change, CommandOutput output)
+    private static void Print(KevaChange change, CommandOutput output)
     {
         var isSet = change.Kind == KevaChangeKind.Set;
         var name = change.Kind switch

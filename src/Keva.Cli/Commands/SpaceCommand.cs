@@ -77,7 +77,7 @@ internal static class SpaceCommand
         };
         var moveKeys = new Option<bool>("--move-keys") { Description = "move the existing keys with this prefix into the space" };
         var replicas = SpreadCommand.ReplicasOption("how many nodes hold the space; 5 replicas survive two failures (default: 3)");
-        return OfOne("create", CreateDescription, [moveKeys, replicas, force], async (parsed, prefix, connection, output, cancellation) =>
+        return Define("create", CreateDescription, [moveKeys, replicas, force], async (parsed, prefix, connection, output, cancellation) =>
         {
             var movesKeys = parsed.GetValue(moveKeys);
             if (movesKeys)
@@ -106,7 +106,7 @@ internal static class SpaceCommand
                 SpaceClient.WarnOfProblems(space);
             }
 
-            output.Show(space, CliJson.Default.KevaSpace, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
+            output.Print(space, CliJson.Default.KevaSpace, $"{space.Prefix} is a space on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });
     }
@@ -119,7 +119,7 @@ internal static class SpaceCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var spaces = await connection.Keys.Operations.GetSpacesAsync(cancellation);
-            output.Show(
+            output.Print(
                 new SpacesOutput(spaces),
                 CliJson.Default.SpacesOutput,
                 () => string.Join('\n', spaces.Select(space => $"{space.Prefix}  {string.Join(' ', MembersOf(space))}")),
@@ -129,14 +129,14 @@ internal static class SpaceCommand
         return command;
     }
 
-    private static Command CreateShow() => OfOne("show", ShowDescription, [], async (parsed, prefix, connection, output, cancellation) =>
+    private static Command CreateShow() => Define("show", ShowDescription, [], async (parsed, prefix, connection, output, cancellation) =>
     {
         if (await FindAsync(connection, prefix, cancellation) is not { } space)
         {
-            return FailWithout(prefix);
+            return FailNotFound(prefix);
         }
 
-        output.Show(
+        output.Print(
             space,
             CliJson.Default.KevaSpace,
             () => string.Join('\n', LinesOf(space).Select(line => $"{line.Name}: {line.Value}")),
@@ -151,7 +151,7 @@ internal static class SpaceCommand
         var cancel = new Option<bool>("--cancel") { Description = "undo the move that is under way" };
         from.CompletionSources.Add(MemberNames.Known);
         to.CompletionSources.Add(MemberNames.Known);
-        var move = OfOne("move", MoveDescription, [from, to, cancel], async (parsed, prefix, connection, output, cancellation) =>
+        var move = Define("move", MoveDescription, [from, to, cancel], async (parsed, prefix, connection, output, cancellation) =>
         {
             var spaces = new SpaceClient(connection);
             var target = parsed.GetValue(to);
@@ -160,7 +160,7 @@ internal static class SpaceCommand
                 : await connection.Keys.Operations.MoveSpaceAsync(prefix, parsed.GetValue(from)!, target, cancellation);
             if (begun is null)
             {
-                return FailWithout(prefix);
+                return FailNotFound(prefix);
             }
 
             if (await spaces.AwaitAsync(prefix, now => now.MovingTo is null, "moving", cancellation) is not { } space)
@@ -174,7 +174,7 @@ internal static class SpaceCommand
             }
 
             await spaces.AwaitCatchUpAsync(name => name == prefix, cancellation);
-            output.Show(space, CliJson.Default.KevaSpace, $"{space.Prefix} is on {string.Join(", ", space.Members)}");
+            output.Print(space, CliJson.Default.KevaSpace, $"{space.Prefix} is on {string.Join(", ", space.Members)}");
             return ExitCode.Ok;
         });
         move.Validators.Add(result =>
@@ -195,7 +195,7 @@ internal static class SpaceCommand
         {
             Description = "delete the space even if it is unavailable because most of its nodes are lost for good",
         };
-        return OfOne("delete", DeleteDescription, [yes, force], async (parsed, prefix, connection, output, cancellation) =>
+        return Define("delete", DeleteDescription, [yes, force], async (parsed, prefix, connection, output, cancellation) =>
         {
             var isForced = parsed.GetValue(force);
 
@@ -208,10 +208,10 @@ internal static class SpaceCommand
 
             if (!await connection.Keys.Operations.DeleteSpaceAsync(prefix, isForced, cancellation))
             {
-                return FailWithout(prefix);
+                return FailNotFound(prefix);
             }
 
-            output.Done("deleted", $"{prefix} is no longer a space");
+            output.PrintDone("deleted", $"{prefix} is no longer a space");
             return ExitCode.Ok;
         });
     }
@@ -221,23 +221,23 @@ internal static class SpaceCommand
     {
         if (space.Keys is > 0 and var count)
         {
-            return $"has {InWords(count)}";
+            return $"has {FormatKeyCount(count)}";
         }
 
         try
         {
             var page = await connection.Keys.ListPageAsync(new KevaRange { Prefix = space.Prefix }, cancellation);
-            return page.Keys.Count == 0 ? null : $"has {(page.Next is null ? "" : "more than ")}{InWords(page.Keys.Count)}";
+            return page.Keys.Count == 0 ? null : $"has {(page.Next is null ? "" : "more than ")}{FormatKeyCount(page.Keys.Count)}";
         }
         catch (KevaException)
         {
             return "may have keys";
         }
 
-        static string InWords(long keys) => string.Create(CultureInfo.InvariantCulture, $"{keys:n0} {(keys == 1 ? "key" : "keys")}");
+        static string FormatKeyCount(long keys) => string.Create(CultureInfo.InvariantCulture, $"{keys:n0} {(keys == 1 ? "key" : "keys")}");
     }
 
-    private static Command OfOne(
+    private static Command Define(
         string name,
         string description,
         IEnumerable<Option> options,
@@ -268,7 +268,7 @@ internal static class SpaceCommand
         return code;
     }
 
-    private static int FailWithout(string prefix) => Fail($"there is no space '{prefix}'", ExitCode.NotFound);
+    private static int FailNotFound(string prefix) => Fail($"there is no space '{prefix}'", ExitCode.NotFound);
 
     /// <summary>The space with this prefix; null if there is none.</summary>
     internal static Task<KevaSpace?> FindAsync(NodeConnection connection, string prefix, CancellationToken cancellation) =>

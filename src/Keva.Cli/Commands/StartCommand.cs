@@ -27,7 +27,7 @@ internal static class StartCommand
 
     public static async Task<int> RunAsync(StartOptionSet options, ParseResult parsed, CancellationToken cancellation)
     {
-        if (FileLimit.IsTooLow(FileLimit.OfNode) || options.Load(parsed) is not { } settings)
+        if (OpenFileLimit.IsTooLow(OpenFileLimit.MinForNode) || options.Load(parsed) is not { } settings)
         {
             return ExitCode.Usage;
         }

@@ -131,7 +131,7 @@ internal static class TokenCommand
         if (path is null)
         {
             var printed = await connection.PostAsync(Path, body, ApiJson.Default.NewTokenModel, cancellation);
-            output.Show(printed, CliJson.Default.NewTokenModel, printed.Token);
+            output.Print(printed, CliJson.Default.NewTokenModel, printed.Token);
             return ExitCode.Ok;
         }
 
@@ -141,7 +141,7 @@ internal static class TokenCommand
             using var file = new TokenFile(path);
             made = await connection.PostAsync(Path, body, ApiJson.Default.NewTokenModel, cancellation);
             file.Write(made.Token);
-            output.Show(new TokenFileOutput(made.Name, path), CliJson.Default.TokenFileOutput, $"{path} has the token '{made.Name}'");
+            output.Print(new TokenFileOutput(made.Name, path), CliJson.Default.TokenFileOutput, $"{path} has the token '{made.Name}'");
             return ExitCode.Ok;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -150,7 +150,7 @@ internal static class TokenCommand
             Terminal.Error($"{exception.Message.TrimEnd('.')}; {outcome}");
             if (made is not null)
             {
-                output.Show(made, CliJson.Default.NewTokenModel, made.Token);
+                output.Print(made, CliJson.Default.NewTokenModel, made.Token);
             }
 
             return ExitCode.Failure;
@@ -177,11 +177,11 @@ internal static class TokenCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var list = await connection.GetAsync(Path, ApiJson.Default.TokensModel, cancellation);
-            output.Show(
+            output.Print(
                 list,
                 CliJson.Default.TokensModel,
                 () => string.Join(
-                    '\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{EndOf(token, "  ends in ")}")),
+                    '\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{ExpiryOf(token, "  ends in ")}")),
                 () => TableOf(list));
             return ExitCode.Ok;
         }));
@@ -198,13 +198,13 @@ internal static class TokenCommand
                 new Text(string.Join('\n', token.Allow)),
                 new Text(token.Created.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)),
                 new Text(token.By ?? ""),
-                new Text(EndOf(token, "")));
+                new Text(ExpiryOf(token, "")));
         }
 
         return table;
     }
 
-    private static string EndOf(TokenModel token, string before)
+    private static string ExpiryOf(TokenModel token, string before)
     {
         if (token.Ttl is not { } seconds)
         {
@@ -226,7 +226,7 @@ internal static class TokenCommand
         {
             var wanted = parsed.GetValue(name)!;
             await connection.SendAsync(HttpMethod.Delete, $"{Path}/{Uri.EscapeDataString(wanted)}", cancellation);
-            output.Done("revoked", $"revoked {wanted}", wanted);
+            output.PrintDone("revoked", $"revoked {wanted}", wanted);
             return ExitCode.Ok;
         }));
         return command;
@@ -261,7 +261,7 @@ internal static class TokenCommand
                     rights = (await connection.GetAsync(Path, ApiJson.Default.TokensModel, cancellation)).Anonymous ?? [];
                 }
 
-                output.Show(
+                output.Print(
                     new AnonymousRightsOutput(rights),
                     CliJson.Default.AnonymousRightsOutput,
                     rights.Count == 0

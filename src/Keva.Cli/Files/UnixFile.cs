@@ -10,8 +10,8 @@ namespace Keva.Cli.Files;
 internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMode Mode)
 {
     private const int CurrentDirectory = -100; // AT_FDCWD
-    private const uint BasicFacts = 0x7ff; // STATX_BASIC_STATS
-    private const int FactsBytes = 256;
+    private const uint BasicStats = 0x7ff; // STATX_BASIC_STATS
+    private const int StatxBytes = 256;
     private const int TypeMask = 0xf000;
     private const int RegularType = 0x8000;
     private const int ModeMask = 0x1ff;
@@ -22,8 +22,8 @@ internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMo
     /// </summary>
     public static UnixFile? Find(string path)
     {
-        Span<byte> facts = stackalloc byte[FactsBytes];
-        if (!OperatingSystem.IsLinux() || statx(CurrentDirectory, path, 0, BasicFacts, ref MemoryMarshal.GetReference(facts)) != 0)
+        Span<byte> facts = stackalloc byte[StatxBytes];
+        if (!OperatingSystem.IsLinux() || statx(CurrentDirectory, path, 0, BasicStats, ref MemoryMarshal.GetReference(facts)) != 0)
         {
             return null;
         }

@@ -10,37 +10,37 @@ namespace Keva.Cli.Hosting;
 internal sealed class DevCluster : IDisposable
 {
     /// <summary>A cluster needs this many nodes to stay available when one of them is killed.</summary>
-    private const int FewestToSurvive = 3;
+    private const int MinNodesForFailover = 3;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>The command prints what it is waiting for only after it has waited this long.</summary>
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(5);
 
-    private readonly DevPlace place;
+    private readonly DevWorkspace workspace;
     private readonly DevNode[] nodes;
 
     /// <summary>
     /// Receives a node whenever that node's process ends. Receives null when the user presses Enter to restart the nodes that have exited.
     /// </summary>
-    private readonly Channel<DevNode?> news = Channel.CreateUnbounded<DevNode?>();
+    private readonly Channel<DevNode?> events = Channel.CreateUnbounded<DevNode?>();
 
-    private DevCluster(DevPlace place, int count, int basePort)
+    private DevCluster(DevWorkspace workspace, int count, int basePort)
     {
-        this.place = place;
+        this.workspace = workspace;
         nodes = [.. Enumerable.Range(0, count)
             .Select(i => $"host{i + 1}")
-            .Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(place.Directory, name), count)
+            .Select((name, i) => new DevNode(name, basePort + i, basePort + 100 + i, Path.Combine(workspace.Directory, name), count)
             {
-                EtcdPort = place.ServesEtcd ? basePort + 200 + i : null,
+                EtcdPort = workspace.ServesEtcd ? basePort + 200 + i : null,
             })];
     }
 
     public IReadOnlyList<DevNode> Nodes => nodes;
 
     /// <summary>Runs a cluster until it is stopped, or until <paramref name="work"/> returns.</summary>
-    /// <param name="place">The directory and the ports.</param>
+    /// <param name="workspace">The directory and the ports.</param>
     /// <param name="count">How many nodes there are.</param>
     /// <param name="basePort">The port on which the first node listens for other nodes.</param>
     /// <param name="work">
@@ -49,14 +49,18 @@ internal sealed class DevCluster : IDisposable
     /// </param>
     /// <param name="cancellation">Stops the cluster.</param>
     public static async Task<int> RunAsync(
-        DevPlace place, int count, int basePort, Func<DevCluster, CancellationToken, Task<int>>? work, CancellationToken cancellation)
+        DevWorkspace workspace,
+        int count,
+        int basePort,
+        Func<DevCluster, CancellationToken, Task<int>>? work,
+        CancellationToken cancellation)
     {
         using var signals = new StopSignals(cancellation);
-        using var cluster = new DevCluster(place, count, basePort);
+        using var cluster = new DevCluster(workspace, count, basePort);
         Array.ForEach(cluster.nodes, node => node.IgnoresInterrupt = work is not null);
         try
         {
-            return await cluster.place.PrepareAsync(cluster.nodes, signals.Token) ?? await cluster.ServeAsync(work, signals.Token);
+            return await cluster.workspace.PrepareAsync(cluster.nodes, signals.Token) ?? await cluster.ServeAsync(work, signals.Token);
         }
         catch (OperationCanceledException) when (signals.Token.IsCancellationRequested)
         {
@@ -78,7 +82,7 @@ internal sealed class DevCluster : IDisposable
 
     /// <summary>Restarts a node whose process has ended.</summary>
     /// <exception cref="WorkingDirectoryException">The node's data cannot be used.</exception>
-    public void StartAgain(DevNode node, CancellationToken stop)
+    public void Restart(DevNode node, CancellationToken stop)
     {
         node.Inspect();
         Start(node, stop);
@@ -86,7 +90,7 @@ internal sealed class DevCluster : IDisposable
 
     private async Task<int> ServeAsync(Func<DevCluster, CancellationToken, Task<int>>? work, CancellationToken stop)
     {
-        Terminal.Line($"Starting a cluster of {nodes.Length}; its data and logs are in {place.Directory}.");
+        Terminal.Line($"Starting a cluster of {nodes.Length}; its data and logs are in {workspace.Directory}.");
         Array.ForEach(nodes, node => Start(node, stop));
         if (await WaitForLeaderAsync(stop) is not { } leader)
         {
@@ -99,21 +103,22 @@ internal sealed class DevCluster : IDisposable
             return await work(this, stop);
         }
 
-        DescribeUse(leader);
-        var enter = new EnterKey(() => news.Writer.TryWrite(null));
-        await foreach (var ended in news.Reader.ReadAllAsync(stop))
+        DescribeUsage(leader);
+        var enter = new EnterKeyListener(() => events.Writer.TryWrite(null));
+        await foreach (var ended in events.Reader.ReadAllAsync(stop))
         {
             if (ended is null)
             {
-                StartAgain(stop);
+                Restart(stop);
             }
             else if (nodes.Any(node => node.IsRunning))
             {
-                Terminal.Error($"{ended.Name} ended {ended.End}{(enter.IsThere ? "; Enter starts it again" : "")} (log: {ended.LogFile})");
+                Terminal.Error(
+                    $"{ended.Name} ended {ended.ExitReason}{(enter.IsAvailable ? "; Enter starts it again" : "")} (log: {ended.LogFile})");
             }
             else
             {
-                Terminal.Error($"{ended.Name} ended {ended.End}; no node is left (log: {ended.LogFile})");
+                Terminal.Error($"{ended.Name} ended {ended.ExitReason}; no node is left (log: {ended.LogFile})");
                 break;
             }
         }
@@ -123,27 +128,27 @@ internal sealed class DevCluster : IDisposable
 
     private void Start(DevNode node, CancellationToken stop)
     {
-        node.Start(place.ConfigFile, nodes.Where(other => other != node));
-        _ = TellEndAsync();
+        node.Start(workspace.ConfigFile, nodes.Where(other => other != node));
+        _ = NotifyExitAsync();
 
-        async Task TellEndAsync()
+        async Task NotifyExitAsync()
         {
-            await node.WaitForEndAsync(CancellationToken.None);
+            await node.WaitForExitAsync(CancellationToken.None);
             if (!stop.IsCancellationRequested)
             {
-                news.Writer.TryWrite(node);
+                events.Writer.TryWrite(node);
             }
         }
     }
 
-    private void StartAgain(CancellationToken stop)
+    private void Restart(CancellationToken stop)
     {
         foreach (var node in nodes.Where(node => !node.IsRunning))
         {
             try
             {
-                StartAgain(node, stop);
-                _ = TellReadyAsync(node, stop);
+                Restart(node, stop);
+                _ = ReportReadyAsync(node, stop);
             }
             catch (WorkingDirectoryException exception)
             {
@@ -152,11 +157,11 @@ internal sealed class DevCluster : IDisposable
         }
     }
 
-    private static async Task TellReadyAsync(DevNode node, CancellationToken stop)
+    private static async Task ReportReadyAsync(DevNode node, CancellationToken stop)
     {
         Terminal.Line($"{node.Name} starts again.");
         using var timer = new PeriodicTimer(PollInterval);
-        while (!stop.IsCancellationRequested && node.IsRunning && (await node.AskAsync(CancellationToken.None)).Leader is null)
+        while (!stop.IsCancellationRequested && node.IsRunning && (await node.CheckReadyAsync(CancellationToken.None)).Leader is null)
         {
             await timer.WaitForNextTickAsync(CancellationToken.None);
         }
@@ -170,18 +175,18 @@ internal sealed class DevCluster : IDisposable
     /// <summary>Returns the leader's name once all nodes know it; null if a node's process exits before that.</summary>
     private async Task<string?> WaitForLeaderAsync(CancellationToken stop)
     {
-        var lastWord = Stopwatch.GetTimestamp();
-        var said = "";
+        var reportedAt = Stopwatch.GetTimestamp();
+        var reported = "";
         using var timer = new PeriodicTimer(PollInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            if (news.Reader.TryRead(out var ended))
+            if (events.Reader.TryRead(out var ended))
             {
-                Terminal.Error($"{ended!.Name} ended {ended.End} (log: {ended.LogFile})");
+                Terminal.Error($"{ended!.Name} ended {ended.ExitReason} (log: {ended.LogFile})");
                 return null;
             }
 
-            var answers = await Task.WhenAll(nodes.Select(node => node.AskAsync(stop)));
+            var answers = await Task.WhenAll(nodes.Select(node => node.CheckReadyAsync(stop)));
             if (answers[0].Leader is { } leader && answers.All(answer => answer.Leader == leader))
             {
                 return leader;
@@ -190,11 +195,11 @@ internal sealed class DevCluster : IDisposable
             var waiting = string.Join(
                 ", ",
                 nodes.Zip(answers).Where(pair => pair.Second.Leader is null).Select(pair => $"{pair.First.Name} ({pair.Second.Reason})"));
-            if (waiting != said && Stopwatch.GetElapsedTime(lastWord) > Silence)
+            if (waiting != reported && Stopwatch.GetElapsedTime(reportedAt) > ReportDelay)
             {
                 Terminal.Line($"Waiting for {waiting}");
-                lastWord = Stopwatch.GetTimestamp();
-                said = waiting;
+                reportedAt = Stopwatch.GetTimestamp();
+                reported = waiting;
             }
         }
 
@@ -213,18 +218,18 @@ internal sealed class DevCluster : IDisposable
         Terminal.Line("");
     }
 
-    private void DescribeUse(string leader)
+    private void DescribeUsage(string leader)
     {
         Terminal.Line($"Try:        curl -d hello {nodes[0].Url}/v1/storage/key/greeting");
         Terminal.Line($"            curl {nodes[^1].Url}/v1/storage/key/greeting");
-        if (place.ServesEtcd)
+        if (workspace.ServesEtcd)
         {
             var endpoints = nodes.Select(node => FormattableString.Invariant($"127.0.0.1:{node.EtcdPort}"));
             Terminal.Line($"            etcdctl --endpoints {string.Join(',', endpoints)} get greeting");
         }
 
         Terminal.Line($"Dashboard:  {nodes[0].Url}/");
-        if (nodes.Length >= FewestToSurvive)
+        if (nodes.Length >= MinNodesForFailover)
         {
             var kill = OperatingSystem.IsWindows() ? "taskkill /f /pid" : "kill -9";
             Terminal.Line(
@@ -236,7 +241,7 @@ internal sealed class DevCluster : IDisposable
 
     private void Stop()
     {
-        Array.ForEach(nodes, node => node.BeginToStop());
+        Array.ForEach(nodes, node => node.RequestStop());
         Array.ForEach(nodes, node => node.WaitUntilStopped(StopTimeout));
     }
 }

@@ -23,7 +23,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private Process? process;
-    private bool isToJoin;
+    private bool shouldJoin;
 
     public string Name => name;
 
@@ -49,7 +49,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
     public bool IsRunning => process is { HasExited: false };
 
     /// <summary>A human-readable description of how the process ended.</summary>
-    public string End => process!.ExitCode switch
+    public string ExitReason => process!.ExitCode switch
     {
         0 => "normally: it was stopped, or has left the cluster",
         > 128 and var code when !OperatingSystem.IsWindows() => string.Create(CultureInfo.InvariantCulture, $"by signal {code - 128}"),
@@ -70,7 +70,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
 
             // If the node has ever been in a cluster, start it with the option to join. A node that has left the cluster needs that option
             // to rejoin, and a node that is still a member ignores the option.
-            isToJoin = data.Identity.IsFormed;
+            shouldJoin = data.Identity.IsFormed;
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
             start.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
         }
 
-        string[] seeds = isToJoin
+        string[] seeds = shouldJoin
             ? [.. others.Select(other => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{other.PeerPort}"))]
             : [];
         string[] join = seeds.Length > 0 ? ["--join", string.Join(',', seeds)] : [];
@@ -120,10 +120,10 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
     }
 
     /// <summary>Waits until the process has ended and its log is complete.</summary>
-    public Task WaitForEndAsync(CancellationToken cancellation) => process!.WaitForExitAsync(cancellation);
+    public Task WaitForExitAsync(CancellationToken cancellation) => process!.WaitForExitAsync(cancellation);
 
     /// <summary>If the node is ready, returns the leader that it knows. Otherwise, returns what the node is waiting for.</summary>
-    public async Task<(string? Leader, string Reason)> AskAsync(CancellationToken cancellation)
+    public async Task<(string? Leader, string Reason)> CheckReadyAsync(CancellationToken cancellation)
     {
         using var connection = new NodeConnection(new NodeAddress(new Uri(Url), Url), Timeout);
         try
@@ -143,7 +143,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
     /// <summary>Sends one of the signals in <see cref="ProcessSignal"/> to the node's process, unless that process has ended.</summary>
     public void Send(int signal) => ProcessSignal.Send(process!, signal);
 
-    public void BeginToStop() => process?.StandardInput.Close();
+    public void RequestStop() => process?.StandardInput.Close();
 
     public void WaitUntilStopped(TimeSpan timeout)
     {

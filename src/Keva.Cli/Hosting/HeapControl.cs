@@ -22,7 +22,7 @@ internal sealed class HeapControl
     private const long IdleGarbageBytes = 24 << 20;
 
     // A large node collects when its garbage has reached this fraction of its data.
-    private const int ShareOfGarbage = 8;
+    private const int GarbageDivisor = 8;
 
     // Compacting stops the node for about a millisecond per megabyte of the heap.
     private const long MaxCompactedBytes = 96 << 20;
@@ -30,15 +30,15 @@ internal sealed class HeapControl
     // A node that allocates more than this between two looks is busy.
     private const long BusyAllocationBytes = 2 << 20;
 
-    private const int IdleLooksBeforeCompacting = 5;
+    private const int IdleTicksBeforeCompacting = 5;
 
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
 
     // The least by which the heap has exceeded the data since the last collection began. Anything above that is probably garbage.
-    private long leastExcess = long.MaxValue;
+    private long minExcess = long.MaxValue;
     private long allocatedBefore;
-    private int idleLooks;
+    private int idleTicks;
     private bool hasCollected;
 
     /// <summary>Call this once, when the node has started. The task ends when the node stops.</summary>
@@ -50,13 +50,13 @@ internal sealed class HeapControl
         await using var registration = stopping.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
-            switch (control.Look(GC.GetTotalMemory(forceFullCollection: false), heldBytes(), GC.GetTotalAllocatedBytes()))
+            switch (control.Tick(GC.GetTotalMemory(forceFullCollection: false), heldBytes(), GC.GetTotalAllocatedBytes()))
             {
                 case HeapAction.CollectInBackground: CollectInBackground(); break;
-                case HeapAction.Compact: StartMemory.GiveBack(compacts: true); break;
+                case HeapAction.Compact: StartupMemory.Release(compacts: true); break;
             }
 
-            timer.Period = control.idleLooks == 0 ? BusyInterval : IdleInterval;
+            timer.Period = control.idleTicks == 0 ? BusyInterval : IdleInterval;
         }
     }
 
@@ -65,21 +65,21 @@ internal sealed class HeapControl
     /// <param name="heap">The size of all objects, including garbage.</param>
     /// <param name="held">The size of the node's data and of its log.</param>
     /// <param name="allocated">How many bytes the process has ever allocated.</param>
-    public HeapAction Look(long heap, long held, long allocated)
+    public HeapAction Tick(long heap, long held, long allocated)
     {
-        idleLooks = allocated - allocatedBefore > BusyAllocationBytes ? 0 : idleLooks + 1;
+        idleTicks = allocated - allocatedBefore > BusyAllocationBytes ? 0 : idleTicks + 1;
         allocatedBefore = allocated;
         var excess = heap - held;
-        leastExcess = Math.Min(leastExcess, excess);
-        if (excess - leastExcess > Math.Max(idleLooks > 1 ? IdleGarbageBytes : BusyGarbageBytes, held / ShareOfGarbage))
+        minExcess = Math.Min(minExcess, excess);
+        if (excess - minExcess > Math.Max(idleTicks > 1 ? IdleGarbageBytes : BusyGarbageBytes, held / GarbageDivisor))
         {
-            leastExcess = excess;
+            minExcess = excess;
             hasCollected = true;
-            idleLooks = Math.Min(idleLooks, 1);
+            idleTicks = Math.Min(idleTicks, 1);
             return HeapAction.CollectInBackground;
         }
 
-        if (hasCollected && idleLooks >= IdleLooksBeforeCompacting && heap <= MaxCompactedBytes)
+        if (hasCollected && idleTicks >= IdleTicksBeforeCompacting && heap <= MaxCompactedBytes)
         {
             hasCollected = false;
             return HeapAction.Compact;

@@ -11,7 +11,7 @@ internal sealed class LocalNetwork : ILocalNetwork
     private const int AnyPort = 9;
 
     private static readonly TimeSpan NameTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan BetweenLookups = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LookupInterval = TimeSpan.FromMilliseconds(250);
 
     public void AwaitNames(IReadOnlyList<string> hosts)
     {
@@ -20,7 +20,7 @@ internal sealed class LocalNetwork : ILocalNetwork
         {
             if (waited.Elapsed < NameTimeout)
             {
-                Thread.Sleep(BetweenLookups);
+                Thread.Sleep(LookupInterval);
                 continue;
             }
 

@@ -35,7 +35,7 @@ internal static class NodeProcess
         }
 
         NoXmlSettings.Use();
-        SocketThreads.AnswerOnTheirOwn();
+        SocketThreads.EnableInlineCompletions();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
@@ -97,8 +97,8 @@ internal static class NodeProcess
     private static async Task<int> ServeAsync(IHost host, ILogger logger, CancellationTokenSource stop)
     {
         var node = host.Services.GetRequiredService<KevaNode>();
-        _ = StartMemory.GiveBackAsync(TimeProvider.System, stop.Token);
-        _ = IdleGarbage.CollectAsync(TimeProvider.System, stop.Token);
+        _ = StartupMemory.ReleaseAsync(TimeProvider.System, stop.Token);
+        _ = IdleGarbageCollection.CollectAsync(TimeProvider.System, stop.Token);
         _ = HeapControl.RunAsync(() => node.HeldBytes, TimeProvider.System, stop.Token);
         var catchUp = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -163,7 +163,7 @@ internal static class NodeProcess
         // Use a builder without the host's defaults, because a node needs neither the host's configuration sources nor its signal handling.
         // A node reads only its own settings, and this class handles signals.
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSingleton<IHostLifetime, SignalsElsewhere>();
+        builder.Services.AddSingleton<IHostLifetime, NoSignalsLifetime>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         AddLoggers(builder.Logging, settings);
         builder.Services.AddSingleton(settings);
@@ -199,7 +199,7 @@ internal static class NodeProcess
         builder.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
     }
 
-    private sealed class SignalsElsewhere : IHostLifetime
+    private sealed class NoSignalsLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

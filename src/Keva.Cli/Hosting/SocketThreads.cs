@@ -12,7 +12,7 @@ internal static class SocketThreads
     /// blocks the socket threads, but a CLI command that prompts its user would block them. If the user has set the environment variable,
     /// the user's value takes precedence.
     /// </summary>
-    public static void AnswerOnTheirOwn()
+    public static void EnableInlineCompletions()
     {
         if (Environment.GetEnvironmentVariable(Variable) is null)
         {

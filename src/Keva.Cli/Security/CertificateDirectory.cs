@@ -13,8 +13,8 @@ namespace Keva.Cli;
 /// <param name="Node">The node's identity.</param>
 /// <param name="File">The path of the certificate.</param>
 /// <param name="Names">The names and addresses for which the certificate is valid.</param>
-/// <param name="Ends">When the certificate expires.</param>
-internal sealed record MadeCertificate(string Node, string File, IReadOnlyList<string> Names, DateTimeOffset Ends);
+/// <param name="Expiry">When the certificate expires.</param>
+internal sealed record NewCertificate(string Node, string File, IReadOnlyList<string> Names, DateTimeOffset Expiry);
 
 /// <summary>
 /// A directory that contains the certificate authority of a cluster, the certificates that the authority has issued, and the gossip
@@ -28,7 +28,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 
     private const int GossipKeyBytes = 32;
     private static readonly TimeSpan AuthorityValidity = TimeSpan.FromDays(3650);
-    private static readonly string[] ThisMachine = ["localhost", "127.0.0.1", "::1"];
+    private static readonly string[] LoopbackNames = ["localhost", "127.0.0.1", "::1"];
 
     public string AuthorityFile => Path.Combine(path, AuthorityName + ".pem");
 
@@ -55,12 +55,12 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
     /// <param name="validity">How long the certificates are valid.</param>
     /// <param name="settingsFolder">The directory of the keva.toml that will contain the paths of the certificates.</param>
     /// <exception cref="IOException">A file is missing or cannot be used or written.</exception>
-    public IReadOnlyList<MadeCertificate> Make(
+    public IReadOnlyList<NewCertificate> Issue(
         IReadOnlyList<(string Identity, IReadOnlyList<string> Addresses)> nodes, TimeSpan validity, string settingsFolder)
     {
         DirectorySync.Create(path);
         using var authority = OpenAuthority();
-        var made = nodes.Select(node => Make(authority, node.Identity, node.Addresses, validity)).ToList();
+        var made = nodes.Select(node => Issue(authority, node.Identity, node.Addresses, validity)).ToList();
         WriteSettings(settingsFolder);
         return made;
     }
@@ -87,19 +87,19 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         }
 
         var authority = CertificateAuthority.Open(PemFile.Read("the authority", AuthorityFile), PemFile.Read("its key", AuthorityKeyFile));
-        return authority.Ends > clock.GetUtcNow()
+        return authority.NotAfter > clock.GetUtcNow()
             ? authority
             : throw new IOException($"the authority in {AuthorityFile} has expired; begin with an empty directory");
     }
 
-    private MadeCertificate Make(CertificateAuthority authority, string identity, IReadOnlyList<string> addresses, TimeSpan validity)
+    private NewCertificate Issue(CertificateAuthority authority, string identity, IReadOnlyList<string> addresses, TimeSpan validity)
     {
         var file = Path.Combine(path, identity + ".pem");
-        IEnumerable<string> names = [identity, .. addresses.Count > 0 ? addresses : FormerNames(file), .. ThisMachine];
+        IEnumerable<string> names = [identity, .. addresses.Count > 0 ? addresses : FormerNames(file), .. LoopbackNames];
         var issued = authority.Issue([.. names.Distinct(StringComparer.OrdinalIgnoreCase)], clock.GetUtcNow(), validity);
         WritePair(Path.Combine(path, identity + ".key"), issued.Key, file, issued.Certificate);
         using var certificate = X509Certificate2.CreateFromPem(issued.Certificate);
-        return new MadeCertificate(
+        return new NewCertificate(
             identity, file, PeerTrust.NamesOf(certificate), new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero));
     }
 
@@ -135,8 +135,8 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
     private static void WritePair(string keyFile, string key, string certificateFile, string certificate)
     {
         var formerKey = File.Exists(keyFile) ? File.ReadAllText(keyFile) : null;
-        using var newKey = NewFile.Create(keyFile);
-        using var newCertificate = NewFile.Create(certificateFile, isSecret: false);
+        using var newKey = AtomicOutputFile.Create(keyFile);
+        using var newCertificate = AtomicOutputFile.Create(certificateFile, isSecret: false);
         newKey.Content.Write(Encoding.UTF8.GetBytes(key));
         newCertificate.Content.Write(Encoding.UTF8.GetBytes(certificate));
         newKey.FlushContent();
@@ -152,8 +152,8 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
             throw;
         }
 
-        newKey.FlushName();
-        newCertificate.FlushName();
+        newKey.FlushDirectory();
+        newCertificate.FlushDirectory();
     }
 
     private static void RestoreKey(string file, string? formerKey)
@@ -177,7 +177,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
     /// <summary>Replaces a file atomically. The file is readable only by its owner from the moment it is created.</summary>
     private static void WriteSecret(string file, string text)
     {
-        using var written = NewFile.Create(file);
+        using var written = AtomicOutputFile.Create(file);
         written.Content.Write(Encoding.UTF8.GetBytes(text));
         written.Complete();
     }

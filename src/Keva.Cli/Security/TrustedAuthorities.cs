@@ -32,7 +32,7 @@ internal sealed record TrustedAuthorities(string File, X509Certificate2Collectio
     /// certificate with an unknown issuer: "it was issued by ISSUER, which is not PHRASE". If <paramref name="trusted"/> is null, the
     /// phrase refers to the authorities that this machine trusts.
     /// </summary>
-    public static string PlaceOf(TrustedAuthorities? trusted) =>
+    public static string DescribeSource(TrustedAuthorities? trusted) =>
         trusted is null
             ? $"known to this machine; {OptionName} or {Variable} names the authority of your nodes (ca.pem)"
             : "in " + trusted.File;

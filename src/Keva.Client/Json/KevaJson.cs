@@ -21,15 +21,15 @@ namespace Keva.Client.Json;
 internal sealed partial class KevaJson : JsonSerializerContext
 {
     // Request bodies are not HTML, so text needs no HTML escapes.
-    private static readonly JsonWriterOptions AsItIs = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>For the batches of reads and writes, whose JSON is written by hand.</summary>
-    public static JsonWriterOptions BatchOptions { get; } = AsItIs with { SkipValidation = true };
+    public static JsonWriterOptions BatchOptions { get; } = WriterOptions with { SkipValidation = true };
 
     public static byte[] Write<T>(T message, JsonTypeInfo<T> type)
     {
         using var stream = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(stream, AsItIs))
+        using (var writer = new Utf8JsonWriter(stream, WriterOptions))
         {
             JsonSerializer.Serialize(writer, message, type);
         }

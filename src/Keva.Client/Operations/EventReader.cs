@@ -11,7 +11,7 @@ namespace Keva.Client.Operations;
 /// </summary>
 internal sealed class EventReader(Requester requester, long? since) : IAsyncDisposable
 {
-    private readonly NodeEvents<ClusterEventModel> events = new(requester, ApiJson.Default.ClusterEventModel);
+    private readonly NodeEventStream<ClusterEventModel> events = new(requester, ApiJson.Default.ClusterEventModel);
     private long? known = since;
 
     public async ValueTask<KevaClusterEvent> ReadAsync(CancellationToken cancellation)

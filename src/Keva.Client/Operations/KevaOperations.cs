@@ -26,7 +26,7 @@ public sealed class KevaOperations
     /// The timeout for a change of members or spaces, which involves several nodes. It also limits how long a node may pause while it sends
     /// a backup.
     /// </summary>
-    private static readonly TimeSpan LongWork = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(30);
 
     private readonly Requester requester;
 
@@ -70,7 +70,7 @@ public sealed class KevaOperations
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task LeaveAsync(string address, bool force = false, CancellationToken cancellationToken = default) =>
-        await ChangeAsync(requester.For(NodeAddresses.Read(address)), "leave", null, force, cancellationToken).ConfigureAwait(false);
+        await ChangeAsync(requester.ForNodes(NodeAddresses.Read(address)), "leave", null, force, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Removes a member from the cluster. If the member is running, it stops.</summary>
     /// <param name="member">The name of the member.</param>
@@ -169,7 +169,7 @@ public sealed class KevaOperations
     public async Task<string> CreateTokenAsync(
         string name, IReadOnlyCollection<string> allow, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
-        var message = new TokenRequest(name, allow, ttl is { } time ? KevaText.Of(time) : null);
+        var message = new TokenRequest(name, allow, ttl is { } time ? RequestText.FormatDuration(time) : null);
         var request = new NodeRequest("token.create", HttpMethod.Post, "/v1/tokens")
         {
             Body = KevaJson.Write(message, ApiJson.Default.TokenRequest),
@@ -183,7 +183,7 @@ public sealed class KevaOperations
     /// <returns>Whether there was such a token.</returns>
     public async Task<bool> RevokeTokenAsync(string name, CancellationToken cancellationToken = default)
     {
-        var request = new NodeRequest("token.revoke", HttpMethod.Delete, "/v1/tokens/" + KevaText.Escape(name));
+        var request = new NodeRequest("token.revoke", HttpMethod.Delete, "/v1/tokens/" + RequestText.Escape(name));
         return (await requester.AskAsync(request, cancellationToken, expected: NotFound).ConfigureAwait(false)).Status != NotFound;
     }
 
@@ -219,8 +219,8 @@ public sealed class KevaOperations
         using var response = await requester
             .OpenAsync(new NodeRequest("backup", HttpMethod.Get, "/v1/backup") { Wait = BackupTimeout }, cancellationToken)
             .ConfigureAwait(false);
-        var source = new TimedStream(
-            await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), LongWork, requester.Clock);
+        var source = new IdleTimeoutStream(
+            await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), LongWait, requester.Clock);
         await using (source.ConfigureAwait(false))
         {
             var buffer = new byte[81_920];
@@ -250,7 +250,7 @@ public sealed class KevaOperations
     }
 
     private static NodeRequest SpaceRequest(string operation, HttpMethod method, string prefix) =>
-        new("space." + operation, method, $"{SpacesPath}/{KevaText.Escape(prefix)}") { Wait = LongWork };
+        new("space." + operation, method, $"{SpacesPath}/{RequestText.Escape(prefix)}") { Wait = LongWait };
 
     private async Task<T> GetAsync<T>(string operation, string path, JsonTypeInfo<T> type, CancellationToken cancellation) =>
         KevaJson.Read(
@@ -266,7 +266,7 @@ public sealed class KevaOperations
         {
             Body = body,
             IsJson = true,
-            Wait = LongWork,
+            Wait = LongWait,
         };
         return (await requester.AskAsync(request, cancellation, expected: NotFound).ConfigureAwait(false)).Status != NotFound;
     }

@@ -19,12 +19,12 @@ internal static class PublicRecords
         };
 
     /// <param name="kind">The type of the server-sent event. The data of an event of the kind <c>lost</c> does not repeat the type.</param>
-    public static KevaClusterEvent ToPublic(this ClusterEventModel news, string kind) => new(kind, news.Sentence ?? "")
+    public static KevaClusterEvent ToPublic(this ClusterEventModel model, string kind) => new(kind, model.Sentence ?? "")
     {
-        Id = news.Id ?? 0,
-        Time = news.Time ?? default,
-        Member = news.Member,
-        Term = news.Term ?? 0,
+        Id = model.Id ?? 0,
+        Time = model.Time ?? default,
+        Member = model.Member,
+        Term = model.Term ?? 0,
     };
 
     public static IReadOnlyList<KevaGossipMember> ToPublic(this GossipMembersModel gossip) =>

@@ -22,33 +22,34 @@ internal sealed record ClientSettings(
     /// The age at which a connection stops taking new requests. Connections are replaced because several nodes may be behind one address,
     /// and only a new connection can reach a node that was added later. Running requests and watches keep their connection.
     /// </summary>
-    private static readonly TimeSpan MaxConnection = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxConnectionAge = TimeSpan.FromMinutes(3);
 
-    public TimeSpan ConnectionLifetime { get; init; } = MaxConnection;
+    public TimeSpan ConnectionLifetime { get; init; } = MaxConnectionAge;
 
     /// <summary>
     /// A phrase that says where the client looks for trusted certificate authorities. The phrase completes the error message for a
     /// certificate with an unknown issuer: "it was issued by ISSUER, which is not PHRASE".
     /// </summary>
-    public string AuthorityPlace { get; init; } =
+    public string AuthoritySource { get; init; } =
         $"known to this machine; {KevaClientOptions.AuthorityVariable} names the authority of your nodes (ca.pem)";
 
     /// <exception cref="ArgumentException">The options contain no address of a node, or an invalid value.</exception>
-    public static ClientSettings Of(KevaClientOptions options) => Of(options, name => Given(Environment.GetEnvironmentVariable(name)));
+    public static ClientSettings Resolve(KevaClientOptions options) =>
+        Resolve(options, name => NullIfEmpty(Environment.GetEnvironmentVariable(name)));
 
     /// <param name="options">The options.</param>
     /// <param name="variable">Returns the value of an environment variable; null if it is missing or empty.</param>
-    public static ClientSettings Of(KevaClientOptions options, Func<string, string?> variable)
+    public static ClientSettings Resolve(KevaClientOptions options, Func<string, string?> variable)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         var settings = new ClientSettings(
             NodeAddresses.Read(options.Addresses ?? DefaultAddressesOf(options, variable)),
-            ReadToken(Given(options.Token) ?? (options.Name is null ? variable(KevaClientOptions.TokenVariable) : null)),
+            ReadToken(NullIfEmpty(options.Token) ?? (options.Name is null ? variable(KevaClientOptions.TokenVariable) : null)),
             Authorities: null,
             options.Timeout,
             options.Handler);
-        return options.Handler is null && (Given(options.AuthorityFile) ?? variable(KevaClientOptions.AuthorityVariable)) is { } file
-            ? settings with { Authorities = ReadAuthorities(file), AuthorityPlace = "in " + file }
+        return options.Handler is null && (NullIfEmpty(options.AuthorityFile) ?? variable(KevaClientOptions.AuthorityVariable)) is { } file
+            ? settings with { Authorities = ReadAuthorities(file), AuthoritySource = "in " + file }
             : settings;
     }
 
@@ -71,7 +72,7 @@ internal sealed record ClientSettings(
     {
         CertificateChainPolicy = Authorities is null ? null : AuthorityTrust.PolicyFor(Authorities),
         RemoteCertificateValidationCallback = (connection, certificate, chain, errors) =>
-            UntrustedCertificateException.Judge(connection, certificate, chain, errors, AuthorityPlace),
+            UntrustedCertificateException.Verify(connection, certificate, chain, errors, AuthoritySource),
     };
 
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
@@ -86,7 +87,7 @@ internal sealed record ClientSettings(
         : variable(KevaClientOptions.AddressVariable) ?? KevaClientOptions.DefaultAddress;
 
     // Files of settings often contain an empty string as a placeholder.
-    private static string? Given(string? text) => string.IsNullOrEmpty(text) ? null : text;
+    private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
     private static string? ReadToken(string? text)
     {

@@ -4,12 +4,12 @@ namespace Keva.Client.Requests;
 
 /// <summary>Reads and writes keys.</summary>
 /// <param name="requester">Sends the requests.</param>
-/// <param name="also">Parameters to append to the query string of every write, beginning with <c>&amp;</c>; empty for none.</param>
-internal sealed class KeyRequests(Requester requester, string also = "")
+/// <param name="extraQuery">Parameters to append to the query string of every write, beginning with <c>&amp;</c>; empty for none.</param>
+internal sealed class KeyRequests(Requester requester, string extraQuery = "")
 {
     private const int PreconditionFailed = 412;
 
-    public static string PathOf(string key) => "/v1/storage/key/" + KevaText.Escape(key);
+    public static string PathOf(string key) => "/v1/storage/key/" + RequestText.Escape(key);
 
     public static string NameOf(KevaConsistency consistency) => consistency switch
     {
@@ -34,7 +34,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
 
     public async Task<bool> WaitForChangeAsync(string key, long revision, TimeSpan wait, CancellationToken cancellation)
     {
-        var request = new NodeRequest("wait", HttpMethod.Get, $"{PathOf(key)}?wait={KevaText.Of(wait)}")
+        var request = new NodeRequest("wait", HttpMethod.Get, $"{PathOf(key)}?wait={RequestText.FormatDuration(wait)}")
         {
             KnownRevision = revision,
             Wait = wait,
@@ -45,7 +45,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     public async Task<int> DeletePrefixAsync(string prefix, CancellationToken cancellation)
     {
         var request =
-            new NodeRequest("delete", HttpMethod.Delete, "/v1/storage/keys?prefix=" + KevaText.EscapePart(prefix))
+            new NodeRequest("delete", HttpMethod.Delete, "/v1/storage/keys?prefix=" + RequestText.EscapePart(prefix))
             {
                 NeedsIdempotencyKey = true,
             };
@@ -54,7 +54,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     }
 
     public async Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl, CancellationToken cancellation) =>
-        RevisionIn(await requester.AskAsync(Set(key, value, ttl), cancellation).ConfigureAwait(false));
+        ParseRevision(await requester.AskAsync(Set(key, value, ttl), cancellation).ConfigureAwait(false));
 
     public async Task<long?> TrySetAsync(
         string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl, CancellationToken cancellation)
@@ -62,7 +62,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
         ArgumentOutOfRangeException.ThrowIfNegative(ifRevision);
         var answer = await requester.AskAsync(Set(key, value, ttl) with { IfRevision = ifRevision }, cancellation, PreconditionFailed)
             .ConfigureAwait(false);
-        return answer.Status == PreconditionFailed ? null : RevisionIn(answer);
+        return answer.Status == PreconditionFailed ? null : ParseRevision(answer);
     }
 
     /// <summary>Returns whether the key existed and had this revision.</summary>
@@ -80,7 +80,7 @@ internal sealed class KeyRequests(Requester requester, string also = "")
     /// <summary>Returns whether the key exists and has this revision.</summary>
     public async Task<bool> TouchAsync(string key, TimeSpan ttl, long? ifRevision, CancellationToken cancellation)
     {
-        var request = new NodeRequest("touch", HttpMethod.Patch, $"{PathOf(key)}?ttl={KevaText.Of(ttl)}")
+        var request = new NodeRequest("touch", HttpMethod.Patch, $"{PathOf(key)}?ttl={RequestText.FormatDuration(ttl)}")
         {
             Key = key,
             IfRevision = ifRevision,
@@ -98,11 +98,11 @@ internal sealed class KeyRequests(Requester requester, string also = "")
         }
     }
 
-    private static long RevisionIn(NodeAnswer answer) => KevaJson.Read(answer.Body.Span, KevaJson.Default.RevisionMessage).Revision;
+    private static long ParseRevision(NodeAnswer answer) => KevaJson.Read(answer.Body.Span, KevaJson.Default.RevisionMessage).Revision;
 
     private NodeRequest Set(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl)
     {
-        var query = (ttl is { } time ? "&ttl=" + KevaText.Of(time) : "") + also;
+        var query = (ttl is { } time ? "&ttl=" + RequestText.FormatDuration(time) : "") + extraQuery;
         return new NodeRequest("set", HttpMethod.Put, PathOf(key) + (query.Length == 0 ? "" : "?" + query[1..]))
         {
             Key = key,

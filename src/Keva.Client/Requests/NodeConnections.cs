@@ -17,7 +17,7 @@ internal sealed class NodeConnections : IDisposable
     private static readonly MediaTypeHeaderValue Json = new("application/json");
 
     // A key may be "..", so the URL must not be normalised.
-    private static readonly UriCreationOptions AsItIs = new() { DangerousDisablePathAndQueryCanonicalization = true };
+    private static readonly UriCreationOptions VerbatimUri = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     private readonly HttpMessageInvoker invoker;
     private readonly CancellationTokenSource ended = new();
@@ -131,7 +131,7 @@ internal sealed class NodeConnections : IDisposable
 
     private HttpRequestMessage ToMessage(Uri node, NodeRequest request)
     {
-        var message = new HttpRequestMessage(request.Method, new Uri(node.OriginalString + request.Path, AsItIs));
+        var message = new HttpRequestMessage(request.Method, new Uri(node.OriginalString + request.Path, VerbatimUri));
         var headers = message.Headers;
         if (authorization is not null)
         {
@@ -158,12 +158,12 @@ internal sealed class NodeConnections : IDisposable
             headers.TryAddWithoutValidation("Keva-Batch", "true");
         }
 
-        if (request.KeepsPlace)
+        if (request.StaysInQueue)
         {
             headers.TryAddWithoutValidation("Keva-Lock-Place", "keep");
         }
 
-        if (request.Number is { } number)
+        if (request.Idempotency is { } number)
         {
             headers.TryAddWithoutValidation("Idempotency-Key", number.Key);
             if (number.Answered is { } answered)

@@ -11,7 +11,7 @@ internal static class NodeFailure
     /// <param name="node">The node.</param>
     /// <param name="exception">The exception that ended the attempt.</param>
     /// <param name="timeout">How long the node had for its answer.</param>
-    public static KevaException Of(Uri node, Exception exception, TimeSpan timeout) =>
+    public static KevaException ToException(Uri node, Exception exception, TimeSpan timeout) =>
         new(KevaException.NoAnswer, Describe(node, exception, timeout), exception);
 
     /// <summary>Whether the request may have changed something, although no answer came.</summary>
@@ -22,7 +22,7 @@ internal static class NodeFailure
     /// <param name="earlier">The failure of an earlier attempt; null if there was none.</param>
     /// <param name="latest">The failure of the latest attempt.</param>
     /// <param name="isWrite">Whether the request changes something.</param>
-    public static KevaException MoreTelling(KevaException? earlier, KevaException latest, bool isWrite) =>
+    public static KevaException MoreInformative(KevaException? earlier, KevaException latest, bool isWrite) =>
         earlier is not null && WeightOf(earlier, isWrite) > WeightOf(latest, isWrite) ? earlier : latest;
 
     /// <summary>

@@ -34,7 +34,7 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     public TimeSpan Wait { get; init; }
 
     /// <summary>For a lock request: whether the session stays in the lock's queue after the wait has timed out.</summary>
-    public bool KeepsPlace { get; init; }
+    public bool StaysInQueue { get; init; }
 
     /// <summary>For a watch: whether the client can follow several Raft groups.</summary>
     public bool FollowsAllGroups { get; init; }
@@ -62,5 +62,5 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>
     /// The idempotency key that makes a write safe to retry. It is set when a write with <see cref="NeedsIdempotencyKey"/> is sent.
     /// </summary>
-    public WriteNumber? Number { get; init; }
+    public IdempotencyToken? Idempotency { get; init; }
 }

@@ -9,12 +9,13 @@ namespace Keva.Client.Requests;
 /// <summary>Sends a request to one node after the other, until one answers or the request times out.</summary>
 /// <param name="nodes">The nodes.</param>
 /// <param name="connections">Sends the requests.</param>
-/// <param name="numbers">Creates the idempotency keys for writes.</param>
+/// <param name="idempotencyKeys">Creates the idempotency keys for writes.</param>
 /// <param name="timeout">The time in which a request must be answered.</param>
 /// <param name="clock">Measures the time.</param>
 /// <param name="members">Finds more nodes; null if only the given ones may be used.</param>
 internal sealed class Requester(
-    NodeRing nodes, NodeConnections connections, WriteNumbers numbers, TimeSpan timeout, TimeProvider clock, MemberSearch? members = null)
+    NodeRing nodes, NodeConnections connections, IdempotencyKeySource idempotencyKeys, TimeSpan timeout, TimeProvider clock,
+    MemberDiscovery? members = null)
 {
     // The time limit of the first attempt is long enough for an election, which takes about a second. A node that accepts a connection but
     // does not answer may be dead, or only busy with a large value. In case the node is only busy, later attempts get longer time limits.
@@ -25,20 +26,20 @@ internal sealed class Requester(
     /// A node that does not answer is logged as unavailable only if the attempt has waited at least this long. The reason is that a caller
     /// with a short timeout, such as a cache, may give up on a node that is only busy.
     /// </summary>
-    private static readonly TimeSpan ShortestJudgement = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MinTimeoutForFailover = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(500);
     private const int MaxDoublings = 10;
     private const int TooManyRequests = 429;
 
     private const string StoreFull = "store_full";
 
     /// <summary>The error for a write that has the same idempotency key as an earlier write, but a different body.</summary>
-    private const string NumberReused = "idempotency_key_reused";
+    private const string IdempotencyKeyReused = "idempotency_key_reused";
 
     private static readonly Action<object?> Cancel = static timer => ((CancellationTokenSource)timer!).Cancel();
 
-    private readonly AttemptTimers timers = new(clock);
+    private readonly AttemptTimerPool timers = new(clock);
     private readonly Requester? background;
 
     // The first attempt gets only a part of the timeout, so that there is time left to ask another node.
@@ -62,7 +63,7 @@ internal sealed class Requester(
     public Requester OnCallingThread =>
         IsOnCallingThread
             ? this
-            : new(nodes, connections.Blocking, numbers, timeout, clock, members)
+            : new(nodes, connections.Blocking, idempotencyKeys, timeout, clock, members)
             {
                 AsksOnce = AsksOnce,
                 Background = this,
@@ -74,7 +75,7 @@ internal sealed class Requester(
     public bool IsOnCallingThread => background is not null;
 
     /// <summary>Finds the leaders of spaces and parts; null if only the given nodes may be used.</summary>
-    public LeaderSearch? Leaders { get; init; }
+    public LeaderDiscovery? Leaders { get; init; }
 
     /// <summary>Logs lost sessions.</summary>
     public SessionLog Log { get; init; } = new(NullLogger.Instance);
@@ -90,17 +91,17 @@ internal sealed class Requester(
     }
 
     /// <summary>Returns a requester that uses only these nodes.</summary>
-    public Requester For(IReadOnlyList<Uri> some) =>
-        background?.For(some).OnCallingThread
-        ?? new(new NodeRing(some), connections, numbers, timeout, clock) { AsksOnce = AsksOnce, Log = Log };
+    public Requester ForNodes(IReadOnlyList<Uri> some) =>
+        background?.ForNodes(some).OnCallingThread
+        ?? new(new NodeRing(some), connections, idempotencyKeys, timeout, clock) { AsksOnce = AsksOnce, Log = Log };
 
     /// <summary>Returns a requester that asks the same nodes, but has a different timeout.</summary>
-    public Requester For(TimeSpan time) =>
-        background?.For(time).OnCallingThread
-        ?? new(nodes, connections, numbers, time, clock, members) { AsksOnce = AsksOnce, Log = Log, Leaders = Leaders };
+    public Requester ForNodes(TimeSpan time) =>
+        background?.ForNodes(time).OnCallingThread
+        ?? new(nodes, connections, idempotencyKeys, time, clock, members) { AsksOnce = AsksOnce, Log = Log, Leaders = Leaders };
 
     /// <summary>Switches to another node for the following requests.</summary>
-    public void PassOver() => nodes.PassOver(nodes.Current);
+    public void FailOver() => nodes.FailOver(nodes.Current);
 
     /// <summary>Sends a request and returns the whole answer.</summary>
     /// <param name="request">The request.</param>
@@ -132,7 +133,7 @@ internal sealed class Requester(
     {
         // This is not an operation of the application, so it does not appear in telemetry.
         var request = new NodeRequest("ready", HttpMethod.Get, "/health/ready");
-        return await RepeatAsync(request, expected: 0, ReadNodeAsync, cancellation).ConfigureAwait(false);
+        return await RetryAsync(request, expected: 0, ReadNodeAsync, cancellation).ConfigureAwait(false);
     }
 
     private static async ValueTask<Uri> ReadNodeAsync(Uri node, HttpResponseMessage response, CancellationToken cancellation)
@@ -146,7 +147,7 @@ internal sealed class Requester(
         int expected,
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
         CancellationToken cancellation) =>
-        ClientTelemetry.IsWanted ? MeasureAsync(request, expected, read, cancellation) : RepeatAsync(request, expected, read, cancellation);
+        ClientTelemetry.IsEnabled ? MeasureAsync(request, expected, read, cancellation) : RetryAsync(request, expected, read, cancellation);
 
     private async ValueTask<T> MeasureAsync<T>(
         NodeRequest request,
@@ -159,7 +160,7 @@ internal sealed class Requester(
         string? error = null;
         try
         {
-            return await RepeatAsync(request, expected, read, cancellation).ConfigureAwait(false);
+            return await RetryAsync(request, expected, read, cancellation).ConfigureAwait(false);
         }
         catch (Exception exception)
         {
@@ -173,15 +174,15 @@ internal sealed class Requester(
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<T> RepeatAsync<T>(
+    private async ValueTask<T> RetryAsync<T>(
         NodeRequest request,
         int expected,
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
         CancellationToken cancellation)
     {
         var group = GroupOf(request);
-        var numbering = group is { IsMain: false } ? group.Numbers : numbers;
-        request = request.NeedsIdempotencyKey ? request with { Number = numbering.Next() } : request;
+        var numbering = group is { IsMain: false } ? group.IdempotencyKeys : idempotencyKeys;
+        request = request.NeedsIdempotencyKey ? request with { Idempotency = numbering.Next() } : request;
         var whole = request.Body;
         var end = timeout + request.Wait;
         var began = request.Began ?? clock.GetTimestamp();
@@ -193,40 +194,40 @@ internal sealed class Requester(
             var direct = leader?.Address;
             var node = direct ?? nodes.Current;
             var timeLimit = AsksOnce ? end : TimeoutFor(request, attempt, end - clock.GetElapsedTime(began));
-            var (answer, trouble) = await TryAsync(node, request, group, timeLimit, expected, read, cancellation).ConfigureAwait(false);
-            if (trouble is null)
+            var (answer, error) = await AttemptAsync(node, request, group, timeLimit, expected, read, cancellation).ConfigureAwait(false);
+            if (error is null)
             {
-                if (attempt == 0 && request.Number is { } number)
+                if (attempt == 0 && request.Idempotency is { } number)
                 {
-                    numbering.Forget(number);
+                    numbering.MarkAnswered(number);
                 }
 
-                NoteAnswer(node, isLeader: direct is not null, attempt);
+                RecordAnswer(node, isLeader: direct is not null, attempt);
                 return answer!;
             }
 
-            if (trouble.Code == NumberReused)
+            if (error.Code == IdempotencyKeyReused)
             {
                 // This retry left out cancelled writes, but the cluster has already applied an earlier attempt that contained them. Send
                 // the original body again: the cluster then returns the stored result of that attempt and writes nothing.
                 request = reason is not null && request.WithoutCancelled is not null
                     ? request with { Body = whole, WithoutCancelled = null }
-                    : throw reason ?? trouble;
+                    : throw reason ?? error;
                 continue;
             }
 
-            request = trouble.Code == "busy" && request.Number is { } refused
-                ? request with { Number = numbering.MakeRoom(refused) }
+            request = error.Code == "busy" && request.Idempotency is { } refused
+                ? request with { Idempotency = numbering.WithAnswered(refused) }
                 : request;
-            trouble.MayHaveTakenEffect = NodeFailure.MayHaveTakenEffect(request, trouble);
-            reason = NodeFailure.MoreTelling(reason, trouble, request.NeedsIdempotencyKey);
-            if (trouble.Code == StoreFull && reason == trouble)
+            error.MayHaveTakenEffect = NodeFailure.MayHaveTakenEffect(request, error);
+            reason = NodeFailure.MoreInformative(reason, error, request.NeedsIdempotencyKey);
+            if (error.Code == StoreFull && reason == error)
             {
                 // Every node would say the same, and room seldom comes within the timeout.
                 throw reason;
             }
 
-            NoteFailure(node, direct is null ? null : leader, trouble, timeLimit);
+            RecordFailure(node, direct is null ? null : leader, error, timeLimit);
             if (AsksOnce ? attempt + 1 >= nodes.Count : clock.GetElapsedTime(began) >= end)
             {
                 throw reason;
@@ -235,7 +236,7 @@ internal sealed class Requester(
             // Ask all nodes once without a pause. If none of them answers, wait before asking again, but not beyond the timeout.
             if (attempt + 1 >= nodes.Count)
             {
-                await PauseAsync(PauseAfter(attempt, end - clock.GetElapsedTime(began)), cancellation).ConfigureAwait(false);
+                await DelayAsync(BackoffAfter(attempt, end - clock.GetElapsedTime(began)), cancellation).ConfigureAwait(false);
             }
 
             // Leave cancelled writes out of the retry: their callers may have written newer values since.
@@ -260,7 +261,7 @@ internal sealed class Requester(
         return left < timeLimit ? left : timeLimit;
     }
 
-    private void NoteAnswer(Uri node, bool isLeader, int attempt)
+    private void RecordAnswer(Uri node, bool isLeader, int attempt)
     {
         // The log tells only of the client's current node. Otherwise it would get a line whenever another leader answers.
         if (!isLeader)
@@ -270,12 +271,12 @@ internal sealed class Requester(
         }
     }
 
-    private void NoteFailure(Uri node, LeaderNode? leader, KevaException trouble, TimeSpan timeLimit)
+    private void RecordFailure(Uri node, LeaderNode? leader, KevaException error, TimeSpan timeLimit)
     {
         if (leader is not null)
         {
             // A leader that is only busy keeps its address, because every other node would forward the requests to that leader.
-            leader.Address = trouble.Status == TooManyRequests ? leader.Address : null;
+            leader.Address = error.Status == TooManyRequests ? leader.Address : null;
             var current = nodes.Current;
             if (current != node)
             {
@@ -285,12 +286,12 @@ internal sealed class Requester(
             node = current;
         }
 
-        if (timeLimit >= ShortestJudgement || trouble.InnerException is not OperationCanceledException)
+        if (timeLimit >= MinTimeoutForFailover || error.InnerException is not OperationCanceledException)
         {
-            nodes.Log.OnFailure(node, trouble);
+            nodes.Log.OnFailure(node, error);
         }
 
-        nodes.PassOver(node);
+        nodes.FailOver(node);
     }
 
     /// <summary>Lets the search for leaders see whether its layout is outdated.</summary>
@@ -302,29 +303,29 @@ internal sealed class Requester(
         }
         else if (request.IsBatchOfWrites && response.StatusCode == HttpStatusCode.BadRequest)
         {
-            Leaders?.Begin(node);
+            Leaders?.Start(node);
         }
     }
 
-    private TimeSpan PauseAfter(int attempt, TimeSpan left)
+    private TimeSpan BackoffAfter(int attempt, TimeSpan left)
     {
-        var pause = FirstPause * (1 << Math.Min(attempt + 1 - nodes.Count, MaxDoublings));
-        return new TimeSpan(Math.Min(pause.Ticks, Math.Clamp(left.Ticks, FirstPause.Ticks, MaxPause.Ticks)));
+        var backoff = MinBackoff * (1 << Math.Min(attempt + 1 - nodes.Count, MaxDoublings));
+        return new TimeSpan(Math.Min(backoff.Ticks, Math.Clamp(left.Ticks, MinBackoff.Ticks, MaxBackoff.Ticks)));
     }
 
-    private Task PauseAsync(TimeSpan pause, CancellationToken cancellation)
+    private Task DelayAsync(TimeSpan backoff, CancellationToken cancellation)
     {
         if (!IsOnCallingThread)
         {
-            return Task.Delay(pause, clock, cancellation);
+            return Task.Delay(backoff, clock, cancellation);
         }
 
-        cancellation.WaitHandle.WaitOne(pause);
+        cancellation.WaitHandle.WaitOne(backoff);
         return cancellation.IsCancellationRequested ? Task.FromCanceled(cancellation) : Task.CompletedTask;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<(T? Answer, KevaException? Trouble)> TryAsync<T>(
+    private async ValueTask<(T? Answer, KevaException? Trouble)> AttemptAsync<T>(
         Uri node,
         NodeRequest request,
         KeyGroup? group,
@@ -333,7 +334,7 @@ internal sealed class Requester(
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
         CancellationToken cancellation)
     {
-        var timer = timers.Begin(timeLimit);
+        var timer = timers.Rent(timeLimit);
         var link = cancellation.UnsafeRegister(Cancel, timer);
 
         // When the client is disposed of, only long-polling requests need to be cancelled. Other requests end soon anyway.
@@ -350,13 +351,15 @@ internal sealed class Requester(
             }
 
             var refusal = (await Refusal.ReadAsync(response, timer.Token).ConfigureAwait(false)).ToException();
-            return refusal.IsTransient || (refusal.Code == NumberReused && request.BatchSize > 0) ? (default, refusal) : throw refusal;
+            return refusal.IsTransient || (refusal.Code == IdempotencyKeyReused && request.BatchSize > 0)
+                ? (default, refusal)
+                : throw refusal;
         }
         catch (Exception exception)
             when (exception is HttpRequestException or IOException
                 || (exception is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
-            return (default, NodeFailure.Of(node, exception, timeLimit));
+            return (default, NodeFailure.ToException(node, exception, timeLimit));
         }
         catch (OperationCanceledException exception)
         {
@@ -367,7 +370,7 @@ internal sealed class Requester(
         {
             await link.DisposeAsync().ConfigureAwait(false);
             await end.DisposeAsync().ConfigureAwait(false);
-            timers.End(timer);
+            timers.Return(timer);
         }
     }
 }

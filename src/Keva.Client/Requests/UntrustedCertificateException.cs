@@ -18,9 +18,9 @@ internal sealed class UntrustedCertificateException(string message) : Authentica
     /// A phrase that says where the client looks for trusted certificate authorities. The phrase completes the error message for a
     /// certificate with an unknown issuer: "it was issued by ISSUER, which is not PHRASE".
     /// </param>
-    public static bool Judge(object connection, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, string authorities)
+    public static bool Verify(object connection, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, string authorities)
     {
-        errors = AuthorityTrust.Correct(chain, errors);
+        errors = AuthorityTrust.FilterErrors(chain, errors);
         if (errors == SslPolicyErrors.None)
         {
             return true;

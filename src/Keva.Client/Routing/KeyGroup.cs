@@ -26,5 +26,5 @@ internal sealed class KeyGroup(string name)
     /// A node deletes stored answers only in the groups that it has written to. So each group numbers its own writes, and reports the
     /// answered writes to its own leader.
     /// </summary>
-    public WriteNumbers Numbers { get; } = new();
+    public IdempotencyKeySource IdempotencyKeys { get; } = new();
 }

@@ -72,7 +72,7 @@ internal sealed class KeyLayout
     }
 
     /// <summary>Whether both layouts have the same rules and parts. Their leaders may differ.</summary>
-    public bool PlacesKeysLike(KeyLayout other) =>
+    public bool HasSamePlacement(KeyLayout other) =>
         parts.Length == other.parts.Length && rules.Select(rule => rule.Rule).SequenceEqual(other.rules.Select(rule => rule.Rule));
 
     private static ReadOnlySpan<char> StemOf(string key, SpreadRuleModel rule) =>

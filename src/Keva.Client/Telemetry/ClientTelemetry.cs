@@ -25,7 +25,7 @@ internal static class ClientTelemetry
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
     /// <summary>Whether anybody listens to spans or durations. This check costs almost nothing.</summary>
-    public static bool IsWanted => Duration.Enabled || Source.HasListeners();
+    public static bool IsEnabled => Duration.Enabled || Source.HasListeners();
 
     /// <summary>Whether the next request belongs to a trace that is being recorded.</summary>
     public static bool IsTraced => Source.HasListeners() && Activity.Current is { Recorded: true };

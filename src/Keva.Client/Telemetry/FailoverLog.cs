@@ -26,14 +26,14 @@ internal sealed partial class FailoverLog(ILogger logger)
     public void OnFailure(Uri node, KevaException reason)
     {
         // Only a missing answer or a 503 means that the node is lost. Other errors, such as "busy", concern a single request.
-        if (reason.Status is 0 or ServiceUnavailable && (Loses(node) || Loses(Unknown)))
+        if (reason.Status is 0 or ServiceUnavailable && (TryClearServing(node) || TryClearServing(Unknown)))
         {
             LogLost(node, reason.Message);
         }
     }
 
     /// <summary>Returns whether this node was the serving node. If so, also records that the client now has no serving node.</summary>
-    private bool Loses(Uri node) => ReferenceEquals(Interlocked.CompareExchange(ref serving, null, node), node);
+    private bool TryClearServing(Uri node) => ReferenceEquals(Interlocked.CompareExchange(ref serving, null, node), node);
 
     [LoggerMessage(1, LogLevel.Information, "The node at {Node} serves this client.")]
     private partial void LogFound(Uri node);

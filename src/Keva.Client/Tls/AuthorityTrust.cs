@@ -19,7 +19,7 @@ internal static class AuthorityTrust
 
     /// <summary>
     /// Returns the policy with which .NET builds chains to these authorities. Pass the errors that .NET then finds to
-    /// <see cref="Correct"/>.
+    /// <see cref="FilterErrors"/>.
     /// </summary>
     public static X509ChainPolicy PolicyFor(X509Certificate2Collection authorities)
     {
@@ -39,7 +39,7 @@ internal static class AuthorityTrust
     /// </summary>
     /// <param name="chain">A chain that .NET has built with the policy from <see cref="PolicyFor"/>.</param>
     /// <param name="errors">The errors that .NET has found.</param>
-    public static SslPolicyErrors Correct(X509Chain? chain, SslPolicyErrors errors) =>
+    public static SslPolicyErrors FilterErrors(X509Chain? chain, SslPolicyErrors errors) =>
         errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && chain is not null && PathOf(chain).Count > 0
             ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors
             : errors;
@@ -55,7 +55,7 @@ internal static class AuthorityTrust
         foreach (var element in chain.ChainElements)
         {
             path.Add(element);
-            if (!IsInTime(chain, element.Certificate)
+            if (!IsTimeValid(chain, element.Certificate)
                 || element.ChainElementStatus.Any(status => (status.Status & ~Ignored) != X509ChainStatusFlags.NoError))
             {
                 return [];
@@ -73,7 +73,7 @@ internal static class AuthorityTrust
     }
 
     /// <summary>Returns true if the certificate is within its validity period, or if the chain's policy ignores validity periods.</summary>
-    public static bool IsInTime(X509Chain chain, X509Certificate2 certificate)
+    public static bool IsTimeValid(X509Chain chain, X509Certificate2 certificate)
     {
         var now = TimeProvider.System.GetUtcNow().UtcDateTime;
         return chain.ChainPolicy.VerificationFlags.HasFlag(X509VerificationFlags.IgnoreNotTimeValid)

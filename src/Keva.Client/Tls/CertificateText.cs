@@ -20,7 +20,7 @@ internal static class CertificateText
         {
             var certificate = element.Certificate;
             var problems = FlagsOf(element.ChainElementStatus);
-            if (!AuthorityTrust.IsInTime(chain, certificate))
+            if (!AuthorityTrust.IsTimeValid(chain, certificate))
             {
                 return $"{certificate.Subject} is valid from {TimeOf(certificate.NotBefore)} to "
                     + $"{TimeOf(certificate.NotAfter)}, and not now";

@@ -10,7 +10,7 @@ namespace Keva;
 /// </summary>
 internal static class PemText
 {
-    private const string Begin = "-----BEGIN ";
+    private const string BeginMarker = "-----BEGIN ";
     private const string Dashes = "-----";
 
     /// <summary>Returns the certificates in a file. Ignores private keys.</summary>
@@ -38,7 +38,7 @@ internal static class PemText
             }
         }
 
-        return certificates.Count > 0 ? certificates : throw new FormatException(WhyNoCertificate(content));
+        return certificates.Count > 0 ? certificates : throw new FormatException(DescribeNoCertificate(content));
     }
 
     /// <summary>Returns all PEM blocks, each with its label. Text between the blocks is ignored.</summary>
@@ -47,16 +47,16 @@ internal static class PemText
     {
         var blocks = new List<(string, string)>();
         var text = Decode(content);
-        for (int from = 0, begin; (begin = text.IndexOf(Begin, from, StringComparison.Ordinal)) >= 0;)
+        for (int from = 0, begin; (begin = text.IndexOf(BeginMarker, from, StringComparison.Ordinal)) >= 0;)
         {
-            var next = text.IndexOf(Begin, begin + Begin.Length, StringComparison.Ordinal);
+            var next = text.IndexOf(BeginMarker, begin + BeginMarker.Length, StringComparison.Ordinal);
             var rest = text.AsSpan(begin, (next < 0 ? text.Length : next) - begin);
-            var label = rest[Begin.Length..];
+            var label = rest[BeginMarker.Length..];
             label = label[..Math.Max(0, label.IndexOf(Dashes, StringComparison.Ordinal))];
             var last = $"-----END {label}-----";
 
             // The last line must not share its dashes with the first.
-            var body = Math.Min(rest.Length, Begin.Length + label.Length + Dashes.Length);
+            var body = Math.Min(rest.Length, BeginMarker.Length + label.Length + Dashes.Length);
             var end = rest[body..].IndexOf(last, StringComparison.Ordinal) is var length and >= 0 ? body + length : -1;
             if (end >= 0)
             {
@@ -67,7 +67,7 @@ internal static class PemText
                 throw new FormatException($"block {blocks.Count + 1} in it has no end; perhaps the file was cut off");
             }
 
-            from = begin + (end < 0 ? Begin.Length : end + last.Length);
+            from = begin + (end < 0 ? BeginMarker.Length : end + last.Length);
         }
 
         return blocks;
@@ -86,7 +86,7 @@ internal static class PemText
         _ => "it is in DER, not in PEM; if it is a key, openssl pkey -inform der -in FILE -out NEW writes it in PEM",
     };
 
-    private static string WhyNoCertificate(byte[] content)
+    private static string DescribeNoCertificate(byte[] content)
     {
         var labels = ReadBlocks(content).ConvertAll(block => block.Label);
         if (labels.Contains("PKCS7"))
@@ -103,7 +103,7 @@ internal static class PemText
     {
         try
         {
-            var body = text[(text.IndexOf(Dashes, Begin.Length, StringComparison.Ordinal) + Dashes.Length)..text.LastIndexOf(
+            var body = text[(text.IndexOf(Dashes, BeginMarker.Length, StringComparison.Ordinal) + Dashes.Length)..text.LastIndexOf(
                 "-----END ", StringComparison.Ordinal)];
             var certificate = X509CertificateLoader.LoadCertificate(Convert.FromBase64String(body));
 

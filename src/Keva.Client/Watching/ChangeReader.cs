@@ -11,7 +11,7 @@ namespace Keva.Client.Watching;
 /// </summary>
 internal sealed class ChangeReader(Requester requester, string prefix, string? since) : IAsyncDisposable
 {
-    private readonly NodeEvents<KeyMessage> events = new(requester, KevaJson.Default.KeyMessage);
+    private readonly NodeEventStream<KeyMessage> events = new(requester, KevaJson.Default.KeyMessage);
     private readonly List<KevaChange> changes = [];
     private string? cursor = since;
 
@@ -41,8 +41,8 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
             while (await events.MoveNextAsync().ConfigureAwait(false))
             {
                 var change = ToChange(events.Current);
-                Learn();
-                var isLast = RevisionIn(cursor, events.Current.Data.Group) >= change.Revision;
+                UpdateCursor();
+                var isLast = ParseRevision(cursor, events.Current.Data.Group) >= change.Revision;
                 changes.Add(isLast ? change with { IsLastOfRevision = true } : change);
                 if (isLast)
                 {
@@ -50,7 +50,7 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
                 }
             }
 
-            Learn();
+            UpdateCursor();
         }
     }
 
@@ -72,12 +72,13 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
 
     private static NodeRequest RequestFor(string prefix, string? cursor)
     {
-        var since = cursor is null ? "" : "&since=" + KevaText.EscapePart(cursor);
-        return new("watch", HttpMethod.Get, $"/v1/storage/watch?prefix={KevaText.EscapePart(prefix)}{since}") { FollowsAllGroups = true };
+        var since = cursor is null ? "" : "&since=" + RequestText.EscapePart(cursor);
+        return new(
+            "watch", HttpMethod.Get, $"/v1/storage/watch?prefix={RequestText.EscapePart(prefix)}{since}") { FollowsAllGroups = true };
     }
 
     /// <summary>Finds a group's revision in a cursor such as <c>12</c> or <c>12,3:40,5:41</c>. The first revision is of group 0.</summary>
-    private static long? RevisionIn(ReadOnlySpan<char> cursor, uint group)
+    private static long? ParseRevision(ReadOnlySpan<char> cursor, uint group)
     {
         var label = group == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $",{group}:");
         var rest = cursor.IndexOf(label, StringComparison.Ordinal) is >= 0 and var at ? cursor[(at + label.Length)..] : [];
@@ -86,5 +87,5 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
     }
 
     /// <summary>Notes up to where the node has sent all changes. The node sends that as an event id, even if no key has changed.</summary>
-    private void Learn() => cursor = RevisionIn(events.LastId, group: 0) is null ? cursor : events.LastId;
+    private void UpdateCursor() => cursor = ParseRevision(events.LastId, group: 0) is null ? cursor : events.LastId;
 }

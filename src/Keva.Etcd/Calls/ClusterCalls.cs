@@ -14,7 +14,7 @@ internal static class ClusterCalls
     /// </summary>
     public const string Version = "3.5.24";
 
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     public static async Task<MembersAnswer> MembersAsync(EtcdCall call, MembersRequest request)
     {
@@ -67,7 +67,7 @@ internal static class ClusterCalls
 
     public static async Task WatchHealthAsync(EtcdCall call, CallStream<Nothing, HealthAnswer> stream)
     {
-        for (HealthAnswer? last = null; ; await Task.Delay(BetweenLooks, TimeProvider.System, stream.Ended))
+        for (HealthAnswer? last = null; ; await Task.Delay(PollInterval, TimeProvider.System, stream.Ended))
         {
             if (Health(call) is var health && !health.Equals(last))
             {
@@ -77,13 +77,13 @@ internal static class ClusterCalls
     }
 
     public static AuthStatusAnswer AuthStatus(EtcdCall call) =>
-        new() { Header = call.Header(), Enabled = call.Node.Access.Tokens.AreAsked };
+        new() { Header = call.Header(), Enabled = call.Node.Access.Tokens.AreRequired };
 
     /// <summary>The password is a token of Keva, and serves as etcd's token, too. As in HTTP's Basic, the name does not matter.</summary>
     public static AuthenticateAnswer Authenticate(EtcdCall call, AuthenticateRequest request)
     {
         var tokens = call.Node.Access.Tokens;
-        ThrowIf(!tokens.AreAsked, NoAuthentication);
+        ThrowIf(!tokens.AreRequired, AuthNotEnabled);
         ThrowIf(tokens.WithSecret(request.Password) is null, WrongPassword);
         return new AuthenticateAnswer { Header = call.Header(), Token = request.Password };
     }

@@ -17,7 +17,7 @@ internal static class ElectionCalls
     private static readonly Status Expired = new(StatusCode.Unknown, "mutex: session is expired");
     private static readonly Status NotLeader = new(StatusCode.Unknown, "election: not leader");
     private static readonly Status NoLeader = new(StatusCode.Unknown, "election: no leader");
-    private static readonly Status NoClaimGiven = new(StatusCode.Unknown, "\"leader\" field must be provided");
+    private static readonly Status MissingLeaderKey = new(StatusCode.Unknown, "\"leader\" field must be provided");
 
     public static async Task<LockAnswer> LockAsync(EtcdCall call, ClaimRequest request)
     {
@@ -47,7 +47,7 @@ internal static class ElectionCalls
         return new CampaignAnswer
         {
             Header = call.HeaderAt(revision),
-            Leader = new Claim { Name = request.Name, Key = Answers.Bytes(claim.Key), Rev = claim.CreateRevision, Lease = lease },
+            Leader = new Claim { Name = request.Name, Key = AnswerMapper.Bytes(claim.Key), Rev = claim.CreateRevision, Lease = lease },
         };
     }
 
@@ -62,7 +62,7 @@ internal static class ElectionCalls
     public static async Task<BareAnswer> ResignAsync(EtcdCall call, LeadersRequest request)
     {
         var claim = ClaimOf(request);
-        var (header, _) = await RunForAsync(call, claim, new RangeStep.Delete(KeyInterval.OfKey(claim.Key.Memory)));
+        var (header, _) = await RunForAsync(call, claim, new RangeStep.Delete(KeyInterval.ForKey(claim.Key.Memory)));
         return new BareAnswer { Header = header };
     }
 
@@ -70,7 +70,7 @@ internal static class ElectionCalls
     {
         var (revision, leader) = await ReadLeaderAsync(call, new ClaimQueue(call.Services, request.Name.Memory));
         ThrowIf(leader.IsNone, NoLeader);
-        return new LeaderAnswer { Header = call.HeaderAt(revision), Kv = Answers.EntryOf(leader) };
+        return new LeaderAnswer { Header = call.HeaderAt(revision), Kv = AnswerMapper.EntryOf(leader) };
     }
 
     /// <summary>Reports the leader, each of its proclamations, and each later leader.</summary>
@@ -108,7 +108,7 @@ internal static class ElectionCalls
         Task ReportAsync(KeyValueRecord claim, long revision)
         {
             reported = claim.ModRevision;
-            var answer = new LeaderAnswer { Header = call.HeaderAt(revision), Kv = Answers.EntryOf(claim) };
+            var answer = new LeaderAnswer { Header = call.HeaderAt(revision), Kv = AnswerMapper.EntryOf(claim) };
             return call.SendEventsAsync(claim.ContentSize, () => stream.SendAsync(answer), stream.Ended);
         }
     }
@@ -138,12 +138,12 @@ internal static class ElectionCalls
 
     private static Claim ClaimOf(LeadersRequest request)
     {
-        ThrowIf(request.Leader is null, NoClaimGiven);
-        ThrowIf(request.Leader!.Key.IsEmpty, NoKeyGiven);
+        ThrowIf(request.Leader is null, MissingLeaderKey);
+        ThrowIf(request.Leader!.Key.IsEmpty, EmptyKey);
         return request.Leader;
     }
 
     // Revision 0 would match a missing key.
     private static ValueTask<(Header Header, RangeResult Result)> RunForAsync(EtcdCall call, Claim claim, RangeStep step) =>
-        call.RunAsync(new RangeTransaction([ClaimQueue.Stands(claim.Key.Memory, claim.Rev > 0 ? claim.Rev : -1)], [step], []));
+        call.RunAsync(new RangeTransaction([ClaimQueue.StillExists(claim.Key.Memory, claim.Rev > 0 ? claim.Rev : -1)], [step], []));
 }

@@ -14,7 +14,7 @@ namespace Keva.Etcd.Calls;
 /// <param name="abort">Ends the call without an answer.</param>
 internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, Action abort) : IDisposable
 {
-    private const long UsualAnswerBytes = 1 << 20;
+    private const long TypicalAnswerBytes = 1 << 20;
     private const int AnswerGrowth = 8;
     private const long MinBytesPerSecond = 1 << 20;
 
@@ -25,11 +25,11 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     // counts with this fraction of its size.
     private const int ShareOfReferences = 4;
 
-    private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
 
     private long requestBytes;
     private long answerBytes;
-    private bool isInPieces;
+    private bool isChunked;
     private ITimer? stall;
 
     public FrontSetup Node => node;
@@ -40,11 +40,11 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// <summary>Whether the call must last until the client has read the answer.</summary>
     public bool HasLongAnswer => answerBytes > 0;
 
-    /// <summary>Whether the protocol can send <see cref="FurtherPieces"/>.</summary>
-    public bool SendsPieces { get; init; }
+    /// <summary>Whether the protocol can send <see cref="RemainingChunks"/>.</summary>
+    public bool SendsChunks { get; init; }
 
     /// <summary>The rest of the answer. Each piece is built only while it is sent. The sender reads the sequence twice.</summary>
-    public IEnumerable<IMessage>? FurtherPieces { get; set; }
+    public IEnumerable<IMessage>? RemainingChunks { get; set; }
 
     /// <summary>Cancelled when a call that waits must end.</summary>
     public CancellationToken Ended { get; set; }
@@ -70,7 +70,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     public Header Header() => HeaderAt(node.Statistics.Revision);
 
     /// <summary>Counts a request that has grown to this size.</summary>
-    public void HoldRequest(long bytes)
+    public void ReserveRequest(long bytes)
     {
         if (bytes > AnswerBudget.FreeBytes)
         {
@@ -94,36 +94,36 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// Runs a transaction with room for a usual answer. If the answer is larger, the store has changed nothing, so the call takes more room
     /// and tries again.
     /// </summary>
-    /// <param name="inPieces">Whether the caller sends a long answer as <see cref="FurtherPieces"/>.</param>
+    /// <param name="inChunks">Whether the caller sends a long answer as <see cref="RemainingChunks"/>.</param>
     public async ValueTask<(Header Header, RangeResult Result)> RunAsync(
-        RangeTransaction transaction, bool isSerializable = false, bool inPieces = false)
+        RangeTransaction transaction, bool isSerializable = false, bool inChunks = false)
     {
-        isInPieces = inPieces;
-        var fitting = inPieces ? budget.MaxBytes * ShareOfReferences : budget.MaxBytes / cost;
+        isChunked = inChunks;
+        var fitting = inChunks ? budget.MaxBytes * ShareOfReferences : budget.MaxBytes / cost;
         var max = Math.Max(Math.Min(fitting, MaxEncodedBytes / cost), LargestRecord);
-        var hasMuchRoom = budget.Answers.Taken + (UsualAnswerBytes * cost) <= budget.MaxBytes / 4;
-        var room = hasMuchRoom && TryHoldAnswer(UsualAnswerBytes) ? UsualAnswerBytes : AnswerBudget.FreeBytes;
+        var hasHeadroom = budget.Answers.Taken + (TypicalAnswerBytes * cost) <= budget.MaxBytes / 4;
+        var capacity = hasHeadroom && TryReserveAnswer(TypicalAnswerBytes) ? TypicalAnswerBytes : AnswerBudget.FreeBytes;
         var consistency = isSerializable ? ReadConsistency.Stale : ReadConsistency.Linearizable;
         while (true)
         {
-            var (error, result, revision) = await Services.Ranges.RunAsync(transaction with { MaxAnswerBytes = room }, consistency);
-            if (result?.Refusal != RangeRefusal.AnswerTooLarge || room >= max)
+            var (error, result, revision) = await Services.Ranges.RunAsync(transaction with { MaxAnswerBytes = capacity }, consistency);
+            if (result?.Refusal != RangeRefusal.AnswerTooLarge || capacity >= max)
             {
-                TryHoldAnswer(result?.AnswerBytes ?? 0);
+                TryReserveAnswer(result?.AnswerBytes ?? 0);
                 ThrowIf(result?.Refusal == RangeRefusal.FutureRevision, FutureRevision);
                 ThrowIf(error);
                 stall ??= HasLongAnswer ? AbortIfStalled() : null;
                 return (HeaderAt(revision), result!);
             }
 
-            room = HoldMoreThan(room, Math.Min(room * AnswerGrowth, max));
+            capacity = ReserveMoreThan(capacity, Math.Min(capacity * AnswerGrowth, max));
         }
     }
 
     /// <summary>Counts an answer that the store has not built.</summary>
-    public void HoldAnswer(long bytes)
+    public void ReserveAnswer(long bytes)
     {
-        ThrowIf(!TryHoldAnswer(bytes), Busy);
+        ThrowIf(!TryReserveAnswer(bytes), Busy);
         stall ??= HasLongAnswer ? AbortIfStalled() : null;
     }
 
@@ -133,10 +133,10 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// </summary>
     public async Task SendEventsAsync(long bytes, Func<Task> send, CancellationToken cancellation)
     {
-        using var room = bytes > AnswerBudget.FreeBytes ? await budget.WaitForEventsAsync(bytes * cost, cancellation) : null;
+        using var capacity = bytes > AnswerBudget.FreeBytes ? await budget.WaitForEventsAsync(bytes * cost, cancellation) : null;
         var sending = send();
         var allowed = TimeSpan.FromSeconds(1 + (bytes / MinBytesPerSecond));
-        while (room is not null && !sending.IsCompleted)
+        while (capacity is not null && !sending.IsCompleted)
         {
             await sending.WaitAsync(allowed, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!sending.IsCompleted && budget.AreEventsWaiting)
@@ -154,24 +154,24 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     public void ReleaseAll()
     {
         ReleaseRequest();
-        TryHoldAnswer(0);
+        TryReserveAnswer(0);
     }
 
-    private ITimer AbortIfStalled() => TimeProvider.System.CreateTimer(_ => abort(), state: null, MaxStall, Timeout.InfiniteTimeSpan);
+    private ITimer AbortIfStalled() => TimeProvider.System.CreateTimer(_ => abort(), state: null, StallTimeout, Timeout.InfiniteTimeSpan);
 
-    private long HoldMoreThan(long room, long wanted)
+    private long ReserveMoreThan(long capacity, long wanted)
     {
-        for (; !TryHoldAnswer(wanted); wanted -= wanted / 4)
+        for (; !TryReserveAnswer(wanted); wanted -= wanted / 4)
         {
-            ThrowIf(wanted - (wanted / 4) <= room, Busy);
+            ThrowIf(wanted - (wanted / 4) <= capacity, Busy);
         }
 
         return wanted;
     }
 
-    private bool TryHoldAnswer(long bytes)
+    private bool TryReserveAnswer(long bytes)
     {
-        var needed = isInPieces ? Math.Min(bytes * cost, (LargestRecord * cost) + (bytes / ShareOfReferences)) : bytes * cost;
+        var needed = isChunked ? Math.Min(bytes * cost, (LargestRecord * cost) + (bytes / ShareOfReferences)) : bytes * cost;
         var held = bytes <= AnswerBudget.FreeBytes ? 0 : Math.Min(needed, budget.MaxBytes);
         if (held < answerBytes)
         {

@@ -8,28 +8,28 @@ namespace Keva.Etcd.Calls;
 /// <summary>Gives each error its gRPC status. Clients compare the whole text of the errors that etcd defines.</summary>
 internal static class EtcdErrors
 {
-    public static readonly Status NoKeyGiven = Defined(StatusCode.InvalidArgument, "key is not provided");
-    public static readonly Status ValueGiven = Defined(StatusCode.InvalidArgument, "value is provided");
-    public static readonly Status LeaseGiven = Defined(StatusCode.InvalidArgument, "lease is provided");
+    public static readonly Status EmptyKey = Defined(StatusCode.InvalidArgument, "key is not provided");
+    public static readonly Status ValueProvided = Defined(StatusCode.InvalidArgument, "value is provided");
+    public static readonly Status LeaseProvided = Defined(StatusCode.InvalidArgument, "lease is provided");
     public static readonly Status KeyNotFound = Defined(StatusCode.InvalidArgument, "key not found");
     public static readonly Status DuplicateKey = Defined(StatusCode.InvalidArgument, "duplicate key given in txn request");
     public static readonly Status TooManyOperations = Defined(StatusCode.InvalidArgument, "too many operations in txn request");
     public static readonly Status RequestTooLarge = Defined(StatusCode.InvalidArgument, "request is too large");
     public static readonly Status NoToken = Defined(StatusCode.InvalidArgument, "user name is empty");
     public static readonly Status WrongPassword = Defined(StatusCode.InvalidArgument, "authentication failed, invalid user ID or password");
-    public static readonly Status WrongToken = Defined(StatusCode.Unauthenticated, "invalid auth token");
+    public static readonly Status InvalidToken = Defined(StatusCode.Unauthenticated, "invalid auth token");
     public static readonly Status PermissionDenied = Defined(StatusCode.PermissionDenied, "permission denied");
-    public static readonly Status NoAuthentication = Defined(StatusCode.FailedPrecondition, "authentication is not enabled");
+    public static readonly Status AuthNotEnabled = Defined(StatusCode.FailedPrecondition, "authentication is not enabled");
     public static readonly Status LeaseExists = Defined(StatusCode.FailedPrecondition, "lease already exists");
     public static readonly Status LeaseNotFound = Defined(StatusCode.NotFound, "requested lease not found");
-    public static readonly Status LeaseTooLong = Defined(StatusCode.OutOfRange, "too large lease TTL");
+    public static readonly Status LeaseTtlTooLarge = Defined(StatusCode.OutOfRange, "too large lease TTL");
     public static readonly Status FutureRevision = Defined(StatusCode.OutOfRange, "mvcc: required revision is a future revision");
     public static readonly Status Busy = Defined(StatusCode.ResourceExhausted, "too many requests");
     public static readonly Status NoLeader = Defined(StatusCode.Unavailable, "no leader");
     public static readonly Status Stopping = Defined(StatusCode.Unavailable, "server stopped");
     public static readonly Status DeadlineExceeded = new(StatusCode.DeadlineExceeded, "context deadline exceeded");
 
-    public static Status Of(KevaFailure failure) => failure.Error switch
+    public static Status StatusOf(KevaFailure failure) => failure.Error switch
     {
         KevaError.BadRequest or KevaError.KeyTooLarge => Invalid(failure.Message),
         KevaError.ValueTooLarge => RequestTooLarge,
@@ -86,7 +86,7 @@ internal static class EtcdErrors
     {
         if (failure is not null)
         {
-            throw new RpcException(Of(failure));
+            throw new RpcException(StatusOf(failure));
         }
     }
 

@@ -8,34 +8,35 @@ internal static class KeyCalls
 {
     public static async Task<RangeAnswer> RangeAsync(EtcdCall call, RangeRequest request)
     {
-        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)), request.Serializable, call.SendsPieces);
+        var (header, result) =
+            await call.RunAsync(RangeTransaction.Of(RequestMapper.StepOf(request)), request.Serializable, call.SendsChunks);
         var page = result.Steps[0];
-        if (call.SendsPieces && result.AnswerBytes > Answers.PieceBytes)
+        if (call.SendsChunks && result.AnswerBytes > AnswerMapper.ChunkBytes)
         {
-            call.FurtherPieces = Answers.PiecesOf(page.Records, request.KeysOnly);
+            call.RemainingChunks = AnswerMapper.ChunksOf(page.Records, request.KeysOnly);
             page = page with { Records = [] };
         }
 
-        return Answers.OfRange(header, page, request.KeysOnly);
+        return AnswerMapper.ToRange(header, page, request.KeysOnly);
     }
 
     public static async Task<PutAnswer> PutAsync(EtcdCall call, PutRequest request)
     {
-        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)));
-        return Answers.OfPut(header, result.Steps[0]);
+        var (header, result) = await call.RunAsync(RangeTransaction.Of(RequestMapper.StepOf(request)));
+        return AnswerMapper.ToPut(header, result.Steps[0]);
     }
 
     public static async Task<DeleteAnswer> DeleteAsync(EtcdCall call, DeleteRequest request)
     {
-        var (header, result) = await call.RunAsync(RangeTransaction.Of(Requests.StepOf(request)));
-        return Answers.OfDelete(header, result.Steps[0]);
+        var (header, result) = await call.RunAsync(RangeTransaction.Of(RequestMapper.StepOf(request)));
+        return AnswerMapper.ToDelete(header, result.Steps[0]);
     }
 
     public static async Task<TxnAnswer> TransactAsync(EtcdCall call, TxnRequest request)
     {
-        var transaction = Requests.TransactionOf(request);
-        var (header, result) = await call.RunAsync(transaction, Requests.IsSerializable(request));
-        return Answers.OfTransaction(header, transaction, result);
+        var transaction = RequestMapper.TransactionOf(request);
+        var (header, result) = await call.RunAsync(transaction, RequestMapper.IsSerializable(request));
+        return AnswerMapper.ToTxn(header, transaction, result);
     }
 
     public static async Task<BareAnswer> CompactAsync(EtcdCall call, CompactRequest request)

@@ -15,7 +15,7 @@ internal static class LeaseCalls
 
     public static async Task<LeaseAnswer> GrantAsync(EtcdCall call, GrantRequest request)
     {
-        ThrowIf(request.TTL > LeaseService.MaxSeconds, LeaseTooLong);
+        ThrowIf(request.TTL > LeaseService.MaxSeconds, LeaseTtlTooLarge);
         var lease = await call.Services.Leases.GrantAsync(request.ID, request.TTL);
         ThrowIf(lease.Error == LeaseService.Exists, LeaseExists);
         return AnswerOf(call, lease);
@@ -68,7 +68,7 @@ internal static class LeaseCalls
             ID = request.ID,
             TTL = lease.SecondsLeft,
             GrantedTTL = lease.Seconds,
-            Keys = { lease.SecondsLeft < 0 ? [] : keys.Select(record => Answers.Bytes(record.Key)) },
+            Keys = { lease.SecondsLeft < 0 ? [] : keys.Select(record => AnswerMapper.Bytes(record.Key)) },
         };
     }
 
@@ -79,11 +79,11 @@ internal static class LeaseCalls
         {
             var page = await call.Node.Services.Keys.ListAsync(new KeyRange { Prefix = Leases.Prefix, After = after });
             ThrowIf(page.Error);
-            call.HoldAnswer((long)(answer.Leases.Count + page.Keys.Count) * BytesPerLease);
+            call.ReserveAnswer((long)(answer.Leases.Count + page.Keys.Count) * BytesPerLease);
             long[] ids = [.. page.Keys.Select(lease => SystemKeys.IsSession(lease.Key.Span, out var session) ? Leases.IdOf(session) : 0)];
             var refusals = await Task.WhenAll(ids.Select(call.Services.Leases.CheckRightToReadAsync));
             ThrowIf(Array.Find(refusals, refusal => refusal is { Right: null }));
-            answer.Leases.AddRange(ids.Where((_, place) => refusals[place] is null).Select(id => new LeaseId { ID = id }));
+            answer.Leases.AddRange(ids.Where((_, index) => refusals[index] is null).Select(id => new LeaseId { ID = id }));
             answer.Header = call.HeaderAt(page.StoreRevision);
             next = page.Next;
         }

@@ -46,7 +46,7 @@ internal sealed class WatchFilter(WatchCreation request, KeyInterval keys, long 
 
     private static long BytesOf(KeyValueRecord record) => record.IsNone ? 0 : RangeSelection.BytesPerRecord + record.ContentSize;
 
-    private WatchEvent EventOf(KeyChange change) => Answers.EventOf(change, WantsPrevious(change));
+    private WatchEvent EventOf(KeyChange change) => AnswerMapper.EventOf(change, WantsPrevious(change));
 
     private bool WantsPrevious(KeyChange change) => wantsPrevious && change.Revision > floor;
 

@@ -25,11 +25,11 @@ internal sealed class WatchStream : IDisposable
 
     private readonly EtcdCall call;
     private readonly CallStream<WatchRequest, WatchAnswer> stream;
-    private readonly SemaphoreSlim turn = new(1);
+    private readonly SemaphoreSlim mutex = new(1);
     private readonly Dictionary<long, Watch> watches = [];
 
     // The watches that have changes to report. Each watch is in here at most once.
-    private readonly Channel<Watch> due = Channel.CreateUnbounded<Watch>();
+    private readonly Channel<Watch> ready = Channel.CreateUnbounded<Watch>();
     private long nextId;
     private long bufferedBytes;
 
@@ -55,7 +55,7 @@ internal sealed class WatchStream : IDisposable
             watch.Source.Dispose();
         }
 
-        turn.Dispose();
+        mutex.Dispose();
     }
 
     private async Task EndOnErrorAsync(Func<Task> work)
@@ -71,9 +71,9 @@ internal sealed class WatchStream : IDisposable
         }
     }
 
-    private async Task InTurnAsync(Func<Task> work)
+    private async Task RunLockedAsync(Func<Task> work)
     {
-        await turn.WaitAsync(stream.Ended);
+        await mutex.WaitAsync(stream.Ended);
         try
         {
             // After a failed turn, events may be missing. So the stream must end before the next turn can report progress.
@@ -87,7 +87,7 @@ internal sealed class WatchStream : IDisposable
         }
         finally
         {
-            turn.Release();
+            mutex.Release();
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class WatchStream : IDisposable
     {
         await foreach (var request in stream.Requests.WithCancellation(stream.Ended))
         {
-            await InTurnAsync(() => request switch
+            await RunLockedAsync(() => request switch
             {
                 { CreateRequest: { } creation } => CreateAsync(creation),
                 { CancelRequest.WatchId: var id } => watches.TryGetValue(id, out var watch) ? CancelAsync(watch, 0) : Task.CompletedTask,
@@ -107,8 +107,8 @@ internal sealed class WatchStream : IDisposable
 
     private async Task CreateAsync(WatchCreation request)
     {
-        var keys = Requests.IntervalOf(request.Key.IsEmpty ? FirstKey : request.Key, request.RangeEnd);
-        if ((keys.IsEmpty ? "mvcc: watcher range is empty" : WhyInvalid(request)) is { } reason)
+        var keys = RequestMapper.IntervalOf(request.Key.IsEmpty ? FirstKey : request.Key, request.RangeEnd);
+        if ((keys.IsEmpty ? "mvcc: watcher range is empty" : Validate(request)) is { } reason)
         {
             await RefuseAsync(reason);
             return;
@@ -121,8 +121,8 @@ internal sealed class WatchStream : IDisposable
         if (source.Error is { Error: not KevaError.Compacted } failure)
         {
             // Another node may serve the whole stream.
-            ThrowIf(Of(failure).StatusCode == StatusCode.Unavailable, Of(failure));
-            await RefuseAsync(Of(failure).Detail);
+            ThrowIf(StatusOf(failure).StatusCode == StatusCode.Unavailable, StatusOf(failure));
+            await RefuseAsync(StatusOf(failure).Detail);
             return;
         }
 
@@ -138,12 +138,12 @@ internal sealed class WatchStream : IDisposable
         }
 
         await ReportAsync(watch, source.Missed);
-        source.ForgetMissed();
+        source.ClearMissed();
         source.TooSlow.Register(() => Interrupt(watch));
-        _ = QueueWhenDueAsync(watch);
+        _ = QueueWhenReadyAsync(watch);
     }
 
-    private string? WhyInvalid(WatchCreation request)
+    private string? Validate(WatchCreation request)
     {
         if (request.WatchId != 0 && watches.ContainsKey(request.WatchId))
         {
@@ -182,11 +182,11 @@ internal sealed class WatchStream : IDisposable
     }
 
     /// <summary>Runs outside of the turns, and may outlive the stream.</summary>
-    private async Task QueueWhenDueAsync(Watch watch)
+    private async Task QueueWhenReadyAsync(Watch watch)
     {
         if (await watch.Source.Changes.WaitToReadAsync(CancellationToken.None))
         {
-            due.Writer.TryWrite(watch);
+            ready.Writer.TryWrite(watch);
         }
         else
         {
@@ -205,14 +205,14 @@ internal sealed class WatchStream : IDisposable
     // One change may concern many watches of the stream. They share a turn, and their events share the writes to the connection.
     private async Task ReportChangesAsync()
     {
-        while (await due.Reader.WaitToReadAsync(stream.Ended))
+        while (await ready.Reader.WaitToReadAsync(stream.Ended))
         {
-            await InTurnAsync(async () =>
+            await RunLockedAsync(async () =>
             {
-                for (var left = due.Reader.Count; left > 0 && due.Reader.TryRead(out var watch); left--)
+                for (var left = ready.Reader.Count; left > 0 && ready.Reader.TryRead(out var watch); left--)
                 {
                     await ReportQueuedAsync(watch, long.MaxValue);
-                    _ = watch.IsCanceled ? Task.CompletedTask : QueueWhenDueAsync(watch);
+                    _ = watch.IsCanceled ? Task.CompletedTask : QueueWhenReadyAsync(watch);
                 }
             });
         }

@@ -11,21 +11,21 @@ namespace Keva.Etcd.Transport;
 /// <summary>Decides whether the node serves a call, and with which token's rights.</summary>
 internal sealed class Admission(FrontSetup node)
 {
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly TaskCompletionSource opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile KevaFailure whyClosed = new(KevaError.NoLeader, "This node has not heard from a leader since its start.");
+    private volatile KevaFailure closedReason = new(KevaError.NoLeader, "This node has not heard from a leader since its start.");
 
     /// <summary>Why the node serves no calls yet; null once it does.</summary>
-    public KevaFailure? WhyClosed => opened.Task.IsCompleted ? null : whyClosed;
+    public KevaFailure? ClosedReason => opened.Task.IsCompleted ? null : closedReason;
 
     /// <summary>Waits until the node has caught up, and prepares the cluster for etcd's clients.</summary>
     /// <param name="report">Called with each new reason for which that fails.</param>
     public async Task OpenAsync(Action<string> report, CancellationToken stopping)
     {
-        for (; !stopping.IsCancellationRequested; await Task.Delay(BetweenLooks, TimeProvider.System, CancellationToken.None))
+        for (; !stopping.IsCancellationRequested; await Task.Delay(PollInterval, TimeProvider.System, CancellationToken.None))
         {
-            if (!node.Services.View.IsReady || !node.Access.Tokens.AreCertain)
+            if (!node.Services.View.IsReady || !node.Access.Tokens.AreConfirmed)
             {
                 continue;
             }
@@ -36,9 +36,9 @@ internal sealed class Admission(FrontSetup node)
                 return;
             }
 
-            if (failure != whyClosed)
+            if (failure != closedReason)
             {
-                whyClosed = failure;
+                closedReason = failure;
                 report(failure.Message);
             }
         }
@@ -47,17 +47,17 @@ internal sealed class Admission(FrontSetup node)
     /// <exception cref="RpcException">The call is refused.</exception>
     public async ValueTask AdmitAsync(Exchange exchange)
     {
-        if (WhyClosed is { Error: not KevaError.UpgradeNeeded })
+        if (ClosedReason is { Error: not KevaError.UpgradeNeeded })
         {
             // etcd's clients use a node as soon as it accepts their connection, and they repeat no write. So wait instead of refusing.
             await opened.Task.WaitAsync(node.Http.Settings.LeaderWait, exchange.Stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        ThrowIf(WhyClosed);
+        ThrowIf(ClosedReason);
         ThrowIf(node.Services.View.Leader.IsNone && exchange.RequiresLeader, NoLeader);
         var tokens = node.Access.Tokens;
-        if (!tokens.AreAsked || !exchange.Method!.NeedsToken)
+        if (!tokens.AreRequired || !exchange.Method!.NeedsToken)
         {
             // The rights of a cluster without tokens end with its first token.
             exchange.Revoked = tokens.Anonymous?.Revoked ?? CancellationToken.None;
@@ -65,7 +65,7 @@ internal sealed class Admission(FrontSetup node)
         }
 
         var token = TokenOf(exchange, tokens);
-        ThrowIf(MissingRight.OfClient(token));
+        ThrowIf(MissingRight.ForClient(token));
         exchange.Call.Services = node.Services.For(token);
         exchange.Revoked = token.Revoked;
     }
@@ -76,7 +76,7 @@ internal sealed class Admission(FrontSetup node)
         if (((string?)headers["token"] ?? headers.Authorization) is { Length: > 0 } header)
         {
             var secret = TokenSecret.TryRead(header, out var withScheme) ? withScheme : header;
-            return tokens.WithSecret(secret) ?? throw new RpcException(WrongToken);
+            return tokens.WithSecret(secret) ?? throw new RpcException(InvalidToken);
         }
 
         if (exchange.Http.Features.Get<ClientName>() is { } certified)
@@ -85,7 +85,7 @@ internal sealed class Admission(FrontSetup node)
         }
 
         ThrowIf(tokens.Anonymous is null, NoToken);
-        node.Access.Anonymous.Note(exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None);
+        node.Access.Anonymous.Record(exchange.Http.Connection.RemoteIpAddress ?? IPAddress.None);
         return tokens.Anonymous!;
     }
 }

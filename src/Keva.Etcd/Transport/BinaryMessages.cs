@@ -41,7 +41,7 @@ internal static class BinaryMessages<T>
     /// </summary>
     private static void CheckParts(ReadOnlySpan<byte> message, MessageDescriptor type, int depth, ref int parts)
     {
-        EtcdErrors.ThrowIf(++parts > Requests.MaxMessages || depth > MaxDepth, EtcdErrors.TooManyOperations);
+        EtcdErrors.ThrowIf(++parts > RequestMapper.MaxMessages || depth > MaxDepth, EtcdErrors.TooManyOperations);
         for (var position = 0; position < message.Length;)
         {
             if (!TailField.TrySkipField(message, ref position, out var tag, out var start) || tag > uint.MaxValue)

@@ -39,12 +39,12 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     {
         using var exchange = new Exchange(http, node, budget, stopping);
         var needsNoToken = exchange.Method is { NeedsToken: false };
-        var strangers = needsNoToken ? Interlocked.Increment(ref callsWithoutToken) : 0;
+        var anonymousCalls = needsNoToken ? Interlocked.Increment(ref callsWithoutToken) : 0;
         try
         {
             // A call needs about as much memory as a connection of HTTP/1.1, but one connection can have many calls.
             ThrowIf(Interlocked.Increment(ref calls) > node.Http.Settings.MaxConnections, Busy);
-            ThrowIf(strangers > Math.Max(1, node.Http.Settings.MaxConnections / ShareWithoutToken), Busy);
+            ThrowIf(anonymousCalls > Math.Max(1, node.Http.Settings.MaxConnections / ShareWithoutToken), Busy);
             if (exchange.Method is not { } method)
             {
                 await ServePageAsync(exchange);
@@ -88,7 +88,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     {
         if (exchange.IsGrpc)
         {
-            return GrpcFrames.MessageIn(exchange, await ReadBodyAsync(exchange, GrpcFrames.PrefixBytes + maxBytes), maxBytes);
+            return GrpcFrames.ReadMessage(exchange, await ReadBodyAsync(exchange, GrpcFrames.PrefixBytes + maxBytes), maxBytes);
         }
 
         // Base 64 needs a third more. The rest is for names and white space.
@@ -106,7 +106,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             var whole = read.IsCompleted ? read.Buffer.ToArray() : null;
             reader.AdvanceTo(read.IsCompleted ? read.Buffer.End : read.Buffer.Start, read.Buffer.End);
             ThrowIf(length > max, RequestTooLarge);
-            exchange.Call.HoldRequest(length);
+            exchange.Call.ReserveRequest(length);
             if (whole is not null)
             {
                 return whole;
@@ -146,7 +146,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     {
         // Liveness probes ask for a serializable check. A node must pass it without a leader, because a restart would not help.
         var isLiveness = exchange.Http.Request.Path == "/health" && exchange.Http.Request.Query["serializable"] == "true";
-        var reason = isLiveness ? null : node.Services.View.NotReadyReason ?? admission.WhyClosed?.Message;
+        var reason = isLiveness ? null : node.Services.View.NotReadyReason ?? admission.ClosedReason?.Message;
         var status = reason is null ? StatusCode.OK : StatusCode.Unavailable;
         switch (exchange.Http.Request.Path.Value)
         {

@@ -64,9 +64,9 @@ internal sealed class UnaryMethod<TRequest, TAnswer>(
 
     // Not async: a call that waits must not keep its body in memory.
     public override Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body) =>
-        AnswerAsync(exchange, exchange.IsGrpc ? BinaryMessages<TRequest>.Parse(new ReadOnlySequence<byte>(body)) : OneIn(body));
+        AnswerAsync(exchange, exchange.IsGrpc ? BinaryMessages<TRequest>.Parse(new ReadOnlySequence<byte>(body)) : ParseSingle(body));
 
-    private static TRequest OneIn(ReadOnlyMemory<byte> json)
+    private static TRequest ParseSingle(ReadOnlyMemory<byte> json)
     {
         var requests = JsonMessages.Parse<TRequest>(json);
         EtcdErrors.ThrowIf(requests.Count > 1, EtcdErrors.Invalid("The body has more than one JSON object."));
@@ -99,7 +99,7 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
         new Method<TRequest, TAnswer>(
             MethodType.DuplexStreaming, Service, Name, BinaryMessages<TRequest>.Marshaller, BinaryMessages<TAnswer>.Marshaller),
         [],
-        (_, requests, answers, context) => ServeGrpcAsync(Exchange.Of(context), requests, answers));
+        (_, requests, answers, context) => ServeGrpcAsync(Exchange.FromContext(context), requests, answers));
 
     public override Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body)
     {

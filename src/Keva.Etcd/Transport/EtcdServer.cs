@@ -125,10 +125,10 @@ internal sealed class EtcdServer(FrontSetup node) : IFront
             endPoint.Protocols = HttpProtocols.Http1AndHttp2;
             if (node.Http.Certificates is { } certificates)
             {
-                endPoint.Use(EtcdTls.Create(node, certificates).Before);
+                endPoint.Use(EtcdTls.Create(node, certificates).Wrap);
             }
 
-            endPoint.Use(ProtocolChoice.Before);
+            endPoint.Use(ProtocolDetector.Middleware);
         });
     }
 

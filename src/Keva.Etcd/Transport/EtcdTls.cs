@@ -28,7 +28,7 @@ internal static class EtcdTls
             options.CertificateChainPolicy.ApplicationPolicy.Add(new Oid(ClientAuthentication));
             options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                var isTrusted = PeerTrust.WhyUntrusted(certificate, chain, errors) is null;
+                var isTrusted = PeerTrust.ValidateChain(certificate, chain, errors) is null;
                 if (isTrusted)
                 {
                     connection.Features.Set(new ClientAuthority(certificates.Lifetimes.RemovalOf(chain!)));
@@ -37,11 +37,11 @@ internal static class EtcdTls
                 return isTrusted || certificate is null;
             };
         },
-        AfterHandshake = (connection, stream) => connection.Features.Set(NameIn(stream.RemoteCertificate as X509Certificate2)),
+        AfterHandshake = (connection, stream) => connection.Features.Set(CommonNameOf(stream.RemoteCertificate as X509Certificate2)),
     };
 
     // GetNameInfo would fall back on other parts of the certificate, such as the name of the organization.
-    private static ClientName? NameIn(X509Certificate2? certificate) => certificate?.SubjectName.EnumerateRelativeDistinguishedNames()
+    private static ClientName? CommonNameOf(X509Certificate2? certificate) => certificate?.SubjectName.EnumerateRelativeDistinguishedNames()
         .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
         .Select(part => part.GetSingleElementValue())
         .ToArray() is [{ } name] ? new ClientName(name) : null;

@@ -23,8 +23,8 @@ internal sealed class Exchange : IDisposable
     private const string JsonType = "application/json";
 
     // A message is in memory as objects and as bytes. JSON also has it in base 64, in several strings of UTF-16.
-    private const int CostOfGrpc = 2;
-    private const int CostOfJson = 8;
+    private const int GrpcCost = 2;
+    private const int JsonCost = 8;
 
     private readonly long began = Stopwatch.GetTimestamp();
     private readonly Activity? trace;
@@ -38,14 +38,14 @@ internal sealed class Exchange : IDisposable
         Stopping = stopping;
         IsGrpc = http.Request.ContentType?.StartsWith(GrpcType, StringComparison.OrdinalIgnoreCase) == true;
         Method = (IsGrpc ? MethodTable.ByGrpcPath : MethodTable.ByJsonPath).GetValueOrDefault(http.Request.Path.Value ?? "");
-        Call = new EtcdCall(node, budget, IsGrpc ? CostOfGrpc : CostOfJson, Abort) { SendsPieces = IsGrpc };
+        Call = new EtcdCall(node, budget, IsGrpc ? GrpcCost : JsonCost, Abort) { SendsChunks = IsGrpc };
         trace = KevaActivity.HasListeners ? RequestTrace.Begin(http.Request.Method, http.Request.Headers) : null;
 
         // Hide the timeout from the gRPC library, which would complete the answer while a stream is still writing to it.
         Timeout = GrpcTimeout.Parse(http.Request.Headers.GrpcTimeout.ToString());
         http.Request.Headers.GrpcTimeout = default;
         http.Features.Set(this);
-        node.Metrics?.Began();
+        node.Metrics?.Started();
     }
 
     public HttpContext Http { get; }
@@ -73,7 +73,7 @@ internal sealed class Exchange : IDisposable
     public Status GrpcStatus => Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status
         ?? EtcdErrors.Invalid("The request is not a call of gRPC.");
 
-    public static Exchange Of(ServerCallContext context) => context.GetHttpContext().Features.GetRequiredFeature<Exchange>();
+    public static Exchange FromContext(ServerCallContext context) => context.GetHttpContext().Features.GetRequiredFeature<Exchange>();
 
     /// <summary>Counts the call once. A stream counts when it begins.</summary>
     public void Count(StatusCode code)

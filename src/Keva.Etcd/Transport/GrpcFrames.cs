@@ -19,7 +19,7 @@ internal static class GrpcFrames
     private static readonly Status UnknownCompression = EtcdErrors.Unimplemented("Keva can unpack only gzip.");
 
     /// <exception cref="RpcException">The body is not exactly one message within the limit.</exception>
-    public static ReadOnlyMemory<byte> MessageIn(Exchange exchange, byte[] body, int maxBytes)
+    public static ReadOnlyMemory<byte> ReadMessage(Exchange exchange, byte[] body, int maxBytes)
     {
         var length = body.Length - PrefixBytes;
         EtcdErrors.ThrowIf(length < 0 || body[0] > 1 || BinaryPrimitives.ReadInt32BigEndian(body.AsSpan(1)) != length, NotOneMessage);
@@ -30,7 +30,7 @@ internal static class GrpcFrames
 
         EtcdErrors.ThrowIf(exchange.Http.Request.Headers.GrpcEncoding != Gzip.Name, UnknownCompression);
         using var packed = new MemoryStream(body, PrefixBytes, length);
-        using var message = Gzip.Unpack(packed, maxBytes, unpacked => exchange.Call.HoldRequest(body.Length + unpacked));
+        using var message = Gzip.Decompress(packed, maxBytes, unpacked => exchange.Call.ReserveRequest(body.Length + unpacked));
         return message.GetBuffer().AsMemory(0, (int)message.Length);
     }
 
@@ -39,19 +39,19 @@ internal static class GrpcFrames
     {
         var response = exchange.Http.Response;
         var writer = response.BodyWriter;
-        var pieces = exchange.Call.FurtherPieces;
+        var chunks = exchange.Call.RemainingChunks;
         exchange.Count(StatusCode.OK);
         response.ContentType = Exchange.GrpcType;
         await response.StartAsync(CancellationToken.None);
-        var length = answer.CalculateSize() + (pieces?.Sum(piece => piece.CalculateSize()) ?? 0);
+        var length = answer.CalculateSize() + (chunks?.Sum(chunk => chunk.CalculateSize()) ?? 0);
         var prefix = writer.GetSpan(PrefixBytes);
         prefix[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(prefix[1..], length);
         writer.Advance(PrefixBytes);
         answer.WriteTo(writer);
-        foreach (var piece in pieces ?? [])
+        foreach (var chunk in chunks ?? [])
         {
-            piece.WriteTo(writer);
+            chunk.WriteTo(writer);
             await writer.FlushAsync(exchange.Http.RequestAborted);
         }
 

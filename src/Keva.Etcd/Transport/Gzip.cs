@@ -15,20 +15,20 @@ internal sealed class Gzip(int maxBytes) : ICompressionProvider
 
     public string EncodingName => Name;
 
-    /// <param name="hold">Called with the size of the result whenever the result grows.</param>
+    /// <param name="reserve">Called with the size of the result whenever the result grows.</param>
     /// <exception cref="RpcException">The result is too large, or the input is damaged.</exception>
-    public static MemoryStream Unpack(Stream packed, int maxBytes, Action<long> hold)
+    public static MemoryStream Decompress(Stream compressed, int maxBytes, Action<long> reserve)
     {
-        using var reader = new GZipStream(packed, CompressionMode.Decompress);
+        using var reader = new GZipStream(compressed, CompressionMode.Decompress);
         var whole = new MemoryStream();
-        Span<byte> piece = stackalloc byte[4096];
+        Span<byte> chunk = stackalloc byte[4096];
         try
         {
-            while (reader.Read(piece) is > 0 and var length)
+            while (reader.Read(chunk) is > 0 and var length)
             {
                 EtcdErrors.ThrowIf(whole.Length + length > maxBytes, EtcdErrors.RequestTooLarge);
-                hold(whole.Length + length);
-                whole.Write(piece[..length]);
+                reserve(whole.Length + length);
+                whole.Write(chunk[..length]);
             }
         }
         catch (InvalidDataException)
@@ -40,7 +40,7 @@ internal sealed class Gzip(int maxBytes) : ICompressionProvider
         return whole;
     }
 
-    public Stream CreateDecompressionStream(Stream stream) => Unpack(stream, maxBytes, static _ => { });
+    public Stream CreateDecompressionStream(Stream stream) => Decompress(stream, maxBytes, static _ => { });
 
     public Stream CreateCompressionStream(Stream stream, CompressionLevel? compressionLevel) =>
         new GZipStream(stream, compressionLevel ?? CompressionLevel.Fastest, leaveOpen: true);

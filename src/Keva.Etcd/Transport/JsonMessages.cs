@@ -12,8 +12,8 @@ namespace Keva.Etcd.Transport;
 /// <summary>Reads and writes the messages of the JSON gateway.</summary>
 internal static class JsonMessages
 {
-    private const int MaxTokens = 16 * Requests.MaxMessages;
-    private const int MaxShown = 200;
+    private const int MaxTokens = 16 * RequestMapper.MaxMessages;
+    private const int MaxQuotedLength = 200;
 
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
     private static readonly JsonReaderOptions Options = new() { AllowMultipleValues = true };
@@ -46,7 +46,7 @@ internal static class JsonMessages
         }
         catch (Exception exception) when (exception is JsonException or IOException or InvalidOperationException or ArgumentException)
         {
-            var problem = WholeCharacters.First(exception.Message, MaxShown);
+            var problem = TextTruncation.Truncate(exception.Message, MaxQuotedLength);
             throw new RpcException(EtcdErrors.Invalid($"The body is not the JSON of this call: {problem}"));
         }
     }
@@ -58,7 +58,7 @@ internal static class JsonMessages
         for (var reader = new Utf8JsonReader(text, Options); reader.Read();)
         {
             objects += reader.TokenType == JsonTokenType.StartObject ? 1 : 0;
-            EtcdErrors.ThrowIf(++tokens > MaxTokens || objects > Requests.MaxMessages, EtcdErrors.TooManyOperations);
+            EtcdErrors.ThrowIf(++tokens > MaxTokens || objects > RequestMapper.MaxMessages, EtcdErrors.TooManyOperations);
         }
     }
 

@@ -9,9 +9,9 @@ namespace Keva.Etcd.Transport;
 internal sealed class StreamLifetime : IAsyncDisposable
 {
     // An ordinary election is over before the node has missed a leader this many times in a row.
-    private const int MaxLooksWithoutLeader = 3;
+    private const int MaxTicksWithoutLeader = 3;
 
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly Exchange exchange;
     private readonly CancellationTokenSource ended = new();
@@ -19,20 +19,20 @@ internal sealed class StreamLifetime : IAsyncDisposable
     private readonly CancellationTokenRegistration[] causes;
     private readonly ITimer timer;
     private object? reason;
-    private int looksWithoutLeader;
+    private int ticksWithoutLeader;
 
     public StreamLifetime(Exchange exchange)
     {
         this.exchange = exchange;
-        var period = exchange.RequiresLeader ? BetweenLooks : Timeout.InfiniteTimeSpan;
-        timer = TimeProvider.System.CreateTimer(_ => Look(), state: null, period, period);
+        var period = exchange.RequiresLeader ? TickInterval : Timeout.InfiniteTimeSpan;
+        timer = TimeProvider.System.CreateTimer(_ => Tick(), state: null, period, period);
         deadline = new CancellationTokenSource(exchange.Timeout);
         causes =
         [
             deadline.Token.Register(() => End(EtcdErrors.DeadlineExceeded)),
             exchange.Http.RequestAborted.Register(() => End(Status.DefaultCancelled)),
             exchange.Stopping.Register(() => End(EtcdErrors.Stopping)),
-            exchange.Revoked.Register(() => End(EtcdErrors.WrongToken)),
+            exchange.Revoked.Register(() => End(EtcdErrors.InvalidToken)),
         ];
     }
 
@@ -44,7 +44,7 @@ internal sealed class StreamLifetime : IAsyncDisposable
     {
         if (Interlocked.CompareExchange(ref reason, status, comparand: null) is null)
         {
-            timer.Change(BetweenLooks, Timeout.InfiniteTimeSpan);
+            timer.Change(TickInterval, Timeout.InfiniteTimeSpan);
             _ = ended.CancelAsync();
         }
     }
@@ -60,15 +60,15 @@ internal sealed class StreamLifetime : IAsyncDisposable
         await timer.DisposeAsync();
     }
 
-    private void Look()
+    private void Tick()
     {
-        looksWithoutLeader = exchange.Call.Node.Services.View.Leader.IsNone ? looksWithoutLeader + 1 : 0;
+        ticksWithoutLeader = exchange.Call.Node.Services.View.Leader.IsNone ? ticksWithoutLeader + 1 : 0;
         if (Reason is not null && exchange.Method!.IsStream)
         {
             // The stream is still sending to a client that does not read.
             exchange.Abort();
         }
-        else if (looksWithoutLeader >= MaxLooksWithoutLeader)
+        else if (ticksWithoutLeader >= MaxTicksWithoutLeader)
         {
             End(EtcdErrors.NoLeader);
         }

@@ -13,19 +13,19 @@ namespace Keva.Extensions.Caching;
 /// </remarks>
 internal readonly record struct CacheLifetime(TimeSpan? Sliding, DateTimeOffset? Absolute, DateTimeOffset Begun)
 {
-    private const int Part = 8;
+    private const int RenewalDivisor = 8;
 
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinTtl = TimeSpan.FromMilliseconds(1);
 
     /// <summary>The longest time to live of a key: a hundred years.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromDays(36_500);
+    private static readonly TimeSpan MaxTtl = TimeSpan.FromDays(36_500);
 
     /// <exception cref="ArgumentOutOfRangeException">The absolute expiration is in the past.</exception>
-    public static CacheLifetime Of(DistributedCacheEntryOptions options, DateTimeOffset now)
+    public static CacheLifetime FromOptions(DistributedCacheEntryOptions options, DateTimeOffset now)
     {
         if (options.AbsoluteExpirationRelativeToNow is { } relative)
         {
-            return new CacheLifetime(options.SlidingExpiration, relative < Longest ? now + relative : null, now);
+            return new CacheLifetime(options.SlidingExpiration, relative < MaxTtl ? now + relative : null, now);
         }
 
         return options.AbsoluteExpiration is { } end && end <= now
@@ -34,18 +34,18 @@ internal readonly record struct CacheLifetime(TimeSpan? Sliding, DateTimeOffset?
     }
 
     /// <summary>How long the key lives from now on if nobody accesses the entry; null if it never expires.</summary>
-    public TimeSpan? LeftAt(DateTimeOffset now)
+    public TimeSpan? TtlAt(DateTimeOffset now)
     {
         var untilEnd = Absolute - now;
-        var unused = Sliding is { } sliding ? Unused(sliding) : (TimeSpan?)null;
+        var unused = Sliding is { } sliding ? IdleTtl(sliding) : (TimeSpan?)null;
         var left = unused is null || untilEnd < unused ? untilEnd : unused;
-        return left is { } time ? TimeSpan.FromTicks(Math.Clamp(time.Ticks, Shortest.Ticks, Longest.Ticks)) : null;
+        return left is { } time ? TimeSpan.FromTicks(Math.Clamp(time.Ticks, MinTtl.Ticks, MaxTtl.Ticks)) : null;
     }
 
     /// <summary>Whether an access has to renew the entry.</summary>
     /// <param name="renewed">When the entry was last renewed.</param>
     /// <param name="now">The time of the access.</param>
-    public bool IsDue(DateTimeOffset renewed, DateTimeOffset now)
+    public bool IsRenewalDue(DateTimeOffset renewed, DateTimeOffset now)
     {
         if (Sliding is not { } sliding || Absolute <= now)
         {
@@ -54,9 +54,9 @@ internal readonly record struct CacheLifetime(TimeSpan? Sliding, DateTimeOffset?
 
         // If the key already lives until its absolute expiration, a renewal cannot extend its life. If the time of the last renewal is in
         // the future, it came from a clock that is ahead. That time cannot be trusted, so renew the entry.
-        var livesToItsEnd = Absolute is { } end && end - renewed <= Unused(sliding);
-        return !livesToItsEnd && (now < renewed || now - renewed >= sliding / Part);
+        var lastsUntilExpiry = Absolute is { } end && end - renewed <= IdleTtl(sliding);
+        return !lastsUntilExpiry && (now < renewed || now - renewed >= sliding / RenewalDivisor);
     }
 
-    private static TimeSpan Unused(TimeSpan sliding) => sliding < Longest / 2 ? sliding + (sliding / Part) : Longest;
+    private static TimeSpan IdleTtl(TimeSpan sliding) => sliding < MaxTtl / 2 ? sliding + (sliding / RenewalDivisor) : MaxTtl;
 }

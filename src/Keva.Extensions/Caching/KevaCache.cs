@@ -9,28 +9,28 @@ namespace Keva.Extensions.Caching;
 internal sealed class KevaCache : IBufferDistributedCache
 {
     /// <summary>Over a slow network, sending an entry that is longer than this may exceed the timeout of a call.</summary>
-    private const int LongEntry = 16 * 1024;
+    private const int LargeEntryBytes = 16 * 1024;
 
     private readonly KevaClient client;
     private readonly TimeProvider clock;
     private readonly CacheKeys keys;
-    private readonly Renewals renewals;
+    private readonly RenewalTracker renewals;
 
     // Reads and writes have separate circuit breakers, because only writes fail if the disks are full. The breaker for reads also blocks
     // writes, because a cluster that answers no reads accepts no writes either.
-    private readonly Outage reads;
-    private readonly Outage writes;
+    private readonly ClusterCircuitBreaker reads;
+    private readonly ClusterCircuitBreaker writes;
     private readonly KevaCache onCallingThread;
 
     public KevaCache(KevaClient client, KevaCacheOptions options, TimeProvider clock, ILogger? logger = null)
     {
         this.client = client.WithTimeout(options.Timeout);
         this.clock = clock;
-        renewals = new Renewals();
+        renewals = new RenewalTracker();
         keys = new CacheKeys(options.InstanceName);
         var probe = keys.KeyOf("");
-        reads = new Outage("the cache's reads", () => this.client.GetAsync(probe), clock, logger);
-        writes = new Outage(
+        reads = new ClusterCircuitBreaker("the cache's reads", () => this.client.GetAsync(probe), clock, logger);
+        writes = new ClusterCircuitBreaker(
             "the cache's writes", () => this.client.TrySetAsync(probe, "", ifRevision: long.MaxValue), clock, logger, reads);
         onCallingThread = new KevaCache(this);
     }
@@ -85,10 +85,10 @@ internal sealed class KevaCache : IBufferDistributedCache
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(options);
         var now = clock.GetUtcNow();
-        var lifetime = CacheLifetime.Of(options, now);
+        var lifetime = CacheLifetime.FromOptions(options, now);
         var entry = CacheEntry.Write(lifetime, value);
         await writes
-            .CallAsync(() => StoreAsync(keys.KeyOf(key), entry, lifetime.LeftAt(now), token), isLong: entry.Length > LongEntry)
+            .CallAsync(() => StoreAsync(keys.KeyOf(key), entry, lifetime.TtlAt(now), token), isLong: entry.Length > LargeEntryBytes)
             .ConfigureAwait(false);
     }
 
@@ -183,6 +183,6 @@ internal sealed class KevaCache : IBufferDistributedCache
     private TimeSpan? TakeRenewal(KevaEntry stored, CacheLifetime lifetime)
     {
         var now = clock.GetUtcNow();
-        return renewals.TryBegin(stored.Key, stored.Revision, lifetime, now) ? lifetime.LeftAt(now) : null;
+        return renewals.TryBegin(stored.Key, stored.Revision, lifetime, now) ? lifetime.TtlAt(now) : null;
     }
 }

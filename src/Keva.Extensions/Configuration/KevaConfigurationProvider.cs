@@ -9,37 +9,37 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
     : ConfigurationProvider, IDisposable
 {
     /// <summary>How long one request may take. After that, the request fails, and the watch tries again.</summary>
-    private static readonly TimeSpan MaxRequest = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, bool> conflicts = new(StringComparer.Ordinal);
     private SettingsWatch? current;
-    private Dictionary<string, string?>? told;
+    private Dictionary<string, string?>? published;
 
     /// <summary>Loads or reloads the settings, and then watches them for changes.</summary>
     /// <exception cref="InvalidOperationException">The settings cannot be read, and they are not optional.</exception>
     public override void Load()
     {
-        nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < MaxRequest
+        nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < RequestTimeout
             ? source.LoadTimeout / 4
-            : MaxRequest;
-        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Take, source.OnWarning, clock);
+            : RequestTimeout;
+        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Publish, source.OnWarning, clock);
         SettingsWatch? former;
         bool hasSettings;
         lock (gate)
         {
             former = current;
             current = watch;
-            hasSettings = told is not null;
+            hasSettings = published is not null;
         }
 
         former?.Dispose();
-        if (watch.Begin(hasSettings ? source.ReloadTimeout : source.LoadTimeout) is not { } trouble)
+        if (watch.Start(hasSettings ? source.ReloadTimeout : source.LoadTimeout) is not { } error)
         {
             return;
         }
 
-        var message = $"The settings below '{source.Prefix}' cannot be read from Keva: {trouble.Message}";
+        var message = $"The settings below '{source.Prefix}' cannot be read from Keva: {error.Message}";
         if (hasSettings)
         {
             source.OnWarning(message + " The application keeps the old ones until a node answers.");
@@ -58,7 +58,7 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
             Dispose();
         }
 
-        throw new InvalidOperationException(message, trouble);
+        throw new InvalidOperationException(message, error);
     }
 
     public void Dispose()
@@ -72,7 +72,7 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
 
     public override string ToString() => $"{nameof(KevaConfigurationProvider)} for '{source.Prefix}'";
 
-    private void Take(SettingsWatch watch, SettingKeys keys)
+    private void Publish(SettingsWatch watch, SettingKeys keys)
     {
         var settings = keys.ToSettings(conflict =>
         {
@@ -88,10 +88,10 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
                 return;
             }
 
-            var former = told ?? [];
+            var former = published ?? [];
             var isSame = settings.Count == former.Count
                 && settings.All(setting => former.TryGetValue(setting.Key, out var value) && value == setting.Value);
-            told = settings;
+            published = settings;
 
             // A reader sees either all old settings or all new ones. Use a copy, because the application may write to Data.
             Data = new Dictionary<string, string?>(settings, StringComparer.OrdinalIgnoreCase);

@@ -7,36 +7,37 @@ namespace Keva.Extensions.Configuration;
 /// </summary>
 internal sealed class SettingsWatch : IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly KevaClient client;
     private readonly string prefix;
-    private readonly Action<SettingsWatch, SettingKeys> tell;
+    private readonly Action<SettingsWatch, SettingKeys> notify;
     private readonly Action<string> warn;
     private readonly TimeProvider clock;
     private readonly SettingKeys keys;
     private readonly CancellationTokenSource ended = new();
     private readonly TaskCompletionSource<Exception?> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Exception? trouble;
+    private Exception? lastError;
     private bool needsCursor;
 
     /// <param name="client">The client. The watch disposes of it.</param>
     /// <param name="prefix">The key prefix.</param>
-    /// <param name="tell">Receives the known keys. The calls do not overlap.</param>
+    /// <param name="notify">Receives the known keys. The calls do not overlap.</param>
     /// <param name="warn">Receives a warning when the watch can no longer keep the settings up to date.</param>
     /// <param name="clock">The clock.</param>
-    public SettingsWatch(KevaClient client, string prefix, Action<SettingsWatch, SettingKeys> tell, Action<string> warn, TimeProvider clock)
+    public SettingsWatch(
+        KevaClient client, string prefix, Action<SettingsWatch, SettingKeys> notify, Action<string> warn, TimeProvider clock)
     {
         this.client = client;
         this.prefix = prefix;
-        this.tell = tell;
+        this.notify = notify;
         this.warn = warn;
         this.clock = clock;
         keys = new SettingKeys(prefix);
     }
 
     /// <summary>
-    /// Whether <see cref="Begin"/> still waits for the first settings. If so, the caller of that method needs no change notification for
+    /// Whether <see cref="Start"/> still waits for the first settings. If so, the caller of that method needs no change notification for
     /// these settings.
     /// </summary>
     public bool IsAwaited => !first.Task.IsCompleted;
@@ -45,7 +46,7 @@ internal sealed class SettingsWatch : IDisposable
     /// <returns>
     /// Null if the settings have arrived; otherwise the error that kept them from being read. After an error, the watch keeps trying.
     /// </returns>
-    public Exception? Begin(TimeSpan timeout)
+    public Exception? Start(TimeSpan timeout)
     {
         // The watch runs longer than the caller's work. So it must not inherit the caller's context, such as a trace of
         // the application's start.
@@ -61,7 +62,7 @@ internal sealed class SettingsWatch : IDisposable
         catch (TimeoutException exception)
         {
             var silence = new TimeoutException($"No node answered within {timeout.TotalSeconds:0.#} s.", exception);
-            first.TrySetResult(Interlocked.CompareExchange(ref trouble, silence, null) ?? silence);
+            first.TrySetResult(Interlocked.CompareExchange(ref lastError, silence, null) ?? silence);
             return first.Task.GetAwaiter().GetResult();
         }
     }
@@ -90,8 +91,8 @@ internal sealed class SettingsWatch : IDisposable
             {
                 // A node of an older release has no cursors. With such a node, the next attempt at least lists the keys.
                 needsCursor = false;
-                Note(exception);
-                await Task.Delay(Pause, clock, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                RecordError(exception);
+                await Task.Delay(RetryInterval, clock, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception)
             {
@@ -104,14 +105,14 @@ internal sealed class SettingsWatch : IDisposable
     {
         var cursor = needsCursor ? await client.GetCursorAsync(prefix, cancellation).ConfigureAwait(false) : null;
         var since = await ListAsync(cancellation).ConfigureAwait(false);
-        Tell();
+        Notify();
         var changes = cursor is null ? client.WatchAsync(prefix, since, cancellation) : client.WatchFromAsync(prefix, cursor, cancellation);
         await foreach (var change in changes.ConfigureAwait(false))
         {
             keys.Apply(change);
             if (change.IsLastOfRevision)
             {
-                Tell();
+                Notify();
             }
         }
     }
@@ -142,20 +143,20 @@ internal sealed class SettingsWatch : IDisposable
         }
     }
 
-    private void Tell()
+    private void Notify()
     {
-        Volatile.Write(ref trouble, null);
-        tell(this, keys);
+        Volatile.Write(ref lastError, null);
+        notify(this, keys);
         first.TrySetResult(null);
     }
 
     /// <summary>
-    /// Records an error. If <see cref="Begin"/> is still waiting, that method returns the error to its caller, so no warning is needed. If
+    /// Records an error. If <see cref="Start"/> is still waiting, that method returns the error to its caller, so no warning is needed. If
     /// a node refuses the request with a 4xx status, the caller's wait ends at once.
     /// </summary>
-    private void Note(Exception exception)
+    private void RecordError(Exception exception)
     {
-        var isNew = Interlocked.Exchange(ref trouble, exception) is null;
+        var isNew = Interlocked.Exchange(ref lastError, exception) is null;
         if (exception is KevaException { Status: >= 400 and < 500 } && first.TrySetResult(exception))
         {
             return;

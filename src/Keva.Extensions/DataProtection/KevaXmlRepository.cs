@@ -10,7 +10,7 @@ namespace Keva.Extensions.DataProtection;
 /// </summary>
 internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDeletableXmlRepository
 {
-    private const int MaxName = 200;
+    private const int MaxNameLength = 200;
 
     /// <summary>
     /// The timeout of a read, which is long enough for the election of a new leader. Until an application has loaded its data protection
@@ -21,7 +21,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
 
     private readonly KevaClient reader = client.WithTimeout(Timeout).OnCallingThread();
     private readonly KevaClient writer = client.OnCallingThread();
-    private readonly Outage outage = new(
+    private readonly ClusterCircuitBreaker breaker = new(
         "data protection's requests", () => client.ListPageAsync(new KevaRange { Prefix = prefix, Limit = 1 }), TimeProvider.System);
 
     /// <summary>Throws if an element cannot be read. Skipping the element is not safe, because it may revoke a key.</summary>
@@ -53,7 +53,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
         }
     }
 
-    private List<StoredElement> Read() => Blocking.Wait(() => outage.CallAsync(ReadAsync).AsTask());
+    private List<StoredElement> Read() => Blocking.Wait(() => breaker.CallAsync(ReadAsync).AsTask());
 
     private async Task<List<StoredElement>> ReadAsync()
     {
@@ -69,7 +69,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     /// <summary>Never overwrites an existing element. If the name is taken, the new element gets a different name.</summary>
     private async Task StoreAsync(string text, string? friendlyName)
     {
-        var isUsable = friendlyName is { Length: > 0 and <= MaxName }
+        var isUsable = friendlyName is { Length: > 0 and <= MaxNameLength }
             && friendlyName.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
         var name = prefix + (isUsable ? friendlyName : Guid.NewGuid().ToString());
         var key = name;

@@ -28,7 +28,7 @@ internal static class CheckpointChecksum
 {
     public const int StateHashSize = 16;
 
-    public static uint Of(CheckpointMetadata metadata, CheckpointTotals totals)
+    public static uint Compute(CheckpointMetadata metadata, CheckpointTotals totals)
     {
         Span<byte> stateHash = stackalloc byte[StateHashSize];
         BinaryPrimitives.WriteUInt128LittleEndian(stateHash, metadata.StateHash);

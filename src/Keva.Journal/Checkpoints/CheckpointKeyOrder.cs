@@ -10,7 +10,7 @@ internal static class CheckpointKeyOrder
     /// Returns the positions of the changes in the order of their keys. Changes of the same key keep their order.
     /// Returns null if the changes are already sorted.
     /// </summary>
-    public static int[]? Of(ReadOnlySpan<CheckpointChange> changes)
+    public static int[]? SortedIndexes(ReadOnlySpan<CheckpointChange> changes)
     {
         var ordered = true;
         for (var i = 1; i < changes.Length && ordered; i++)

@@ -27,7 +27,7 @@ internal sealed class CheckpointMerge(int blockBytes)
     /// The next block can be joined with the merged records only if it has at most this many bytes. If the merge has deleted all records,
     /// there is no limit, because the next block must take over their key range.
     /// </summary>
-    public int LongestNeighbour => length == 0 ? int.MaxValue : filledBytes - length;
+    public int MaxNeighbourBytes => length == 0 ? int.MaxValue : filledBytes - length;
 
     /// <summary>Begins a new merge.</summary>
     /// <param name="firstBlockKey">The first key of the first block to merge. The first resulting block keeps this key.</param>
@@ -108,16 +108,16 @@ internal sealed class CheckpointMerge(int blockBytes)
         }
 
         var blockKey = firstKey ?? cursor.Key;
-        var longest = blockBytes - blockKey.Length;
+        var maxBytes = blockBytes - blockKey.Length;
         var end = rest.Length;
         var count = recordCount;
-        if (end > longest)
+        if (end > maxBytes)
         {
             var blocks = (rest.Length + filledBytes - 1) / filledBytes;
             var wanted = isEndOfKeys ? filledBytes : (rest.Length + blocks - 1) / blocks;
             end = cursor.End;
             count = 1;
-            while (end < wanted && cursor.MoveNext() && cursor.End <= longest)
+            while (end < wanted && cursor.MoveNext() && cursor.End <= maxBytes)
             {
                 end = cursor.End;
                 count++;
@@ -133,19 +133,19 @@ internal sealed class CheckpointMerge(int blockBytes)
 
     private void Append(ReadOnlySpan<byte> records)
     {
-        MakeRoom(records.Length);
+        EnsureCapacity(records.Length);
         records.CopyTo(bytes.AsSpan(length));
         length += records.Length;
     }
 
     private void Append(in CheckpointRecord record)
     {
-        MakeRoom(EncodedRecord.LengthLimit(record));
+        EnsureCapacity(EncodedRecord.MaxLength(record));
         length += EncodedRecord.Write(bytes.AsSpan(length), record);
         recordCount++;
     }
 
-    private void MakeRoom(int more)
+    private void EnsureCapacity(int more)
     {
         if (bytes.Length - length < more)
         {

@@ -9,12 +9,12 @@ namespace Keva.Journal.Checkpoints;
 /// </summary>
 internal static class EncodedRecord
 {
-    private const int MaxNumber = 10;
-    private const int Numbers = 5;
+    private const int MaxVarintBytes = 10;
+    private const int VarintCount = 5;
 
     /// <summary>Returns an upper bound for the encoded length of the record.</summary>
-    public static int LengthLimit(in CheckpointRecord record) =>
-        checked(Numbers * MaxNumber + record.Key.Length + record.Value.Length);
+    public static int MaxLength(in CheckpointRecord record) =>
+        checked(VarintCount * MaxVarintBytes + record.Key.Length + record.Value.Length);
 
     /// <summary>Writes the record and returns its length.</summary>
     public static int Write(Span<byte> destination, in CheckpointRecord record)
@@ -24,13 +24,13 @@ internal static class EncodedRecord
         var length = LengthOf((ulong)key.Length) + key.Length + value.Length
             + LengthOf((ulong)record.CreateRevision) + LengthOf((ulong)record.ModRevision) + LengthOf((ulong)record.Version);
         var at = 0;
-        WriteNumber(destination, ref at, (ulong)length);
-        WriteNumber(destination, ref at, (ulong)key.Length);
+        WriteVarint(destination, ref at, (ulong)length);
+        WriteVarint(destination, ref at, (ulong)key.Length);
         key.CopyTo(destination[at..]);
         at += key.Length;
-        WriteNumber(destination, ref at, (ulong)record.CreateRevision);
-        WriteNumber(destination, ref at, (ulong)record.ModRevision);
-        WriteNumber(destination, ref at, (ulong)record.Version);
+        WriteVarint(destination, ref at, (ulong)record.CreateRevision);
+        WriteVarint(destination, ref at, (ulong)record.ModRevision);
+        WriteVarint(destination, ref at, (ulong)record.Version);
         value.CopyTo(destination[at..]);
         return at + value.Length;
     }
@@ -41,13 +41,13 @@ internal static class EncodedRecord
         key = default;
         end = 0;
         var at = start;
-        if (!TryReadNumber(bytes, ref at, out var length) || length > (ulong)(bytes.Length - at))
+        if (!TryReadVarint(bytes, ref at, out var length) || length > (ulong)(bytes.Length - at))
         {
             return false;
         }
 
         end = at + (int)length;
-        if (!TryReadNumber(bytes, ref at, out var keyLength) || at > end || keyLength > (ulong)(end - at))
+        if (!TryReadVarint(bytes, ref at, out var keyLength) || at > end || keyLength > (ulong)(end - at))
         {
             return false;
         }
@@ -64,16 +64,16 @@ internal static class EncodedRecord
     {
         var span = bytes.Span;
         var at = 0;
-        if (TryReadNumber(span, ref at, out var length)
+        if (TryReadVarint(span, ref at, out var length)
             && length == (ulong)(span.Length - at)
-            && TryReadNumber(span, ref at, out var keyLength)
+            && TryReadVarint(span, ref at, out var keyLength)
             && keyLength <= (ulong)(span.Length - at))
         {
             var key = bytes.Slice(at, (int)keyLength);
             at += key.Length;
-            if (TryReadNumber(span, ref at, out var createRevision)
-                && TryReadNumber(span, ref at, out var modRevision)
-                && TryReadNumber(span, ref at, out var version))
+            if (TryReadVarint(span, ref at, out var createRevision)
+                && TryReadVarint(span, ref at, out var modRevision)
+                && TryReadVarint(span, ref at, out var version))
             {
                 record = new CheckpointRecord(key, bytes[at..], (long)createRevision, (long)modRevision, (long)version);
                 return true;
@@ -85,7 +85,7 @@ internal static class EncodedRecord
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryReadNumber(ReadOnlySpan<byte> bytes, ref int at, out ulong number)
+    private static bool TryReadVarint(ReadOnlySpan<byte> bytes, ref int at, out ulong number)
     {
         if ((uint)at < (uint)bytes.Length && bytes[at] < 0x80)
         {
@@ -93,13 +93,13 @@ internal static class EncodedRecord
             return true;
         }
 
-        return TryReadLongNumber(bytes, ref at, out number);
+        return TryReadLongVarint(bytes, ref at, out number);
     }
 
-    private static bool TryReadLongNumber(ReadOnlySpan<byte> bytes, ref int at, out ulong number)
+    private static bool TryReadLongVarint(ReadOnlySpan<byte> bytes, ref int at, out ulong number)
     {
         number = 0;
-        for (var shift = 0; shift < 7 * MaxNumber && (uint)at < (uint)bytes.Length; shift += 7)
+        for (var shift = 0; shift < 7 * MaxVarintBytes && (uint)at < (uint)bytes.Length; shift += 7)
         {
             var next = bytes[at++];
             number |= (ulong)(next & 0x7f) << shift;
@@ -114,7 +114,7 @@ internal static class EncodedRecord
 
     private static int LengthOf(ulong number) => (63 - (int)ulong.LeadingZeroCount(number | 1)) / 7 + 1;
 
-    private static void WriteNumber(Span<byte> destination, ref int at, ulong number)
+    private static void WriteVarint(Span<byte> destination, ref int at, ulong number)
     {
         for (; number >= 0x80; number >>= 7)
         {

@@ -7,7 +7,7 @@ internal readonly ref struct OrderedChanges
     private readonly int[]? order;
 
     public OrderedChanges(ReadOnlySpan<CheckpointChange> changes)
-        : this(changes, CheckpointKeyOrder.Of(changes), changes.Length)
+        : this(changes, CheckpointKeyOrder.SortedIndexes(changes), changes.Length)
     {
     }
 

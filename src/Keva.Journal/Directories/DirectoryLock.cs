@@ -18,7 +18,7 @@ internal sealed class DirectoryLock : IDisposable
     private DirectoryLock(FileStream whole) => this.whole = whole;
 
     /// <exception cref="WorkingDirectoryException">Another process has the lock, or the file system has no locks.</exception>
-    public static DirectoryLock Take(string directory)
+    public static DirectoryLock Acquire(string directory)
     {
         var ownerPath = Path.Combine(directory, "lock.pid");
         DirectoryLock? taken = null;
@@ -33,7 +33,7 @@ internal sealed class DirectoryLock : IDisposable
         {
             taken?.Dispose();
             throw new WorkingDirectoryException(
-                $"{directory} is in use by another process{Owner(ownerPath)}. Two nodes cannot share a working directory. "
+                $"{directory} is in use by another process{DescribeOwner(ownerPath)}. Two nodes cannot share a working directory. "
                 + "Stop the other one, or use another directory.",
                 e);
         }
@@ -84,11 +84,11 @@ internal sealed class DirectoryLock : IDisposable
             }
         }
 
-        NameOwner(owner);
+        WriteOwner(owner);
     }
 
     // Writes the process id into the file. Another process that finds the directory locked shows the id in its error message.
-    private static void NameOwner(FileStream owner)
+    private static void WriteOwner(FileStream owner)
     {
         try
         {
@@ -110,7 +110,7 @@ internal sealed class DirectoryLock : IDisposable
         return e.HResult == (OperatingSystem.IsWindows() ? windowsSharingViolation : wouldBlock);
     }
 
-    private static string Owner(string ownerPath)
+    private static string DescribeOwner(string ownerPath)
     {
         try
         {

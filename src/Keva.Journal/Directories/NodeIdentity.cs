@@ -49,7 +49,7 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
     public override int GetHashCode() => HashCode.Combine(Node, Cluster);
 
     /// <summary>The identity with which the node continues its data in a new cluster.</summary>
-    internal NodeIdentity Founding(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) => this with
+    internal NodeIdentity AsFounderOf(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) => this with
     {
         Cluster = cluster,
         FirstConfiguration = firstConfiguration,
@@ -58,6 +58,6 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
     };
 
     /// <summary>The identity with which the node asks to join a cluster that another survivor has founded.</summary>
-    internal NodeIdentity Joining(ulong cluster) =>
+    internal NodeIdentity AsJoinerOf(ulong cluster) =>
         this with { Cluster = cluster, FirstConfiguration = default, IsAdmitted = false, FormerClusters = [] };
 }

@@ -11,25 +11,25 @@ namespace Keva.Journal.Directories;
 /// </summary>
 public sealed class RestoringDirectory : IDisposable
 {
-    private const string MarkName = "restore-unfinished";
+    private const string MarkerName = "restore-unfinished";
 
-    private const string MarkText =
+    private const string MarkerText =
         "'keva restore' has not finished here. Run the same command again: it starts from the beginning. "
         + "This directory contains nothing else.\n";
 
     // The name prefixes of all files that a restore creates, including the lock files.
-    private static readonly string[] OwnBeginnings = ["checkpoint.", "space-", "journal.db", "node.json", "lock", MarkName];
+    private static readonly string[] OwnPrefixes = ["checkpoint.", "space-", "journal.db", "node.json", "lock", MarkerName];
     private static readonly string[] LockNames = ["lock", "lock.pid"];
 
     private readonly DirectoryLock held;
-    private readonly bool isMade;
+    private readonly bool wasCreated;
     private bool isComplete;
 
-    private RestoringDirectory(string path, DirectoryLock held, bool isMade)
+    private RestoringDirectory(string path, DirectoryLock held, bool wasCreated)
     {
         DirectoryPath = path;
         this.held = held;
-        this.isMade = isMade;
+        this.wasCreated = wasCreated;
     }
 
     public string DirectoryPath { get; }
@@ -42,7 +42,7 @@ public sealed class RestoringDirectory : IDisposable
 
     private string IdentityPath => Path.Combine(DirectoryPath, "node.json");
 
-    private string MarkPath => MarkPathIn(DirectoryPath);
+    private string MarkerPath => MarkerPathIn(DirectoryPath);
 
     /// <summary>Creates the directory if needed, and marks it as unfinished. Deletes what an interrupted restore has left there.</summary>
     /// <exception cref="WorkingDirectoryException">The directory contains other files, is in use, or cannot be written.</exception>
@@ -55,11 +55,11 @@ public sealed class RestoringDirectory : IDisposable
             var isNew = !Directory.Exists(fullPath);
             RequireFree(fullPath);
             WorkingDirectory.Create(fullPath);
-            var taken = DirectoryLock.Take(fullPath);
+            var taken = DirectoryLock.Acquire(fullPath);
             try
             {
                 RequireFree(fullPath);
-                AtomicFile.Write(MarkPathIn(fullPath), Encoding.UTF8.GetBytes(MarkText));
+                AtomicFile.Write(MarkerPathIn(fullPath), Encoding.UTF8.GetBytes(MarkerText));
                 DirectorySync.Flush(Path.GetDirectoryName(fullPath) ?? fullPath);
                 var begun = new RestoringDirectory(fullPath, taken, isNew);
                 begun.DeleteContent();
@@ -86,7 +86,7 @@ public sealed class RestoringDirectory : IDisposable
     {
         Invariant.Check(identity.IsFormed, "a node with data belongs to a cluster");
         AtomicFile.Write(IdentityPath, NodeIdentityFile.Encode(identity).Span);
-        File.Delete(MarkPath);
+        File.Delete(MarkerPath);
         DirectorySync.Flush(DirectoryPath);
         isComplete = true;
     }
@@ -96,7 +96,7 @@ public sealed class RestoringDirectory : IDisposable
     {
         if (!isComplete)
         {
-            TryLeaveNothing();
+            TryCleanUp();
         }
 
         held.Dispose();
@@ -105,7 +105,7 @@ public sealed class RestoringDirectory : IDisposable
     /// <exception cref="WorkingDirectoryException">The directory contains an unfinished restore.</exception>
     internal static void RequireNone(string path)
     {
-        if (File.Exists(MarkPathIn(path)))
+        if (File.Exists(MarkerPathIn(path)))
         {
             throw new WorkingDirectoryException(
                 $"{path} is incomplete: 'keva restore' was broken off before it had finished. "
@@ -113,7 +113,7 @@ public sealed class RestoringDirectory : IDisposable
         }
     }
 
-    private static string MarkPathIn(string path) => Path.Combine(path, MarkName);
+    private static string MarkerPathIn(string path) => Path.Combine(path, MarkerName);
 
     private static void RequireFree(string path)
     {
@@ -122,10 +122,10 @@ public sealed class RestoringDirectory : IDisposable
             return;
         }
 
-        var isUnfinished = File.Exists(MarkPathIn(path));
+        var isUnfinished = File.Exists(MarkerPathIn(path));
         var found = Directory.EnumerateFileSystemEntries(path)
             .Select(entry => Path.GetFileName(entry))
-            .FirstOrDefault(name => !(isUnfinished ? IsOwn(name) : PrecedesMark(name)));
+            .FirstOrDefault(name => !(isUnfinished ? IsOwn(name) : PrecedesMarker(name)));
         if (found is not null)
         {
             throw new WorkingDirectoryException(
@@ -134,10 +134,10 @@ public sealed class RestoringDirectory : IDisposable
         }
     }
 
-    private static bool PrecedesMark(string name) =>
-        name is MarkName + AtomicFile.Suffix || LockNames.Contains(name, StringComparer.Ordinal);
+    private static bool PrecedesMarker(string name) =>
+        name is MarkerName + AtomicFile.Suffix || LockNames.Contains(name, StringComparer.Ordinal);
 
-    private static bool IsOwn(string name) => OwnBeginnings.Any(beginning => name.StartsWith(beginning, StringComparison.Ordinal));
+    private static bool IsOwn(string name) => OwnPrefixes.Any(beginning => name.StartsWith(beginning, StringComparison.Ordinal));
 
     // The file that marks the directory as unfinished is deleted last. The lock's files are deleted when the lock is released.
     private void DeleteContent()
@@ -145,14 +145,14 @@ public sealed class RestoringDirectory : IDisposable
         foreach (var file in Directory.GetFiles(DirectoryPath))
         {
             var name = Path.GetFileName(file);
-            if (IsOwn(name) && name != MarkName && !LockNames.Contains(name, StringComparer.Ordinal))
+            if (IsOwn(name) && name != MarkerName && !LockNames.Contains(name, StringComparer.Ordinal))
             {
                 File.Delete(file);
             }
         }
     }
 
-    private void TryLeaveNothing()
+    private void TryCleanUp()
     {
         try
         {
@@ -160,13 +160,13 @@ public sealed class RestoringDirectory : IDisposable
             File.Delete(IdentityPath);
             DeleteContent();
             DirectorySync.Flush(DirectoryPath);
-            File.Delete(MarkPath);
+            File.Delete(MarkerPath);
             foreach (var name in LockNames)
             {
                 File.Delete(Path.Combine(DirectoryPath, name));
             }
 
-            if (isMade)
+            if (wasCreated)
             {
                 Directory.Delete(DirectoryPath);
             }

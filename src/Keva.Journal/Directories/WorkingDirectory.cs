@@ -87,7 +87,7 @@ public sealed class WorkingDirectory : IDisposable
         string path, string name, NodeId newId, ulong? cluster = null, JournalKind journal = JournalKind.Keva)
     {
         var fullPath = Path.GetFullPath(path);
-        return Locked(
+        return OpenLocked(
             fullPath,
             () => Create(fullPath),
             taken => Open(fullPath, taken, name, newId, cluster, journal));
@@ -100,7 +100,7 @@ public sealed class WorkingDirectory : IDisposable
     public static WorkingDirectory OpenExisting(string path)
     {
         var fullPath = Path.GetFullPath(path);
-        return Locked(
+        return OpenLocked(
             fullPath,
             () =>
             {
@@ -152,12 +152,12 @@ public sealed class WorkingDirectory : IDisposable
         Invariant.Check(cluster != 0, "a cluster's id is not zero");
         Invariant.Check(Identity.IsFormed, "a node leaves only a cluster that it belongs to");
         Invariant.Check(cluster != Identity.Cluster, "a new cluster has an id of its own");
-        Save(Identity.Founding(cluster, firstConfiguration));
+        Save(Identity.AsFounderOf(cluster, firstConfiguration));
     }
 
     /// <summary>Durably records that the node leaves its cluster, and will ask to join the given one under its present id.</summary>
     /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
-    internal void JoinAnew(ulong cluster) => Save(Identity.Joining(cluster));
+    internal void SwitchCluster(ulong cluster) => Save(Identity.AsJoinerOf(cluster));
 
     /// <summary>Durably records whether the node is a member of its cluster. False means that the node has to rejoin the cluster.</summary>
     /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
@@ -204,12 +204,12 @@ public sealed class WorkingDirectory : IDisposable
     /// <summary>Creates the directory if it does not exist. On Unix, only the user who runs this process can access it.</summary>
     public static void Create(string path) => DirectorySync.Create(path, isPrivate: true);
 
-    private static WorkingDirectory Locked(string fullPath, Action before, Func<DirectoryLock, WorkingDirectory> open)
+    private static WorkingDirectory OpenLocked(string fullPath, Action before, Func<DirectoryLock, WorkingDirectory> open)
     {
         try
         {
             before();
-            var taken = DirectoryLock.Take(fullPath);
+            var taken = DirectoryLock.Acquire(fullPath);
             try
             {
                 return open(taken);

@@ -59,13 +59,13 @@ internal sealed class GroupRows
     }
 
     /// <summary>The group's rows below this one were deleted.</summary>
-    public void Deleted(long endRow) => FirstRow = Math.Max(FirstRow, endRow);
+    public void MarkDeleted(long endRow) => FirstRow = Math.Max(FirstRow, endRow);
 
     /// <summary>
     /// If the requested deletion is complete, returns the sequence number of the last deleted event. Returns null if some rows are still to
     /// be deleted, or if an earlier call has already reported the deletion.
     /// </summary>
-    public long? TakeDone()
+    public long? TakeCompletedDeletion()
     {
         if (deleteThrough == 0 || FirstRow < EndRow)
         {

@@ -122,7 +122,7 @@ internal sealed class JournalLedger(string file)
     }
 
     /// <summary>The deletion is durable.</summary>
-    public void Deleted(RowDeletion deletion) => groups[deletion.Group].Deleted(deletion.EndRow);
+    public void MarkDeleted(RowDeletion deletion) => groups[deletion.Group].MarkDeleted(deletion.EndRow);
 
     /// <summary>
     /// Returns the requested deletions that were completed since the last call. Each item holds a group and the sequence number of the
@@ -133,7 +133,7 @@ internal sealed class JournalLedger(string file)
         List<(GroupId Group, long Through)>? deleted = null;
         foreach (var (group, rows) in groups)
         {
-            if (rows.TakeDone() is { } through)
+            if (rows.TakeCompletedDeletion() is { } through)
             {
                 (deleted ??= []).Add((group, through));
             }

@@ -85,7 +85,7 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
             return;
         }
 
-        var snapshot = new Snapshot(this, metadata, Cut([.. disk.Records.Values], chunkBytes));
+        var snapshot = new Snapshot(this, metadata, SplitIntoChunks([.. disk.Records.Values], chunkBytes));
         snapshots.Add(snapshot);
         completed(new SnapshotOpening(snapshot, Problem: null));
     });
@@ -127,7 +127,7 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
         ended = true;
     }
 
-    private static CheckpointRecord[][] Cut(CheckpointRecord[] records, int chunkBytes)
+    private static CheckpointRecord[][] SplitIntoChunks(CheckpointRecord[] records, int chunkBytes)
     {
         var chunks = new List<CheckpointRecord[]>();
         var first = 0;
@@ -152,11 +152,11 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
         if (!ended)
         {
             work.Enqueue(new Work(step, onCrash));
-            Proceed();
+            ScheduleNext();
         }
     }
 
-    private void Proceed()
+    private void ScheduleNext()
     {
         if (busy || ended || work.Count == 0)
         {
@@ -170,7 +170,7 @@ public sealed class SimulatedCheckpointStore : ICheckpointStore
             if (!ended && work.TryDequeue(out var next))
             {
                 next.Step();
-                Proceed();
+                ScheduleNext();
             }
         });
     }

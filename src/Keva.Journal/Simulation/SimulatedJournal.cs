@@ -12,7 +12,7 @@ namespace Keva.Journal.Simulation;
 public sealed class SimulatedJournal : IJournal
 {
     private const string File = "simulated journal";
-    private static readonly TimeSpan StallRetry = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StallRetryInterval = TimeSpan.FromMilliseconds(500);
     private readonly SimulatedJournalDisk disk;
     private readonly IJournalEvents events;
     private readonly Action<TimeSpan, Action> schedule;
@@ -51,15 +51,15 @@ public sealed class SimulatedJournal : IJournal
 
     public JournalStatistics Statistics => statistics with { BusyFor = began is { } start ? now() - start : TimeSpan.Zero };
 
-    public void Replay(GroupId group) => Hand(new Request(Write: null, DeleteThrough: null, group));
+    public void Replay(GroupId group) => Enqueue(new Request(Write: null, DeleteThrough: null, group));
 
     public void Write(EventWrite write)
     {
         statistics = statistics with { QueueDepth = statistics.QueueDepth + 1 };
-        Hand(new Request(write, DeleteThrough: null, write.Group));
+        Enqueue(new Request(write, DeleteThrough: null, write.Group));
     }
 
-    public void Delete(GroupId group, long through) => Hand(new Request(Write: null, through, group));
+    public void Delete(GroupId group, long through) => Enqueue(new Request(Write: null, through, group));
 
     /// <summary>
     /// Simulates a crash of the process or a power failure. Everything that was not durable is lost. But an unfinished transaction may have
@@ -80,9 +80,9 @@ public sealed class SimulatedJournal : IJournal
     {
         while (!ended && !disk.IsFull && (transaction.Count > 0 || incoming.Count > 0))
         {
-            Guarded(() =>
+            RunGuarded(() =>
             {
-                if (transaction.Count == 0 && !Take())
+                if (transaction.Count == 0 && !FillTransaction())
                 {
                     Answer(incoming.Dequeue().Group);
                 }
@@ -98,16 +98,16 @@ public sealed class SimulatedJournal : IJournal
         ended = true;
     }
 
-    private void Hand(Request request)
+    private void Enqueue(Request request)
     {
         if (!ended)
         {
             incoming.Enqueue(request);
-            Proceed();
+            ScheduleNext();
         }
     }
 
-    private void Proceed()
+    private void ScheduleNext()
     {
         if (busy || ended || (transaction.Count == 0 && incoming.Count == 0 && (!replayed || ledger.NextDeletion(1) is null)))
         {
@@ -117,7 +117,7 @@ public sealed class SimulatedJournal : IJournal
         busy = true;
         began = now();
         var latency = Latency();
-        if (Guarded(Take))
+        if (RunGuarded(FillTransaction))
         {
             schedule(latency, () => Finish(() => Commit(latency)));
         }
@@ -131,7 +131,7 @@ public sealed class SimulatedJournal : IJournal
     /// Moves the queued writes into the transaction, up to the first replay request. Returns false if a replay request is next and there is
     /// nothing to write before it.
     /// </summary>
-    private bool Take()
+    private bool FillTransaction()
     {
         while (incoming.TryPeek(out var request) && !request.IsReplay)
         {
@@ -158,15 +158,15 @@ public sealed class SimulatedJournal : IJournal
 
         busy = false;
         began = null;
-        Guarded(() =>
+        RunGuarded(() =>
         {
             step();
             return true;
         });
-        Proceed();
+        ScheduleNext();
     }
 
-    private bool Guarded(Func<bool> step)
+    private bool RunGuarded(Func<bool> step)
     {
         try
         {
@@ -227,7 +227,7 @@ public sealed class SimulatedJournal : IJournal
         }
 
         busy = true;
-        schedule(StallRetry, () => Finish(() => Commit(StallRetry)));
+        schedule(StallRetryInterval, () => Finish(() => Commit(StallRetryInterval)));
     }
 
     private void Store()
@@ -250,7 +250,7 @@ public sealed class SimulatedJournal : IJournal
             }
 
             var deleted = disk.Delete(deletion);
-            ledger.Deleted(deletion);
+            ledger.MarkDeleted(deletion);
             statistics = statistics with { RowsDeleted = statistics.RowsDeleted + deleted };
         }
     }
@@ -291,7 +291,7 @@ public sealed class SimulatedJournal : IJournal
             }
 
             ledger.FinishReplay(disk.Acknowledged);
-            disk.Synchronise();
+            disk.Sync();
             replayed = true;
         }
 

@@ -92,7 +92,7 @@ public sealed class SimulatedJournalDisk
     }
 
     /// <summary>Makes everything on the disk durable, including what an earlier journal wrote before it crashed.</summary>
-    internal void Synchronise() => BeginTransaction();
+    internal void Sync() => BeginTransaction();
 
     internal void Add(in JournalRow row)
     {

@@ -30,7 +30,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
         """;
 
     // One merge takes about this many blocks' worth of changes at most. That limits its memory use, however large the delta is.
-    private const int BlocksAtOnce = 16;
+    private const int BlocksPerBatch = 16;
 
     private readonly CheckpointMerge merge = new(blockBytes);
 
@@ -55,7 +55,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
         {
             for (var position = 0; position < delta.Count;)
             {
-                var part = delta.Limit(position, (long)BlocksAtOnce * blockBytes);
+                var part = delta.Limit(position, (long)BlocksPerBatch * blockBytes);
                 while (position < part.Count)
                 {
                     position = ApplyToBlock(part, position, ref totals);
@@ -165,7 +165,7 @@ internal sealed class CheckpointBlockTable(SqliteDatabase database, string path,
     private bool TryJoin(long row, byte[] firstKey, OrderedChanges delta, int start, int end, ref CheckpointTotals totals)
     {
         readUpTo.Bind(1, row);
-        readUpTo.Bind(2, end > start ? int.MaxValue : merge.LongestNeighbour);
+        readUpTo.Bind(2, end > start ? int.MaxValue : merge.MaxNeighbourBytes);
         var isTaken = readUpTo.Step();
         if (isTaken)
         {

@@ -40,13 +40,13 @@ internal sealed class CheckpointFile : IDisposable
     private readonly string path;
     private readonly SqliteDatabase database;
     private readonly Lazy<CheckpointBlockTable> blocks;
-    private readonly FreePages freePages;
+    private readonly IncrementalVacuum vacuum;
 
     private CheckpointFile(string path, SqliteDatabase database)
     {
         this.path = path;
         this.database = database;
-        freePages = new FreePages(database, CheckpointBlockTable.PageSize, stepBytes: 4 << 20);
+        vacuum = new IncrementalVacuum(database, CheckpointBlockTable.PageSize, stepBytes: 4 << 20);
         blocks = new Lazy<CheckpointBlockTable>(() => new CheckpointBlockTable(database, path), isThreadSafe: false);
     }
 
@@ -55,13 +55,13 @@ internal sealed class CheckpointFile : IDisposable
     {
         // The previous process may have died before it had synchronised the write-ahead log. Make that log durable now, because the node
         // trims its journal up to the end of the checkpoint that it loads from this file.
-        DataSync.WriteAgain(path + "-wal");
+        DataSync.Rewrite(path + "-wal");
         var file = Open(
             path,
             SqliteDatabase.OpenOrCreate,
             verify: Format.CreateOrVerify,
             $"PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; PRAGMA wal_autocheckpoint=0; {SmallCache}");
-        file.database.SynchroniseGradually();
+        file.database.EnableGradualSync();
         return file;
     }
 
@@ -89,7 +89,7 @@ internal sealed class CheckpointFile : IDisposable
         Open(path, SqliteDatabase.OpenOrCreate, verify: null, "PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0");
 
     /// <summary>Synchronises a file to disk, no matter which process wrote it. Does nothing if the file does not exist.</summary>
-    public static void Synchronise(string filePath)
+    public static void Sync(string filePath)
     {
         if (File.Exists(filePath))
         {
@@ -127,7 +127,7 @@ internal sealed class CheckpointFile : IDisposable
             hash,
             configuration);
         var totals = new CheckpointTotals(select.Integer(5), select.Integer(6));
-        return CheckpointChecksum.Of(metadata, totals) == select.Integer(7)
+        return CheckpointChecksum.Compute(metadata, totals) == select.Integer(7)
             ? (metadata, totals)
             : throw Corrupt(path, "the checksum of its description does not match");
     }
@@ -138,7 +138,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>Writes all changes and the metadata in one transaction. If that fails, the transaction is rolled back.</summary>
     public void Write(ReadOnlySpan<CheckpointChange> delta, CheckpointMetadata metadata)
     {
-        database.RequireInPlace();
+        database.RequireNotMoved();
         database.Execute("BEGIN IMMEDIATE");
         try
         {
@@ -198,7 +198,7 @@ internal sealed class CheckpointFile : IDisposable
         replace.Bind(5, ClusterConfigurationCodec.Encode(metadata.Configuration).Span);
         replace.Bind(6, totals.Count);
         replace.Bind(7, totals.ChecksumSum);
-        replace.Bind(8, CheckpointChecksum.Of(metadata, totals));
+        replace.Bind(8, CheckpointChecksum.Compute(metadata, totals));
         replace.Run();
     }
 
@@ -206,10 +206,10 @@ internal sealed class CheckpointFile : IDisposable
     /// Copies the write-ahead log into the main file and empties it. Returns false if an open snapshot still needs the
     /// log.
     /// </summary>
-    public bool TryEmptyWal() => database.CheckpointWal(truncate: true);
+    public bool TryTruncateWal() => database.CheckpointWal(truncate: true);
 
-    /// <inheritdoc cref="FreePages.TryRelease"/>
-    public bool TryShrink() => freePages.TryRelease(isUrgent: false);
+    /// <inheritdoc cref="IncrementalVacuum.TryRelease"/>
+    public bool TryShrink() => vacuum.TryRelease(isUrgent: false);
 
     /// <summary>Forbids all further writes, including those that closing the file would cause.</summary>
     public void Abandon() => database.LeaveFilesOnClose();
@@ -239,7 +239,7 @@ internal sealed class CheckpointFile : IDisposable
         {
             // The page size takes effect only if the file is new.
             connection.Execute($"PRAGMA page_size={CheckpointBlockTable.PageSize}");
-            FreePages.AllowReleaseIfNew(connection);
+            IncrementalVacuum.EnableIfNew(connection);
             connection.Execute(configuration);
             verify?.Invoke(connection, path);
             return new CheckpointFile(path, connection);
@@ -274,7 +274,7 @@ internal sealed class CheckpointFile : IDisposable
         // Before the file grows, the commit writes the pages in SQLite's cache, and the journal may empty its own write-ahead log.
         const long MaxMarginBytes = 28 << 20;
         var growth = pages * CheckpointBlockTable.PageSize;
-        return growth > 0 && DiskSpace.FreeBeside(path) < growth + Math.Min(4 * growth, MaxMarginBytes);
+        return growth > 0 && DiskSpace.FreeBytesFor(path) < growth + Math.Min(4 * growth, MaxMarginBytes);
     }
 
     private long PagesBeyondFile() =>

@@ -17,7 +17,7 @@ namespace Keva.Journal.Sqlite;
 /// </remarks>
 internal static unsafe class GradualSync
 {
-    private const int PieceBytes = 1 << 20;
+    private const int ChunkBytes = 1 << 20;
 
     // These are SQLITE_FCNTL_FILE_POINTER and SQLITE_FCNTL_JOURNAL_POINTER. In WAL mode, the second one returns the write-ahead log.
     private const int MainFile = 7;
@@ -37,22 +37,22 @@ internal static unsafe class GradualSync
 
     // A counter per thread is enough, because each thread writes to one file at a time.
     [ThreadStatic]
-    private static long unsynchronised;
+    private static long unsyncedBytes;
 
     [ThreadStatic]
-    private static long pieces;
+    private static long chunks;
 
     /// <summary>How many pieces the calling thread has synchronised.</summary>
-    public static long Pieces => pieces;
+    public static long Chunks => chunks;
 
     /// <summary>Makes the connection synchronise its writes in pieces from now on. The connection must be open and in WAL mode.</summary>
-    public static void Begin(sqlite3 database)
+    public static void Enable(sqlite3 database)
     {
-        Begin(database, MainFile);
-        Begin(database, WriteAheadLog);
+        Enable(database, MainFile);
+        Enable(database, WriteAheadLog);
     }
 
-    private static void Begin(sqlite3 database, int which)
+    private static void Enable(sqlite3 database, int which)
     {
         // An sqlite3_file begins with the address of its table of methods. The address is null if the file is not open.
         if (sqlite3_file_control(database, "main", which, out var file) == raw.SQLITE_OK && file != null && *file != 0)
@@ -90,14 +90,14 @@ internal static unsafe class GradualSync
     {
         var methods = (nint*)*file;
         var code = ((delegate* unmanaged[Cdecl]<nint*, void*, int, long, int>)methods[ReplacedWrite])(file, bytes, count, offset);
-        unsynchronised += count;
-        if (code != raw.SQLITE_OK || unsynchronised < PieceBytes)
+        unsyncedBytes += count;
+        if (code != raw.SQLITE_OK || unsyncedBytes < ChunkBytes)
         {
             return code;
         }
 
-        unsynchronised = 0;
-        pieces++;
+        unsyncedBytes = 0;
+        chunks++;
         return ((delegate* unmanaged[Cdecl]<nint*, int, int>)methods[Sync])(file, SyncDataOnly);
     }
 

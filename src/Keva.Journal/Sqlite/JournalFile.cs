@@ -39,7 +39,7 @@ internal sealed class JournalFile : IJournalStorage
     private readonly SqliteDatabase database;
     private readonly DataSync log;
     private readonly TailFile tail;
-    private readonly FreePages freePages;
+    private readonly IncrementalVacuum vacuum;
     private readonly SqliteStatement begin;
     private readonly SqliteStatement commit;
     private readonly SqliteStatement insert;
@@ -54,7 +54,7 @@ internal sealed class JournalFile : IJournalStorage
         this.database = database;
         this.log = log;
         this.tail = tail;
-        freePages = new FreePages(database, PageSize, stepBytes: 1 << 20);
+        vacuum = new IncrementalVacuum(database, PageSize, stepBytes: 1 << 20);
         walBytesAtNextCheckpoint = options.CheckpointBytes;
         begin = database.Prepare("BEGIN IMMEDIATE");
         commit = database.Prepare("COMMIT");
@@ -129,7 +129,7 @@ internal sealed class JournalFile : IJournalStorage
 
     public long Commit(IReadOnlyList<PreparedWrite> writes, RowDeletion? deletion)
     {
-        database.RequireInPlace();
+        database.RequireNotMoved();
         var deletedUpTo = 0L;
         if (deletion is { EndsGroup: true, Group: var ended })
         {
@@ -155,7 +155,7 @@ internal sealed class JournalFile : IJournalStorage
             }
 
             commit.Run();
-            Synchronise();
+            Sync();
         }
         catch (StorageException e) when (e.Problem.IsTransient)
         {
@@ -168,7 +168,7 @@ internal sealed class JournalFile : IJournalStorage
         return deletedUpTo;
     }
 
-    public void Tidy(bool isIdle)
+    public void Maintain(bool isIdle)
     {
         if (walBytes >= walBytesAtNextCheckpoint || (isIdle && walBytes >= options.IdleCheckpointBytes))
         {
@@ -178,7 +178,7 @@ internal sealed class JournalFile : IJournalStorage
 
     public void Probe()
     {
-        database.RequireInPlace();
+        database.RequireNotMoved();
         try
         {
             tail.GrowAndShrink();
@@ -191,13 +191,13 @@ internal sealed class JournalFile : IJournalStorage
 
     // Once the write-ahead log is copied into the main file, SQLite overwrites the log from its beginning. So the next writes need no new
     // disk space.
-    public void MakeRoom() => CheckpointWal();
+    public void ReclaimSpace() => CheckpointWal();
 
     public bool TryShrink(bool isUrgent)
     {
         try
         {
-            if (!freePages.TryRelease(isUrgent))
+            if (!vacuum.TryRelease(isUrgent))
             {
                 return false;
             }
@@ -253,7 +253,7 @@ internal sealed class JournalFile : IJournalStorage
         {
             // The process that wrote this log may have died before it had synchronised the log. After the replay, all
             // events in the log count as durable, so make them durable now.
-            DataSync.WriteAgain(walPath);
+            DataSync.Rewrite(walPath);
             return;
         }
 
@@ -282,7 +282,7 @@ internal sealed class JournalFile : IJournalStorage
 
         // Set this before anything touches the write-ahead log. Otherwise, SQLite creates a shared-memory file.
         database.Execute("PRAGMA locking_mode=EXCLUSIVE");
-        FreePages.AllowReleaseIfNew(database);
+        IncrementalVacuum.EnableIfNew(database);
         if (!string.Equals(database.QueryText("PRAGMA journal_mode=WAL"), "wal", StringComparison.Ordinal))
         {
             throw database.Failure(SQLitePCL.raw.SQLITE_CANTOPEN, "switch to the write-ahead log");
@@ -329,7 +329,7 @@ internal sealed class JournalFile : IJournalStorage
     /// Synchronises the write-ahead log, which makes a commit durable. On Linux, this uses fdatasync(2). SQLite itself would use fsync(2),
     /// which also writes the file's modification time to disk. That would cause as many as 250 extra disk writes per second.
     /// </summary>
-    private void Synchronise() => Translate(log.Flush, "synchronisation of the write-ahead log");
+    private void Sync() => Translate(log.Flush, "synchronisation of the write-ahead log");
 
     private void Translate(Action write, string what)
     {

@@ -24,7 +24,7 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
     private long? lastChunk;
 
     // The chunk that begins at the reader's current record. Reading this chunk needs no search.
-    private long? standsAt;
+    private long? readerPosition;
 
     // Whether the reader has moved from the first record to the current one without a search, and so has read every block on the way.
     private bool hasReadAll;
@@ -60,7 +60,7 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
         {
             reader.Dispose();
             file.Dispose();
-            store.Ended(this);
+            store.OnSnapshotEnded(this);
         });
         worker.Complete();
     }
@@ -88,17 +88,17 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
         }
         catch (StorageException e)
         {
-            standsAt = null;
+            readerPosition = null;
             return new ChunkReading(Chunk: null, e.Problem);
         }
     }
 
     private CheckpointChunk ReadKnown(int number)
     {
-        var goesOn = standsAt == number;
+        var goesOn = readerPosition == number;
         hasReadAll = goesOn ? hasReadAll : number == 0;
         var more = goesOn || reader.Seek(firstKeys[number]);
-        standsAt = null;
+        readerPosition = null;
         var records = new List<CheckpointRecord>();
         var bytes = 0L;
         while (more)
@@ -125,7 +125,7 @@ internal sealed class SqliteCheckpointSnapshot : ICheckpointSnapshot
         }
         else
         {
-            standsAt = number + 1;
+            readerPosition = number + 1;
             if (firstKeys.Count == number + 1)
             {
                 firstKeys.Add(reader.Key());

@@ -108,18 +108,18 @@ internal sealed class SqliteDatabase : IDisposable
     /// not find them. Call this only in WAL mode.
     /// </summary>
     /// <exception cref="StorageException">The file or its write-ahead log is no longer at its path. The problem is transient.</exception>
-    public void RequireInPlace()
+    public void RequireNotMoved()
     {
         const int hasMovedControl = 20; // SQLITE_FCNTL_HAS_MOVED
         if ((sqlite3_file_control(handle, name: 0, hasMovedControl, out var hasMoved) == raw.SQLITE_OK && hasMoved != 0)
-            || !ExistsUnobserved(walPath))
+            || !ExistsWithoutStat(walPath))
         {
-            throw new StorageException(StorageProblem.OfMissing(path));
+            throw new StorageException(StorageProblem.FileMissing(path));
         }
     }
 
     /// <summary>Switches on <see cref="GradualSync"/>. Call this in WAL mode, once the file has a table.</summary>
-    public void SynchroniseGradually() => GradualSync.Begin(handle);
+    public void EnableGradualSync() => GradualSync.Enable(handle);
 
     /// <summary>
     /// After this call, closing the connection leaves the files as they are. Normally, closing copies the write-ahead log into the main
@@ -128,7 +128,7 @@ internal sealed class SqliteDatabase : IDisposable
     public void LeaveFilesOnClose() =>
         _ = raw.sqlite3_db_config(handle, raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
 
-    public StorageException Failure(int code, string doing)
+    public StorageException Failure(int code, string operation)
     {
         var extended = raw.sqlite3_extended_errcode(handle);
         if ((extended & 0xff) != (code & 0xff))
@@ -136,7 +136,8 @@ internal sealed class SqliteDatabase : IDisposable
             extended = code;
         }
 
-        return SqliteFailure.Translate(path, extended, sqlite3_system_errno(handle), raw.sqlite3_errmsg(handle).utf8_to_string(), doing);
+        return SqliteFailure.Translate(
+            path, extended, sqlite3_system_errno(handle), raw.sqlite3_errmsg(handle).utf8_to_string(), operation);
     }
 
     public void Dispose() => handle.Dispose();
@@ -158,7 +159,7 @@ internal sealed class SqliteDatabase : IDisposable
     }
 
     // File.Exists reads the file's times. From Linux 6.13 on, the next write must then store a finer time, which slows down its sync.
-    private static bool ExistsUnobserved(string file) => OperatingSystem.IsLinux() ? access(file, mode: 0) == 0 : File.Exists(file);
+    private static bool ExistsWithoutStat(string file) => OperatingSystem.IsLinux() ? access(file, mode: 0) == 0 : File.Exists(file);
 
     [DllImport("libc", CharSet = CharSet.Ansi, BestFitMapping = false, ThrowOnUnmappableChar = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -26,10 +26,10 @@ internal static class SqliteFailure
     /// <summary>The process ran out of memory during an operation on the file.</summary>
     public static StorageProblem OutOfMemory(string path) => new(StorageProblemKind.OutOfResources, $"{path}: {OutOfResources}.");
 
-    public static StorageException Translate(string path, int extendedCode, int systemError, string text, string doing)
+    public static StorageException Translate(string path, int extendedCode, int systemError, string text, string operation)
     {
         var kind = Classify(extendedCode, OperatingSystem.IsLinux() ? systemError : 0);
-        var detail = $"{text} (SQLite {extendedCode}, system error {systemError}, during: {doing})";
+        var detail = $"{text} (SQLite {extendedCode}, system error {systemError}, during: {operation})";
         var advice = kind switch
         {
             StorageProblemKind.DiskFull => "the disk is full. Free some space; the node then continues by itself",
@@ -46,12 +46,12 @@ internal static class SqliteFailure
     /// <summary>
     /// Translates the failure of a write that did not go through SQLite. A full disk is mapped to SQLite's own code for that case.
     /// </summary>
-    public static StorageException TranslateWrite(string path, IOException failure, string doing) => Translate(
+    public static StorageException TranslateWrite(string path, IOException failure, string operation) => Translate(
         path,
         failure.HResult is NoSpace or NoSpaceOnWindows ? raw.SQLITE_FULL : raw.SQLITE_IOERR_WRITE,
         failure.HResult,
         failure.Message,
-        doing);
+        operation);
 
     private static StorageProblemKind Classify(int extendedCode, int systemError) => (extendedCode & 0xff) switch
     {

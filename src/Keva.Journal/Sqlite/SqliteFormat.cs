@@ -1,11 +1,11 @@
 namespace Keva.Journal.Sqlite;
 
 /// <summary>The kind and version of one of Keva's SQLite files. SQLite stores both in the file's header.</summary>
-/// <param name="What">The name of this kind of file, for use in error messages.</param>
+/// <param name="Name">The name of this kind of file, for use in error messages.</param>
 /// <param name="ApplicationId">The number that marks a file as this kind.</param>
 /// <param name="Version">The version that this release reads and writes.</param>
 /// <param name="Schema">The statements that create the tables.</param>
-internal sealed record SqliteFormat(string What, int ApplicationId, int Version, string Schema)
+internal sealed record SqliteFormat(string Name, int ApplicationId, int Version, string Schema)
 {
     /// <summary>Creates the tables if the file is empty. Otherwise checks that the file has this kind and version.</summary>
     public void CreateOrVerify(SqliteDatabase database, string path)
@@ -21,7 +21,7 @@ internal sealed record SqliteFormat(string What, int ApplicationId, int Version,
         {
             throw new StorageException(new StorageProblem(
                 StorageProblemKind.Corrupt,
-                $"{path} is not a Keva {What}"));
+                $"{path} is not a Keva {Name}"));
         }
 
         var version = database.QueryInteger("PRAGMA user_version");

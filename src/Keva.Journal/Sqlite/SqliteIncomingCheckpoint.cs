@@ -19,14 +19,14 @@ internal sealed class SqliteIncomingCheckpoint(SqliteCheckpointStore store, stri
     internal CheckpointFile ReceivingFile => file!;
 
     public void Add(ReadOnlyMemory<CheckpointRecord> records, Action<StorageProblem?> completed) =>
-        store.Post(() => completed(Guarded(() =>
+        store.Post(() => completed(RunGuarded(() =>
         {
             Invariant.Check(file is not null, "records arrive before the checkpoint is installed");
             file.Add(records.Span, ref totals);
         })));
 
     public void Install(CheckpointMetadata metadata, Action<StorageProblem?> completed) =>
-        store.Post(() => completed(Guarded(() =>
+        store.Post(() => completed(RunGuarded(() =>
         {
             Complete(metadata);
             store.Replace(path);
@@ -57,9 +57,9 @@ internal sealed class SqliteIncomingCheckpoint(SqliteCheckpointStore store, stri
         file!.WriteMetadata(metadata, totals);
         file.Dispose();
         file = null;
-        CheckpointFile.Synchronise(path);
+        CheckpointFile.Sync(path);
         isComplete = true;
     }
 
-    private StorageProblem? Guarded(Action step) => hasEnded ? Ended : StorageProblem.Catch(path, step);
+    private StorageProblem? RunGuarded(Action step) => hasEnded ? Ended : StorageProblem.Catch(path, step);
 }

@@ -34,7 +34,7 @@ internal sealed class DataSync : IDisposable
     /// are the same.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
-    public static void WriteAgain(string path)
+    public static void Rewrite(string path)
     {
         if (!File.Exists(path))
         {
@@ -42,11 +42,11 @@ internal sealed class DataSync : IDisposable
         }
 
         using var left = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        var piece = new byte[256 << 10];
+        var chunk = new byte[256 << 10];
         var offset = 0L;
-        while (RandomAccess.Read(left, piece, offset) is > 0 and var length)
+        while (RandomAccess.Read(left, chunk, offset) is > 0 and var length)
         {
-            RandomAccess.Write(left, piece.AsSpan(0, length), offset);
+            RandomAccess.Write(left, chunk.AsSpan(0, length), offset);
             offset += length;
         }
 

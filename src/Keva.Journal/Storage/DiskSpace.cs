@@ -3,7 +3,7 @@ namespace Keva.Journal.Storage;
 internal static class DiskSpace
 {
     /// <summary>The free bytes on the disk of this file; null if the file system does not tell.</summary>
-    public static long? FreeBeside(string file)
+    public static long? FreeBytesFor(string file)
     {
         try
         {

@@ -10,9 +10,9 @@ internal sealed class ReserveFile(string path, long bytes)
     /// Whether so little space is left beside the reserve that the disk counts as full. The journal might still fit its writes into its
     /// files, but the checkpoint could not even store a deletion.
     /// </summary>
-    public bool IsNeeded => bytes > 0 && DiskSpace.FreeBeside(path) < LeastFreeBytes;
+    public bool IsNeeded => bytes > 0 && DiskSpace.FreeBytesFor(path) < MinFreeBytes;
 
-    private long LeastFreeBytes => Math.Min(bytes / 8, 4 << 20);
+    private long MinFreeBytes => Math.Min(bytes / 8, 4 << 20);
 
     /// <summary>Creates the file if it does not exist. Returns false if there is no space for it.</summary>
     public bool TryFill()
@@ -22,7 +22,7 @@ internal sealed class ReserveFile(string path, long bytes)
             return true;
         }
 
-        if (DiskSpace.FreeBeside(path) < bytes + LeastFreeBytes)
+        if (DiskSpace.FreeBytesFor(path) < bytes + MinFreeBytes)
         {
             return false;
         }

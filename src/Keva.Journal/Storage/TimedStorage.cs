@@ -25,10 +25,10 @@ internal sealed class TimedStorage(IJournalStorage inner) : IJournalStorage
         return inner.Commit(writes, deletion);
     }
 
-    public void Tidy(bool isIdle)
+    public void Maintain(bool isIdle)
     {
         using var work = new Work(this);
-        inner.Tidy(isIdle);
+        inner.Maintain(isIdle);
     }
 
     public void Probe()
@@ -37,10 +37,10 @@ internal sealed class TimedStorage(IJournalStorage inner) : IJournalStorage
         inner.Probe();
     }
 
-    public void MakeRoom()
+    public void ReclaimSpace()
     {
         using var work = new Work(this);
-        inner.MakeRoom();
+        inner.ReclaimSpace();
     }
 
     public bool TryShrink(bool isUrgent)

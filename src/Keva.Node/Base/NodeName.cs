@@ -9,7 +9,7 @@ internal static class NodeName
     public const string Rule = "1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit";
 
     /// <summary>What is wrong with the name; null if it is valid.</summary>
-    public static string? ProblemWith(string name)
+    public static string? Validate(string name)
     {
         var isGood = name.Length is > 0 and <= MaxLength
             && char.IsAsciiLetterOrDigit(name[0])

@@ -15,7 +15,7 @@ namespace Keva.Node.Base;
 internal static class RestoredRevision
 {
     /// <summary>The smallest jump if the clock is visibly wrong, and the unit in which revisions may run ahead of the clock.</summary>
-    public const long SmallestStep = 1_000_000_000_000;
+    public const long MinStep = 1_000_000_000_000;
 
     // The machines that take the steps of one repair may disagree by this many microseconds.
     private const long MaxSkew = 60_000_000;
@@ -30,9 +30,9 @@ internal static class RestoredRevision
     {
         var present = MicrosecondsOf(now);
         var then = MicrosecondsOf(knownAt ?? now);
-        if (present < SmallestStep || present < then - MaxSkew)
+        if (present < MinStep || present < then - MaxSkew)
         {
-            return NumberJump.After(revision, SmallestStep, present, present);
+            return CounterBump.After(revision, MinStep, present, present);
         }
 
         return checked(present + LeadFor(revision - Math.Min(then, present)));
@@ -48,9 +48,9 @@ internal static class RestoredRevision
         }
 
         // Just after a jump, a slightly slower clock finds a little more than the rounded lead. That must not cost a whole step.
-        var wholeSteps = ahead / SmallestStep * SmallestStep;
+        var wholeSteps = ahead / MinStep * MinStep;
         var isJustRounded = ahead - Math.Max(wholeSteps, MaxSkew) < MaxSkew;
-        return isJustRounded ? ahead + StepWithinSkew : wholeSteps + SmallestStep;
+        return isJustRounded ? ahead + StepWithinSkew : wholeSteps + MinStep;
     }
 
     private static long MicrosecondsOf(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;

@@ -31,15 +31,15 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
         IActorRef gateway,
         IActorRef membership)
     {
-        var watching = parent.ActorOf(ActorProps.Of(() => new KeyWatchActor(state.HistoryBytes, state.Statistics)), "watching");
-        var store = parent.ActorOf(ActorProps.Of(() => new StoreActor(state, gateway, watching)), "store");
-        var snapshots = parent.ActorOf(ActorProps.Of(() => new SnapshotActor(state.Checkpoints, store, snapshotChunkBytes, state.Logger)
+        var watching = parent.ActorOf(ActorProps.Create(() => new KeyWatchActor(state.HistoryBytes, state.Statistics)), "watching");
+        var store = parent.ActorOf(ActorProps.Create(() => new StoreActor(state, gateway, watching)), "store");
+        var snapshots = parent.ActorOf(ActorProps.Create(() => new SnapshotActor(state.Checkpoints, store, snapshotChunkBytes, state.Logger)
         {
             NeedsLatest = consensus.Group != GroupId.Zero,
             BeforeLoad = state.Memory.Node.StateDropped,
         }), "snapshots");
         var collaborators = new RaftCollaborators(journal, store, snapshots, gateway, membership);
-        var raft = parent.ActorOf(ActorProps.Of(() => new RaftActor(consensus, collaborators)), "raft");
+        var raft = parent.ActorOf(ActorProps.Create(() => new RaftActor(consensus, collaborators)), "raft");
         gateway.Tell(new GatewayOpened(raft, store, watching));
         return new GroupActors(raft, store, snapshots, watching);
     }

@@ -15,7 +15,7 @@ namespace Keva.Node.Group;
 
 /// <summary>
 /// Runs this node's replica of a Raft group, whether group 0 or a space: owns its gateway, loads its data, and starts its actors. The
-/// parent of these actors owns the host, and passes the answers of journal and checkpoint to <see cref="Take"/>.
+/// parent of these actors owns the host, and passes the answers of journal and checkpoint to <see cref="OnLoadResult"/>.
 /// </summary>
 internal sealed class GroupHost : IDisposable
 {
@@ -46,7 +46,7 @@ internal sealed class GroupHost : IDisposable
         session = options.Session;
         memory = setup.Memory.Open(group);
         Gateway = parent.ActorOf(
-            ActorProps.Of(() =>
+            ActorProps.Create(() =>
                 new HttpGatewayActor(options, views, setup.Now, setup.Clock.GetUtcNow, statistics.Gateway, statistics.TracedWrites)),
             "gateway");
     }
@@ -70,12 +70,12 @@ internal sealed class GroupHost : IDisposable
         var self = parent.Self;
         journal = journalActor;
         journal.Tell(new RecoverJournal(group), self);
-        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
+        checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender)));
     }
 
     /// <summary>Returns whether both the log and the checkpoint are loaded now.</summary>
     /// <exception cref="NodeStartException">The checkpoint cannot be used.</exception>
-    public bool Take(object loadResult)
+    public bool OnLoadResult(object loadResult)
     {
         if (loadResult is CheckpointRefused refused)
         {
@@ -87,15 +87,15 @@ internal sealed class GroupHost : IDisposable
         return Log is not null && Checkpoint is not null;
     }
 
-    /// <param name="showSpaces">See <see cref="StoreActorSetup.ShowSpaces"/>.</param>
+    /// <param name="publishSpaces">See <see cref="StoreActorSetup.ShowSpaces"/>.</param>
     /// <exception cref="RecoveryException">The journal and the checkpoint do not match.</exception>
     public GroupActors Start(
         ClusterIdentity identity,
         RaftOptions options,
-        MemberPolicy members,
+        GroupMembership members,
         Random random,
         INodeObserver? observer,
-        Action<SpaceTable> showSpaces)
+        Action<SpaceTable> publishSpaces)
     {
         var (server, configuration) = GroupActors.Recover(Log!, Checkpoint!, members.First, setup.Logger);
         var raft = new RaftActorSetup(
@@ -121,7 +121,7 @@ internal sealed class GroupHost : IDisposable
         {
             Memory = memory,
             Revisions = setup.Revisions,
-            ShowSpaces = showSpaces,
+            ShowSpaces = publishSpaces,
         };
 
         // The list would keep its entries in memory after the log is trimmed.

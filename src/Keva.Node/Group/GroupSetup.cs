@@ -35,7 +35,7 @@ internal sealed record GroupSetup(
 /// <param name="Rules">The rules by which the leader adds and removes members by itself.</param>
 /// <param name="Listener">The actor that is told who is a member.</param>
 /// <param name="First">Returns the first configuration, if neither the journal nor the checkpoint contains one.</param>
-internal sealed record MemberPolicy(MembershipSettings Rules, IActorRef Listener, Func<ClusterConfiguration> First)
+internal sealed record GroupMembership(MembershipSettings Rules, IActorRef Listener, Func<ClusterConfiguration> First)
 {
     /// <summary>If a node is out of contact for this long, the application's actors on that node count as dead.</summary>
     public TimeSpan DownAfter { get; init; }

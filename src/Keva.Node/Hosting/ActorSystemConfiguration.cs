@@ -10,7 +10,7 @@ namespace Keva.Node.Hosting;
 /// </summary>
 internal static class ActorSystemConfiguration
 {
-    public static Config Of(NodeSettings settings) => ConfigurationFactory.ParseString(string.Create(
+    public static Config Create(NodeSettings settings) => ConfigurationFactory.ParseString(string.Create(
         CultureInfo.InvariantCulture,
         $"""
         akka.actor.default-dispatcher.throughput = {settings.Actors.Throughput}

@@ -4,10 +4,10 @@ using Keva.Node.Dispatch;
 namespace Keva.Node.Hosting;
 
 /// <summary>A setting for Akka.NET that has no effect.</summary>
-/// <param name="Place">Where the user set it.</param>
+/// <param name="Origin">Where the user set it.</param>
 /// <param name="Setting">The path of the setting.</param>
 /// <param name="Instead">A sentence that says what to use instead.</param>
-internal sealed record IgnoredAkkaSetting(string Place, string Setting, string Instead);
+internal sealed record IgnoredAkkaSetting(string Origin, string Setting, string Instead);
 
 /// <summary>
 /// Finds settings for Akka.NET that have no effect, because Keva either replaces the feature that they control or overrides their value.
@@ -34,32 +34,32 @@ internal static class IgnoredAkkaSettings
     ];
 
     /// <param name="settings">The settings that users have given.</param>
-    /// <param name="inForce">The configuration of the running actor system.</param>
+    /// <param name="effective">The configuration of the running actor system.</param>
     /// <param name="isInApplication">Whether the actor system belongs to an application.</param>
-    public static IEnumerable<IgnoredAkkaSetting> Find(AkkaSettings settings, Config inForce, bool isInApplication)
+    public static IEnumerable<IgnoredAkkaSetting> Find(AkkaSettings settings, Config effective, bool isInApplication)
     {
         var given = ConfigurationFactory.ParseString(settings.Hocon);
         foreach (var (path, origin) in settings.Given)
         {
-            if (isInApplication && !IsInForce(path, given, inForce))
+            if (isInApplication && !IsEffective(path, given, effective))
             {
                 yield return new IgnoredAkkaSetting(
                     origin.ToString(), path, "In an application, set it where the application configures Akka.NET (AddHocon).");
             }
-            else if (!isInApplication && (IsReplaced(path) || !IsInForce(path, given, inForce)))
+            else if (!isInApplication && (IsReplaced(path) || !IsEffective(path, given, effective)))
             {
-                yield return new IgnoredAkkaSetting(origin.ToString(), path, InsteadOf(path) ?? "Keva needs its own value there.");
+                yield return new IgnoredAkkaSetting(origin.ToString(), path, ReplacementFor(path) ?? "Keva needs its own value there.");
             }
         }
     }
 
     /// <summary>Whether Keva replaces the feature that the setting controls.</summary>
-    public static bool IsReplaced(string path) => InsteadOf(path) is not null;
+    public static bool IsReplaced(string path) => ReplacementFor(path) is not null;
 
     /// <summary>Says what replaces the setting; null if nothing does.</summary>
-    public static string? InsteadOf(string path) =>
+    public static string? ReplacementFor(string path) =>
         Replaced.FirstOrDefault(entry => path == entry.Path || path.StartsWith(entry.Path + ".", StringComparison.Ordinal)).Instead;
 
-    private static bool IsInForce(string path, Config given, Config inForce) =>
-        string.Equals(given.GetValue(path)?.ToString(), inForce.GetValue(path)?.ToString(), StringComparison.Ordinal);
+    private static bool IsEffective(string path, Config given, Config effective) =>
+        string.Equals(given.GetValue(path)?.ToString(), effective.GetValue(path)?.ToString(), StringComparison.Ordinal);
 }

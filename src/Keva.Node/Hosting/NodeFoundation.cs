@@ -32,10 +32,10 @@ internal sealed class NodeFoundation(
     /// </exception>
     public static NodeFoundation Open(NodeSettings settings)
     {
-        var journal = NodeJournal.Of(settings);
+        var journal = NodeJournal.Create(settings);
         var certificates = settings.Security.Mode == TlsMode.Off ? null : new CertificateStore(settings.Security);
         var directory = WorkingDirectory.Open(
-            settings.WorkingDirectory, settings.Identity, new NodeId(RandomIdentity.Draw()), journal: settings.Journal.Plugin);
+            settings.WorkingDirectory, settings.Identity, new NodeId(RandomId.Next()), journal: settings.Journal.Plugin);
         var network = new RemotePeerNetwork(
             settings.Identity,
             directory.Identity.Node,

@@ -18,7 +18,7 @@ internal abstract class NodeJournal : IDisposable
 {
     /// <summary>Selects the journal, and opens nothing yet.</summary>
     /// <exception cref="KevaConfigurationException">The application lacks a package that the journal needs, or cannot load it.</exception>
-    public static NodeJournal Of(NodeSettings settings)
+    public static NodeJournal Create(NodeSettings settings)
     {
         if (settings.Journal.Plugin != JournalKind.Sql)
         {
@@ -58,8 +58,8 @@ internal abstract class NodeJournal : IDisposable
             };
             var props = KevaJournalActor.PropsOver(events =>
             {
-                journal = SqliteJournal.Open(directory.JournalPath, telemetry.Watching(events), options);
-                return telemetry.Watching(journal);
+                journal = SqliteJournal.Open(directory.JournalPath, telemetry.Instrument(events), options);
+                return telemetry.Instrument(journal);
             });
             return new JournalPlugin(directory.JournalPath, props) { BusyFor = () => journal?.Statistics.BusyFor ?? TimeSpan.Zero };
         }
@@ -83,6 +83,6 @@ internal abstract class NodeJournal : IDisposable
         public override Config ConfigurationFor(WorkingDirectory directory) => SqlJournal.ConfigurationOf(database, directory);
 
         public override JournalPlugin Open(WorkingDirectory directory, NodeTelemetry telemetry) =>
-            SqlJournal.Open(database, settings.RetryInterval, directory, telemetry.WatchingJournal());
+            SqlJournal.Open(database, settings.RetryInterval, directory, telemetry.InstrumentJournal());
     }
 }

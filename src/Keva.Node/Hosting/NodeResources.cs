@@ -34,7 +34,7 @@ internal sealed class NodeResources : IAsyncDisposable
     private readonly RemotePeerNetwork network;
     private readonly NodeFoundation foundation;
     private readonly ICheckpointStore checkpoints;
-    private readonly ConcurrentDictionary<GroupId, ICheckpointStore> ofSpaces = new();
+    private readonly ConcurrentDictionary<GroupId, ICheckpointStore> spaceCheckpoints = new();
 
     private NodeResources(NodeFoundation foundation, ICheckpointStore stored, IGossipKeys gossipKeys, ILogger logger)
     {
@@ -46,12 +46,12 @@ internal sealed class NodeResources : IAsyncDisposable
         Inbound = new InboundPeers(logger, TimeProvider.System);
         Views = new ClusterViewHolder(InitialView());
         Telemetry = new NodeTelemetry(
-            TelemetrySetupFrom.Settings(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
-        checkpoints = Telemetry.Watching(stored);
+            TelemetrySetupFactory.Create(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
+        checkpoints = Telemetry.Instrument(stored);
         Ports = new NodePorts(
             foundation.Journal.Open(directory, Telemetry),
             checkpoints,
-            Telemetry.Watching(network),
+            Telemetry.Instrument(network),
             gossipNetwork,
             gossipKeys,
             new IdentityFile(directory),
@@ -124,7 +124,7 @@ internal sealed class NodeResources : IAsyncDisposable
         await Telemetry.DisposeAsync();
         foundation.Journal.Dispose();
         checkpoints.Dispose();
-        foreach (var space in ofSpaces.Values)
+        foreach (var space in spaceCheckpoints.Values)
         {
             space.Dispose();
         }
@@ -134,20 +134,20 @@ internal sealed class NodeResources : IAsyncDisposable
 
     private async Task ListenAsync(ILogger logger)
     {
-        network.Listen(settings.PeerEndpoint.Host, settings.PeerEndpoint.Port, Telemetry.Watching(Inbound));
+        network.Listen(settings.PeerEndpoint.Host, settings.PeerEndpoint.Port, Telemetry.Instrument(Inbound));
         gossipNetwork.Bind(network.LocalEndPoints);
         if (foundation.Certificates is { } certificates)
         {
             certificates.RequiredName = () => Views.Current.IsAlone ? null : settings.Identity;
             Views.HasUnusableCertificate = () => !certificates.IsUsable;
-            certificates.Watch(TimeProvider.System, logger);
+            certificates.StartPolling(TimeProvider.System, logger);
         }
 
         var open = await Task.Run(() =>
-            SecurityWatch.FindOpen(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
-        Telemetry.Watch(new SecurityWatch(foundation.Certificates, open));
+            SecurityMonitor.FindExposedAddress(network.LocalEndPoints, settings.HttpEndpoint, settings.Http.ListenEverywhere));
+        Telemetry.Observe(new SecurityMonitor(foundation.Certificates, open));
         var others = settings.InitialMembers.Select(member => member.PeerEndpoint).Concat(settings.JoinAddresses);
-        if (await LoopbackTrap.FindProblemAsync(network.LocalEndPoints, settings.PeerEndpoint, others) is { } problem)
+        if (await LoopbackCheck.ValidateAsync(network.LocalEndPoints, settings.PeerEndpoint, others) is { } problem)
         {
             Views.Isolate(problem);
         }
@@ -155,8 +155,8 @@ internal sealed class NodeResources : IAsyncDisposable
 
     private ICheckpointStore OpenSpaceCheckpoints(GroupId space)
     {
-        var opened = Telemetry.WatchingSpace(SqliteCheckpointStore.OpenWithLoad(directory.CheckpointPathOf(space)));
-        ofSpaces[space] = opened;
+        var opened = Telemetry.InstrumentSpace(SqliteCheckpointStore.OpenWithLoad(directory.CheckpointPathOf(space)));
+        spaceCheckpoints[space] = opened;
         return opened;
     }
 
@@ -164,7 +164,7 @@ internal sealed class NodeResources : IAsyncDisposable
     {
         // Closing a checkpoint store blocks until the store's thread has ended. The caller is an actor and must not block, so close the
         // store on the thread pool.
-        if (ofSpaces.TryRemove(space, out var store))
+        if (spaceCheckpoints.TryRemove(space, out var store))
         {
             _ = Task.Run(() =>
             {

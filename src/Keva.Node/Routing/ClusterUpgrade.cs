@@ -54,14 +54,14 @@ internal sealed class ClusterUpgrade(IKeyValueStore cluster, TimeProvider clock)
     }
 
     private static bool IsConnecting(MemberView member) =>
-        member is { Abilities: null, Status: MemberStatus.Up, Standing: MemberStanding.Serves or MemberStanding.Unknown };
+        member is { Capabilities: null, Status: MemberStatus.Up, Standing: MemberStanding.Serves or MemberStanding.Unknown };
 
     private KevaFailure? FailureOf(int version) => cluster.View.CommandVersion >= version
         ? null
         : HeldBack(version)
             ?? new KevaFailure(KevaError.NoLeader, "The leader has not raised the command version in time; nothing was done.");
 
-    private KevaFailure? HeldBack(int version) => cluster.View.HeldBackBy(version) is { Count: > 0 } members
+    private KevaFailure? HeldBack(int version) => cluster.View.UpgradeBlockers(version) is { Count: > 0 } members
         ? new KevaFailure(
             KevaError.UpgradeNeeded,
             $"This needs a higher command version, and all members must run to raise it. Start {string.Join(", ", members)} with the "

@@ -6,7 +6,7 @@ namespace Keva.Node.Routing;
 /// <summary>A revision that several Raft groups have reached.</summary>
 /// <param name="Groups">The names of the groups that have reached the revision.</param>
 /// <param name="Failures">The names of the other groups, each with the reason.</param>
-internal sealed record Moment(long Revision, IReadOnlySet<string> Groups, IReadOnlyDictionary<string, KevaFailure> Failures);
+internal sealed record ReadPoint(long Revision, IReadOnlySet<string> Groups, IReadOnlyDictionary<string, KevaFailure> Failures);
 
 /// <summary>Brings Raft groups to one revision, so that a read can see all of them at that revision.</summary>
 internal sealed class CommonRevision(GroupStores stores, SpaceDirectory directory)
@@ -17,7 +17,7 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
     /// </summary>
     /// <param name="wanted">The revision that a client has asked for; 0 for now. If the cluster has not reached it, no group moves.</param>
     /// <param name="floor">The lowest revision that may stand for now.</param>
-    public async Task<Moment> ReachAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted = 0, long floor = 0)
+    public async Task<ReadPoint> ReachAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted = 0, long floor = 0)
     {
         var reads = await ReadAsync(groups, consistency);
         var revision = wanted > 0 ? wanted : Math.Max(floor, reads.Max(read => read.StoreRevision));
@@ -26,7 +26,7 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
                 ? await stores.AdvanceAsync(group, revision)
                 : null)));
         var results = groups.Select(group => group?.Name ?? "").Zip(failures).ToArray();
-        return new Moment(
+        return new ReadPoint(
             revision,
             results.Where(one => one.Second is null).Select(one => one.First).ToHashSet(StringComparer.Ordinal),
             results.Where(one => one.Second is not null).ToDictionary(one => one.First, one => one.Second!, StringComparer.Ordinal));
@@ -36,7 +36,7 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
     /// Like <see cref="ReachAsync"/>, for a list from whose revision a watch may begin. A watch of spread keys also follows group 0, which
     /// may have forgotten the revision of quiet parts long ago. This node's own replica of group 0 gives a recent revision.
     /// </summary>
-    public async Task<Moment> ReachForListAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted)
+    public async Task<ReadPoint> ReachForListAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted)
     {
         if (wanted > 0 || groups.Contains(null))
         {
@@ -44,17 +44,17 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
         }
 
         var main = await ReadAsync([null], ReadConsistency.Stale);
-        var moment = await ReachAsync(groups, consistency, floor: main[0].StoreRevision);
+        var point = await ReachAsync(groups, consistency, floor: main[0].StoreRevision);
 
         // On full disks, a list at an old revision is better than none.
-        return moment.Failures.Values.Any(failure => failure.Error == KevaError.DiskFull) ? await ReachAsync(groups, consistency) : moment;
+        return point.Failures.Values.Any(failure => failure.Error == KevaError.DiskFull) ? await ReachAsync(groups, consistency) : point;
     }
 
     /// <summary>
     /// A watch from a revision that the cluster has not reached would stay silent until then. Such a revision comes from another cluster.
     /// Usually this node has met the revision, and no leader need be asked.
     /// </summary>
-    public async Task<KevaFailure?> WhyNotReachedAsync(IEnumerable<Space?> groups, long revision)
+    public async Task<KevaFailure?> ValidateReachedAsync(IEnumerable<Space?> groups, long revision)
     {
         var clock = directory.Revisions;
         if (clock.IsInUse ? revision <= clock.Now : revision <= (await stores.ReadRevisionAsync(null, ReadConsistency.Stale)).StoreRevision)
@@ -72,7 +72,7 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
     private async Task<ReadOutcome[]> ReadAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency)
     {
         var reads = await Task.WhenAll(groups.Select(group => stores.ReadRevisionAsync(group, consistency)));
-        directory.Revisions.Meet(reads.Max(read => read.StoreRevision));
+        directory.Revisions.AdvanceTo(reads.Max(read => read.StoreRevision));
         return reads;
     }
 }

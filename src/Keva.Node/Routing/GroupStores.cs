@@ -24,7 +24,7 @@ internal sealed class GroupStores(
     public Func<KeyValueService>? Merges { get; init; }
 
     /// <summary>Returns the store of the space or part, or of group 0 for null. Returns null if the wait for a route times out.</summary>
-    public async ValueTask<IKeyValueStore?> OfAsync(Space? space)
+    public async ValueTask<IKeyValueStore?> GetAsync(Space? space)
     {
         if (space is null)
         {
@@ -36,19 +36,19 @@ internal sealed class GroupStores(
     }
 
     public async Task<ListOutcome> ListAsync(Space? space, KeyRange range, ReadConsistency consistency) =>
-        await OfAsync(space) is { } store
+        await GetAsync(space) is { } store
             ? await store.ListAsync(range, consistency)
             : new ListOutcome { Error = StillLoading, Served = consistency };
 
     /// <summary>Reads only the group's revision.</summary>
-    public async Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency) => await OfAsync(space) is { } store
+    public async Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency) => await GetAsync(space) is { } store
         ? await store.GetAsync(SystemKeys.Spaces, consistency)
         : new ReadOutcome(StillLoading, false, default, 0, 0, consistency, null);
 
     /// <summary>Returns null once the group has at least this revision.</summary>
     public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)
     {
-        var failure = await OfAsync(space) is KeyValueService store
+        var failure = await GetAsync(space) is KeyValueService store
             ? (await store.WriteAsync(new ClientWrite(new AdvanceCommand(revision), WriteRouting.Forward))).Error
             : StillLoading;
 
@@ -57,5 +57,5 @@ internal sealed class GroupStores(
     }
 
     public async Task<WriteOutcome> TransactAsync(Space? space, Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
-        await OfAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : new(StillLoading, 0, false, default);
+        await GetAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : new(StillLoading, 0, false, default);
 }

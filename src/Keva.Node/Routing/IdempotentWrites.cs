@@ -13,7 +13,7 @@ internal sealed class IdempotentWrites(TimeProvider clock)
 {
     private const int Slots = 16_384;
 
-    private static readonly TimeSpan Kept = TimeSpan.FromMilliseconds(KeptAnswers.TimeToLive);
+    private static readonly TimeSpan Retention = TimeSpan.FromMilliseconds(KeptAnswers.TimeToLive);
 
     private readonly ConcurrentDictionary<uint, (long First, long Last)> groups = new();
 
@@ -27,7 +27,7 @@ internal sealed class IdempotentWrites(TimeProvider clock)
         {
             foreach (var (group, (_, last)) in groups)
             {
-                if (clock.GetElapsedTime(last) < Kept)
+                if (clock.GetElapsedTime(last) < Retention)
                 {
                     yield return group;
                 }
@@ -59,11 +59,11 @@ internal sealed class IdempotentWrites(TimeProvider clock)
     /// Notes that this node sends a write with an idempotency key to the space. Returns whether the cluster's main Raft group (group 0) may
     /// have applied the same write before the space existed.
     /// </summary>
-    public bool Note(Space space)
+    public bool RecordWrite(Space space)
     {
         var now = clock.GetTimestamp();
         var (first, _) = groups.AddOrUpdate(space.Group, static (_, now) => (now, now), static (_, known, now) => (known.First, now), now);
-        return clock.GetElapsedTime(first, now) < Kept;
+        return clock.GetElapsedTime(first, now) < Retention;
     }
 
     private static uint HashOf(ReadOnlySpan<byte> key)

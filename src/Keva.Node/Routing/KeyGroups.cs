@@ -12,7 +12,7 @@ namespace Keva.Node.Routing;
 /// </summary>
 internal readonly struct KeyGroups(SpaceTable table)
 {
-    private const int MaxShown = 100;
+    private const int MaxExcerptLength = 100;
 
     /// <summary>The space or part that has the key; null if group 0 has it.</summary>
     public Space? Find(ReadOnlyMemory<byte> key) => table.OwnerOf(key.Span);
@@ -20,7 +20,7 @@ internal readonly struct KeyGroups(SpaceTable table)
     public SpaceTable Table => table;
 
     /// <summary>The spaces and parts that may contain keys with this prefix.</summary>
-    public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) => table.Layout.Homes.In(KeyInterval.OfPrefix(prefix))
+    public IEnumerable<Space> Overlapping(ReadOnlyMemory<byte> prefix) => table.Layout.Homes.In(KeyInterval.ForPrefix(prefix))
         .SelectMany(range => range.Home.Groups).Distinct(StringComparer.Ordinal).Select(table.Named).OfType<Space>();
 
     /// <summary>Whether both tables put the keys with the prefix into the same groups.</summary>
@@ -40,13 +40,14 @@ internal readonly struct KeyGroups(SpaceTable table)
     }
 
     /// <summary>
-    /// The space whose Raft group must run the transaction; null for group 0. Call this only if <see cref="WhyNot"/> returns null.
+    /// The space whose Raft group must run the transaction; null for group 0. Call this only if <see cref="Validate"/> returns null.
     /// </summary>
     public Space? SpaceOf(Transaction transaction) => Find(transaction.FirstKey);
 
     /// <summary>Why no single group can run the transaction; null if one group can.</summary>
-    public KevaFailure? WhyNot(Transaction transaction) => StemRules.WhyNot(table.Layout, transaction);
+    public KevaFailure? Validate(Transaction transaction) => StemRules.Validate(table.Layout, transaction);
 
     /// <summary>Returns the beginning of a key as text, so that an error message can quote it.</summary>
-    public static string Show(ReadOnlyMemory<byte> key) => WholeCharacters.First(Encoding.UTF8.GetString(key.Span), MaxShown).ToString();
+    public static string Excerpt(ReadOnlyMemory<byte> key) =>
+        TextTruncation.Truncate(Encoding.UTF8.GetString(key.Span), MaxExcerptLength).ToString();
 }

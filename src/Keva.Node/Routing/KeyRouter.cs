@@ -21,7 +21,7 @@ internal sealed class KeyRouter(
     private const int MaxSearches = 32;
 
     // A group hears of a new layout without any change in this node's table.
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly IKeyValueStore cluster = stores.Main;
     private readonly IdempotentWrites idempotent = new(clock);
@@ -35,7 +35,7 @@ internal sealed class KeyRouter(
 
     private KeyGroups Groups => new(directory.Table);
 
-    private WatchRouter Watches => new(directory, stores.OfAsync, GroupStores.StillLoading);
+    private WatchRouter Watches => new(directory, stores.GetAsync, GroupStores.StillLoading);
 
     private OrderedWatches Ordered => new(stores, directory);
 
@@ -52,7 +52,7 @@ internal sealed class KeyRouter(
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
     {
-        directory.Use.Note(transaction);
+        directory.Usage.Record(transaction);
         return directory.Table.IsEmpty ? cluster.TransactAsync(transaction, routing) : TransactInGroupAsync(transaction, routing);
     }
 
@@ -75,8 +75,8 @@ internal sealed class KeyRouter(
             () => Watches.WatchGroupsAsync(prefix, since, cancellation),
             watch => watch.Error);
 
-    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RepeatAsync(
-        async () => await stores.OfAsync(Groups.Find(key)) is { } store
+    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RetryAsync(
+        async () => await stores.GetAsync(Groups.Find(key)) is { } store
             ? await store.WatchKeyAsync(key, since, cancellation)
             : KeyWatch.Refused(GroupStores.StillLoading),
         watch => watch.Error);
@@ -87,7 +87,7 @@ internal sealed class KeyRouter(
     {
         if (!directory.Revisions.IsEnabled)
         {
-            var watch = await RepeatAsync(byGroup, errorOf);
+            var watch = await RetryAsync(byGroup, errorOf);
             if (errorOf(watch)?.Error is not (KevaError.BadRequest or KevaError.Compacted) || directory.Table.IsEmpty)
             {
                 return watch;
@@ -101,7 +101,7 @@ internal sealed class KeyRouter(
             }
         }
 
-        return await RepeatAsync(inOneOrder, errorOf);
+        return await RetryAsync(inOneOrder, errorOf);
     }
 
     private Task<WriteOutcome> TransactInGroupAsync(Transaction transaction, WriteRouting routing)
@@ -117,20 +117,20 @@ internal sealed class KeyRouter(
             return DeleteEachAsync(new PrefixDeletion(stores, step.Key));
         }
 
-        return RepeatWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing), transaction.OnlyReads);
+        return RetryWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing), transaction.OnlyReads);
     }
 
     private async Task<WriteOutcome> DeleteEachAsync(PrefixDeletion deletion) =>
-        deletion.Conclude(await RepeatAsync(() => deletion.AttemptAsync(directory.Table), outcome => outcome.Error));
+        deletion.FinalOutcome(await RetryAsync(() => deletion.AttemptAsync(directory.Table), outcome => outcome.Error));
 
     private async Task<WriteOutcome> AttemptAsync(Transaction transaction, WriteRouting routing)
     {
         var groups = Groups;
-        if (groups.WhyNot(transaction) is { } refusal)
+        if (groups.Validate(transaction) is { } refusal)
         {
             if (transaction.IsConditionalRead)
             {
-                var each = new GroupReads(stores, groups, reads => TransactAsync(reads with { IsBatch = transaction.IsBatch }));
+                var each = new MultiGroupRead(stores, groups, reads => TransactAsync(reads with { IsBatch = transaction.IsBatch }));
                 var isAtOneRevision = directory.Revisions.IsEnabled && !transaction.IsBatch;
                 return await ConditionalRead.RunAsync(transaction, reads => each.ReadAsync(reads, isAtOneRevision));
             }
@@ -145,7 +145,7 @@ internal sealed class KeyRouter(
             idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
         }
 
-        var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && idempotent.Note(space);
+        var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && idempotent.RecordWrite(space);
         return (mayBeDone ? await FindDoneInGroupZeroAsync(transaction, routing) : null)
             ?? await stores.TransactAsync(space, transaction, routing);
     }
@@ -156,7 +156,7 @@ internal sealed class KeyRouter(
     /// </summary>
     private async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, KevaFailure refusal)
     {
-        if (!GroupsWithoutLayout.CanKeepRefusals(groups.Table) || transaction.IdempotencyKey.IsEmpty || refusal.IsElsewhere)
+        if (!GroupsWithoutLayout.CanKeepRefusals(groups.Table) || transaction.IdempotencyKey.IsEmpty || refusal.IsWrongGroup)
         {
             return Refused(refusal);
         }
@@ -186,7 +186,7 @@ internal sealed class KeyRouter(
         // Repeat the write in group 0, which returns the stored answer. If that answer has just expired, group 0 refuses the write, because
         // the keys now belong to the space.
         var before = await cluster.TransactAsync(transaction, routing);
-        return before.Error is { IsElsewhere: true } ? null : before;
+        return before.Error is { IsWrongGroup: true } ? null : before;
     }
 
     /// <summary>
@@ -214,23 +214,23 @@ internal sealed class KeyRouter(
 
     private async Task<WriteOutcome> ForgetInAsync(Space? space, IEnumerable<TransactionStep> certain, TransactionStep[] possible)
     {
-        if (await stores.OfAsync(space) is not { } store)
+        if (await stores.GetAsync(space) is not { } store)
         {
             return Refused(GroupStores.StillLoading);
         }
 
         var search = new Transaction([], [.. possible.Select(step => TransactionStep.Get(step.Key))], []);
         var found = possible.Length == 0 ? null : (await store.TransactAsync(search)).Transaction;
-        var deletion = new Transaction([], [.. certain, .. possible.Where((_, place) => found?.Steps[place].IsNone == false)], []);
+        var deletion = new Transaction([], [.. certain, .. possible.Where((_, index) => found?.Steps[index].IsNone == false)], []);
         return deletion.Then.IsEmpty ? default : await store.TransactAsync(deletion);
     }
 
-    private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RepeatWriteAsync(
-        key, async () => await stores.OfAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading));
+    private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RetryWriteAsync(
+        key, async () => await stores.GetAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading));
 
-    private async Task<WriteOutcome> RepeatWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt, bool onlyReads = false)
+    private async Task<WriteOutcome> RetryWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt, bool onlyReads = false)
     {
-        var written = await RepeatAsync(attempt, outcome => outcome.Error);
+        var written = await RetryAsync(attempt, outcome => outcome.Error);
         if (written.Error is not { IsCounted: false } failure)
         {
             return written;
@@ -242,13 +242,13 @@ internal sealed class KeyRouter(
             count(failure.Error);
         }
 
-        return written with { Error = UnservedKeys.Explain(failure, directory.Table, key.Span) };
+        return written with { Error = GroupRefusals.Explain(failure, directory.Table, key.Span) };
     }
 
     private async Task<ReadOutcome> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency)
     {
-        var read = await RepeatAsync(
-            async () => await stores.OfAsync(Groups.Find(key)) is { } store
+        var read = await RetryAsync(
+            async () => await stores.GetAsync(Groups.Find(key)) is { } store
                 ? await store.GetAsync(key, consistency)
                 : new ReadOutcome(GroupStores.StillLoading, false, default, 0, 0, consistency, null),
             outcome => outcome.Error);
@@ -262,16 +262,16 @@ internal sealed class KeyRouter(
             Statistics.ReadFailed(failure.Error);
         }
 
-        return read with { Error = UnservedKeys.Explain(failure, directory.Table, key.Span) };
+        return read with { Error = GroupRefusals.Explain(failure, directory.Table, key.Span) };
     }
 
-    private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) => failure.IsElsewhere || Groups.Find(key) is not null;
+    private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) => failure.IsWrongGroup || Groups.Find(key) is not null;
 
     /// <summary>
     /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing
     /// in that case. The table of spaces soon shows which group has the keys now.
     /// </summary>
-    private async Task<T> RepeatAsync<T>(Func<Task<T>> attempt, Func<T, KevaFailure?> errorOf)
+    private async Task<T> RetryAsync<T>(Func<Task<T>> attempt, Func<T, KevaFailure?> errorOf)
     {
         long? refusedAt = null;
         while (true)
@@ -283,18 +283,18 @@ internal sealed class KeyRouter(
                 return outcome;
             }
 
-            await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), BetweenAttempts, clock);
+            await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), RetryInterval, clock);
         }
     }
 
     // If a space ends or moves while a request is on its way, the request meets a replica that is stopping, or finds no route.
-    private bool IsOutdated(KevaFailure? failure, SpaceTable routedBy) => failure is { IsElsewhere: true }
+    private bool IsOutdated(KevaFailure? failure, SpaceTable routedBy) => failure is { IsWrongGroup: true }
         || ((failure?.Error == KevaError.Stopping || failure == GroupStores.StillLoading) && !ReferenceEquals(routedBy, directory.Table));
 
     private async Task<ListOutcome> ListAndCountAsync(KeyRange range, ReadConsistency consistency)
     {
-        var listed = await RepeatAsync(() => ListOnceAsync(range, consistency), page => page.Error);
-        if (listed.Error is { } failure && (failure.IsElsewhere || Groups.Overlapping(range.Prefix).Any()))
+        var listed = await RetryAsync(() => ListOnceAsync(range, consistency), page => page.Error);
+        if (listed.Error is { } failure && (failure.IsWrongGroup || Groups.Overlapping(range.Prefix).Any()))
         {
             Statistics.ReadFailed(failure.Error);
         }
@@ -305,7 +305,7 @@ internal sealed class KeyRouter(
     private async Task<ListOutcome> ListOnceAsync(KeyRange range, ReadConsistency consistency)
     {
         var table = directory.Table;
-        var lists = new GroupLists(stores, table, consistency);
+        var lists = new MultiGroupList(stores, table, consistency);
         var listed = await (directory.Revisions.IsInUse
             ? lists.ListAtOneRevisionAsync(range, new CommonRevision(stores, directory))
             : lists.ListAsync(range));

@@ -12,7 +12,7 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
     public async Task<MergedWatch> WatchAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation)
     {
         var ahead = since?.ByGroup;
-        if (since is not null && await WhyNotResumeAsync(prefix, since) is { } refusal)
+        if (since is not null && await ValidateResumeAsync(prefix, since) is { } refusal)
         {
             return MergedWatch.Refused(refusal);
         }
@@ -30,13 +30,13 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
     {
         var groups = new KeyGroups(directory.Table);
         if (!groups.IsInOneGroup(prefix, out var space) || (space is not null && directory.Find(space)?.Replica is null)
-            || await stores.OfAsync(space) is not { } store)
+            || await stores.GetAsync(space) is not { } store)
         {
             return null;
         }
 
         var watch = await store.WatchAsync(prefix, since, cancellation);
-        if (watch.Error is not ({ IsElsewhere: true } or { Error: KevaError.Compacted })
+        if (watch.Error is not ({ IsWrongGroup: true } or { Error: KevaError.Compacted })
             && groups.AgreesWith(new KeyGroups(directory.Table), prefix))
         {
             return watch;
@@ -46,10 +46,10 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
         return null;
     }
 
-    private async Task<KevaFailure?> WhyNotResumeAsync(ReadOnlyMemory<byte> prefix, WatchCursor since)
+    private async Task<KevaFailure?> ValidateResumeAsync(ReadOnlyMemory<byte> prefix, WatchCursor since)
     {
         var highest = since.Spaces.Values.Append(since.Revision).Max();
-        if (await new CommonRevision(stores, directory).WhyNotReachedAsync(GroupsOf(prefix), highest) is { } future)
+        if (await new CommonRevision(stores, directory).ValidateReachedAsync(GroupsOf(prefix), highest) is { } future)
         {
             return future;
         }

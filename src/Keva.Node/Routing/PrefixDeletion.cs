@@ -13,12 +13,12 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
     public async Task<WriteOutcome> AttemptAsync(SpaceTable table)
     {
         KevaFailure? failure = null;
-        foreach (var range in table.Layout.Homes.In(KeyInterval.OfPrefix(prefix)))
+        foreach (var range in table.Layout.Homes.In(KeyInterval.ForPrefix(prefix)))
         {
             var deletion = new LayoutChange.Delete(range).ToTransaction();
             foreach (var outcome in await Task.WhenAll(range.Home.Groups.Select(name => stores.TransactAsync(table.Named(name), deletion))))
             {
-                failure = failure is null or { IsElsewhere: true } ? outcome.Error ?? failure : failure;
+                failure = failure is null or { IsWrongGroup: true } ? outcome.Error ?? failure : failure;
                 deleted = deleted + (outcome.Transaction?.Deleted ?? 0);
                 revision = Math.Max(revision, outcome.Revision);
             }
@@ -28,7 +28,7 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
     }
 
     /// <summary>An error must not say "nothing was done" if some groups have deleted their keys.</summary>
-    public WriteOutcome Conclude(WriteOutcome last) => last.Error is { } error && deleted > 0
+    public WriteOutcome FinalOutcome(WriteOutcome last) => last.Error is { } error && deleted > 0
         ? last with
         {
             Error = new KevaFailure(

@@ -60,18 +60,18 @@ internal sealed class SpaceDirectory
 
     public OneGroupWatches Watches { get; } = new();
 
-    public KeyUse Use { get; } = new();
+    public KeyUsage Usage { get; } = new();
 
     /// <summary>The route to the space; null if the space is so new that this node has not set up a route yet.</summary>
     public SpaceRoute? Find(Space space) => routes.GetValueOrDefault(space.Group);
 
     /// <summary>The spaces whose replica on this node serves clients.</summary>
-    public IReadOnlyList<SpaceSigns> Replicas =>
+    public IReadOnlyList<SpaceMeasurements> Replicas =>
     [
         .. table.All
             .Select(space => (space.Prefix, Route: Find(space)))
             .Where(space => space.Route?.Replica is not null)
-            .Select(space => new SpaceSigns(
+            .Select(space => new SpaceMeasurements(
                 Encoding.UTF8.GetString(space.Prefix.Span),
                 space.Route!.Views.Current,
                 space.Route.Views.Statistics,

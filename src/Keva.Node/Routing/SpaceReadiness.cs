@@ -59,7 +59,7 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     private static bool AwaitsReport(ClusterView group) =>
         group.IsReady && group.Leader != group.Self
         && group.FindMember(group.Self) is { Standing: not (MemberStanding.DiskFull or MemberStanding.DiskStalls) } self
-        && (group.Health.Judge.IsNone || self.Standing != MemberStanding.Serves
+        && (group.Health.EvaluatedBy.IsNone || self.Standing != MemberStanding.Serves
             || group.Health.BrokenLinks.Any(link => link.One == self.Id || link.Other == self.Id));
 
     private static bool ReplacesMemberOf(ClusterConfiguration replicas, ClusterView view) =>
@@ -93,7 +93,8 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         var isShort = known.Voters.Count(view.IsMember)
             < Math.Min(space.Replicas, view.Members.Count(one => view.IsMember(one.Id)));
         return (isShort || ReplacesMemberOf(known, view))
-            && (mayStillWait || (!space.IsSettled && view.JudgeSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
+            && (mayStillWait
+                || (!space.IsSettled && view.EvaluateSpaces().Any(one => one.Group == space.Group && one.HasMajority == true)));
     }
 
     /// <param name="mayStillWait">Whether a space without a leader still counts as not caught up.</param>

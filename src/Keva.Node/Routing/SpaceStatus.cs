@@ -25,7 +25,7 @@ internal sealed record DescribeReplica
 /// <param name="Health">The health of the members.</param>
 internal sealed record SpaceStatus(KevaFailure? Error, string? Leader, long Keys, long Bytes, ClusterHealth Health)
 {
-    public static SpaceStatus Unknown(KevaFailure error) => new(error, null, 0, 0, ClusterHealth.Nothing);
+    public static SpaceStatus Unknown(KevaFailure error) => new(error, null, 0, 0, ClusterHealth.Empty);
 
     /// <summary>
     /// Only in the answer to <see cref="DescribeReplica"/>: the last entry of the replica's log; null if there is no replica.

@@ -13,7 +13,7 @@ namespace Keva.Node.Routing;
 internal static class StemRules
 {
     /// <summary>Why no single group may run the transaction; null if the group of its first key may.</summary>
-    public static KevaFailure? WhyNot(Layout layout, Transaction transaction)
+    public static KevaFailure? Validate(Layout layout, Transaction transaction)
     {
         var steps = transaction.Then.Concat(transaction.Else);
         if (steps.FirstOrDefault(step => step.Session != UInt128.Zero && !StaysInMain(layout, step.Key.Span))
@@ -22,11 +22,11 @@ internal static class StemRules
             return Refusal(
                 layout,
                 bound.Key,
-                $"'{KeyGroups.Show(bound.Key)}' is outside of the main Raft group, where no key can end with a session. "
+                $"'{KeyGroups.Excerpt(bound.Key)}' is outside of the main Raft group, where no key can end with a session. "
                 + "Give the key a time to live instead");
         }
 
-        if (Stray(layout, transaction) is not { } stray)
+        if (FindStrayKey(layout, transaction) is not { } stray)
         {
             return null;
         }
@@ -34,12 +34,12 @@ internal static class StemRules
         var first = transaction.FirstKey;
         var isFirstSpread = HasSpread(layout, first, isPrefix: false);
         var isSpread = isFirstSpread || HasSpread(layout, stray.Key, stray.IsPrefix);
-        if (!isSpread && Stray(Wanted(layout), transaction) is null)
+        if (!isSpread && FindStrayKey(Wanted(layout), transaction) is null)
         {
             return TransactionRefusals.Elsewhere;
         }
 
-        var shown = KeyGroups.Show(stray.Key);
+        var excerpt = KeyGroups.Excerpt(stray.Key);
         if (!stray.IsPrefix)
         {
             // Advise to move the keys that are outside of group 0.
@@ -52,27 +52,28 @@ internal static class StemRules
             ? Refusal(
                 layout,
                 isFirstSpread ? first : stray.Key,
-                $"The keys under '{shown}' are not together, so only --no-atomic (in HTTP: atomic=false) can delete them")
-            : new KevaFailure(KevaError.BadRequest, $"The keys under '{shown}' are in several Raft groups: delete them space by space.");
+                $"The keys under '{excerpt}' are not together, so only --no-atomic (in HTTP: atomic=false) can delete them")
+            : new KevaFailure(KevaError.BadRequest, $"The keys under '{excerpt}' are in several Raft groups: delete them space by space.");
     }
 
     /// <summary>For a prefix that is not in one group: why no watch can follow it; null if a watch of several groups can.</summary>
-    public static KevaFailure? WhyNotWatch(Layout layout, ReadOnlyMemory<byte> prefix)
+    public static KevaFailure? ValidateWatch(Layout layout, ReadOnlyMemory<byte> prefix)
     {
         if (HasSpread(layout, prefix, isPrefix: true))
         {
             return Refusal(
                 layout,
                 prefix,
-                $"Keys under '{KeyGroups.Show(prefix)}' are spread, so a watch can cover only one stem until you run keva cluster upgrade");
+                $"Keys under '{KeyGroups.Excerpt(prefix)}' are spread, so a watch can cover only one stem "
+                + "until you run keva cluster upgrade");
         }
 
-        var isMoving = layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty);
+        var isMoving = layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.ForPrefix(prefix)).IsEmpty);
         return isMoving ? TransactionRefusals.Elsewhere : null;
     }
 
     private static string NameOf(ReadOnlyMemory<byte> key) =>
-        SystemKeys.Contains(key.Span) ? "the session or lock" : $"'{KeyGroups.Show(key)}'";
+        SystemKeys.Contains(key.Span) ? "the session or lock" : $"'{KeyGroups.Excerpt(key)}'";
 
     private static Layout Wanted(Layout layout) => layout with { Homes = layout.Rules.Map };
 
@@ -82,10 +83,10 @@ internal static class StemRules
         SystemKeys.Contains(key) || (layout.Homes.At(key) == Home.Main && layout.Rules.Map.At(key) == Home.Main);
 
     private static bool HasSpread(Layout layout, ReadOnlyMemory<byte> key, bool isPrefix) =>
-        isPrefix ? layout.Homes.In(KeyInterval.OfPrefix(key)).Any(range => range.Home.IsSpread) : HomeOf(layout, key.Span).IsSpread;
+        isPrefix ? layout.Homes.In(KeyInterval.ForPrefix(key)).Any(range => range.Home.IsSpread) : HomeOf(layout, key.Span).IsSpread;
 
     /// <summary>A key or prefix of the transaction that is not together with its first key; null if there is none.</summary>
-    private static (ReadOnlyMemory<byte> Key, bool IsPrefix)? Stray(Layout layout, Transaction transaction)
+    private static (ReadOnlyMemory<byte> Key, bool IsPrefix)? FindStrayKey(Layout layout, Transaction transaction)
     {
         var first = transaction.FirstKey;
         var home = HomeOf(layout, first.Span);
@@ -116,7 +117,7 @@ internal static class StemRules
 
     private static KevaFailure Refusal(Layout layout, ReadOnlyMemory<byte> key, string reason)
     {
-        var prefix = KeyGroups.Show(key.Span.LastIndexOfAny("/:"u8) is >= 0 and var at ? key[..(at + 1)] : key);
+        var prefix = KeyGroups.Excerpt(key.Span.LastIndexOfAny("/:"u8) is >= 0 and var at ? key[..(at + 1)] : key);
         var space = HomeOf(layout, key.Span).Group;
         return new KevaFailure(
             KevaError.BadRequest,

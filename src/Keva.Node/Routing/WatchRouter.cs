@@ -26,10 +26,10 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     public async Task<KeyWatch> WatchOneGroupAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
     {
         var groups = new KeyGroups(directory.Table);
-        directory.Use.Note(prefix.Span, KeepReason.Watches);
+        directory.Usage.Record(prefix.Span, KeepReason.Watches);
         if (!groups.IsInOneGroup(prefix, out var space))
         {
-            return KeyWatch.Refused(StemRules.WhyNotWatch(groups.Table.Layout, prefix) ?? SeveralGroups(groups, prefix));
+            return KeyWatch.Refused(StemRules.ValidateWatch(groups.Table.Layout, prefix) ?? SeveralGroups(groups, prefix));
         }
 
         var watch = await BeginAsync(groups, space, prefix, since, cancellation);
@@ -44,10 +44,10 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     public async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation)
     {
         var groups = new KeyGroups(directory.Table);
-        directory.Use.Note(prefix.Span, KeepReason.Watches);
+        directory.Usage.Record(prefix.Span, KeepReason.Watches);
         var isInOne = groups.IsInOneGroup(prefix, out var only);
         var spaces = isInOne ? [] : groups.Overlapping(prefix).ToArray();
-        if (!isInOne && await WhyNotMergeAsync(groups, prefix, since) is { } refusal)
+        if (!isInOne && await ValidateMergeAsync(groups, prefix, since) is { } refusal)
         {
             return MergedWatch.Refused(refusal);
         }
@@ -81,16 +81,16 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
 
     private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
         KevaError.BadRequest,
-        $"The keys under '{KeyGroups.Show(prefix)}' are in several Raft groups, which share no revisions until an operator runs "
+        $"The keys under '{KeyGroups.Excerpt(prefix)}' are in several Raft groups, which share no revisions until an operator runs "
         + "keva cluster upgrade. Watch with groups=all, from now or from a cursor. Or watch the spaces one by one: "
-        + string.Join(", ", groups.Overlapping(prefix).Take(MaxSpacesShown).Select(space => $"'{KeyGroups.Show(space.Prefix)}'"))
+        + string.Join(", ", groups.Overlapping(prefix).Take(MaxSpacesShown).Select(space => $"'{KeyGroups.Excerpt(space.Prefix)}'"))
         + (groups.Overlapping(prefix).Skip(MaxSpacesShown).Any() ? ", and others." : "."));
 
     /// <summary>
     /// A watch from a revision that its group has not reached would stay silent until then. Such a revision comes from another group, or
     /// from an earlier cluster at the same address. Usually this node's own copy has the revision, and the leader need not be asked.
     /// </summary>
-    private static async Task<KevaFailure?> WhyNotReachedAsync(IKeyValueStore store, ReadOnlyMemory<byte> key, long revision)
+    private static async Task<KevaFailure?> ValidateReachedAsync(IKeyValueStore store, ReadOnlyMemory<byte> key, long revision)
     {
         if (await store.GetAsync(key, ReadConsistency.Stale) is { Error: null } own && own.StoreRevision >= revision)
         {
@@ -101,9 +101,9 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         return latest.Error ?? (latest.StoreRevision >= revision ? null : NotReached(revision, latest.StoreRevision));
     }
 
-    private async Task<KevaFailure?> WhyNotMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)
+    private async Task<KevaFailure?> ValidateMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)
     {
-        if (StemRules.WhyNotWatch(groups.Table.Layout, prefix) is { } refusal)
+        if (StemRules.ValidateWatch(groups.Table.Layout, prefix) is { } refusal)
         {
             return refusal;
         }
@@ -149,7 +149,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
             return KeyWatch.Refused(noRoute);
         }
 
-        if (since > 0 && await WhyNotReachedAsync(store, space is null ? SystemKeys.Spaces : prefix, since.Value) is { } future)
+        if (since > 0 && await ValidateReachedAsync(store, space is null ? SystemKeys.Spaces : prefix, since.Value) is { } future)
         {
             return KeyWatch.Refused(IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : future);
         }

@@ -54,7 +54,7 @@ internal sealed record ServiceSetup
     public DateTimeOffset? LastWriteBeforeStart { get; init; }
 
     /// <summary>Finds the uses of keys that spreading would break; null to ask the members.</summary>
-    public Func<Task<ClusterUse>>? FindUses { get; init; }
+    public Func<Task<ClusterKeyUsage>>? FindUses { get; init; }
 
     /// <summary>Called when this node has left its cluster.</summary>
     public Action OnLeft { get; init; } = static () => { };

@@ -34,16 +34,16 @@ internal sealed record Services
     public required TimeProvider Clock { get; init; }
 
     /// <summary>Draws the id of a session or a lease. Whoever knows an id can end its session, so ids must be hard to guess.</summary>
-    public Func<UInt128> DrawId { get; init; } = static () => BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
+    public Func<UInt128> NewId { get; init; } = static () => BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
 
     /// <summary>Whether a node that does not lead forwards the writes of sessions and locks.</summary>
     public WriteRouting Routing { get; init; }
 
     public ClusterView View => Keys.View;
 
-    public SessionService Sessions => new(Keys, Routing, DrawId);
+    public SessionService Sessions => new(Keys, Routing, NewId);
 
-    public LeaseService Leases => new(Keys, Ranges, Token, Clock, DrawId);
+    public LeaseService Leases => new(Keys, Ranges, Token, Clock, NewId);
 
     public LockService Locks => new(Keys, Routing, Rules, LockRequests, Clock);
 

@@ -18,13 +18,13 @@ internal sealed class ConfigurationRequests(
 {
     private readonly SortedDictionary<long, Request> pending = [];
 
-    private int TicksBetweenAttempts => options.HeartbeatTicks * 2;
+    private int RetryTicks => options.HeartbeatTicks * 2;
 
     /// <summary>
     /// A request times out after this many ticks. That leaves time for an election, for an earlier change to finish, and for the requested
     /// change.
     /// </summary>
-    private int MaximumTicks => options.ElectionTicks * 10;
+    private int MaxTicks => options.ElectionTicks * 10;
 
     public bool IsEmpty => pending.Count == 0;
 
@@ -42,11 +42,11 @@ internal sealed class ConfigurationRequests(
     {
         foreach (var (id, request) in pending.ToArray())
         {
-            if (++request.Ticks >= MaximumTicks)
+            if (++request.Ticks >= MaxTicks)
             {
                 End(id, request.MayTakeEffect ? ConfigurationRefusal.TimedOut : request.LastRefusal, request.Problem);
             }
-            else if (request.Ticks % TicksBetweenAttempts == 0)
+            else if (request.Ticks % RetryTicks == 0)
             {
                 Attempt(id);
             }
@@ -70,7 +70,9 @@ internal sealed class ConfigurationRequests(
         // A request of an earlier term may have waited in a queue for any time.
         var problem = "";
         var isComplete = false;
-        var refusal = message.Term == core.Term ? BeginHere(message.Change, out problem, out isComplete) : ConfigurationRefusal.NotLeader;
+        var refusal = message.Term == core.Term
+            ? BeginLocally(message.Change, out problem, out isComplete)
+            : ConfigurationRefusal.NotLeader;
         send(from, new ForwardChangeAnswer(core.Term, message.RequestId, refusal, problem, isComplete));
     }
 
@@ -88,7 +90,7 @@ internal sealed class ConfigurationRequests(
         var request = pending[id];
         if (core.Role == RoleKind.Leader)
         {
-            OnOutcome(id, BeginHere(request.Change, out var problem, out var isComplete), problem, isComplete);
+            OnOutcome(id, BeginLocally(request.Change, out var problem, out var isComplete), problem, isComplete);
         }
         else if (core.Leader.IsNone)
         {
@@ -102,7 +104,7 @@ internal sealed class ConfigurationRequests(
     }
 
     // If the committed configuration already contains the change, the request is a duplicate. It succeeds without a new log entry.
-    private ConfigurationRefusal BeginHere(ConfigurationChange change, out string problem, out bool isComplete)
+    private ConfigurationRefusal BeginLocally(ConfigurationChange change, out string problem, out bool isComplete)
     {
         problem = "";
         isComplete = core.Role == RoleKind.Leader && IsComplete(change);

@@ -29,7 +29,7 @@ internal sealed class ForwardBarriers
     }
 
     /// <summary>Returns the proposals that no barrier of this term blocks.</summary>
-    public IReadOnlyList<Proposal> Pass(Term current, IReadOnlyList<Proposal> proposals) =>
+    public IReadOnlyList<Proposal> Filter(Term current, IReadOnlyList<Proposal> proposals) =>
         term != current || proposals.All(IsLater) ? proposals : proposals.Where(IsLater).ToArray();
 
     private bool IsLater(Proposal proposal) => !lastOf.TryGetValue(proposal.Id.Session, out var last) || proposal.Id.Sequence > last;

@@ -25,18 +25,18 @@ internal sealed class ForwardQueue(
     public const int MaxProposals = 10_000;
 
     private readonly List<Proposal> waiting = [];
-    private Term madeFor;
+    private Term proposalTerm;
     private int ticksWaited;
 
     public bool IsEmpty => waiting.Count == 0;
 
     public void Add(Term term, IReadOnlyList<Proposal> proposals)
     {
-        if (madeFor != term)
+        if (proposalTerm != term)
         {
             // The waiting proposals were made for an earlier term, and are valid only in that term.
             Refuse();
-            madeFor = term;
+            proposalTerm = term;
         }
 
         waiting.AddRange(proposals);
@@ -57,7 +57,7 @@ internal sealed class ForwardQueue(
             return;
         }
 
-        if (core.Term != madeFor || core.Leader.IsNone || core.Leader == core.Self)
+        if (core.Term != proposalTerm || core.Leader.IsNone || core.Leader == core.Self)
         {
             Refuse();
         }
@@ -75,7 +75,7 @@ internal sealed class ForwardQueue(
     {
         if (waiting.Count > 0)
         {
-            refuse(madeFor, waiting.Select(proposal => proposal.Id).ToArray());
+            refuse(proposalTerm, waiting.Select(proposal => proposal.Id).ToArray());
             waiting.Clear();
         }
 
@@ -91,7 +91,7 @@ internal sealed class ForwardQueue(
         {
             if (batch.Count > 0 && (batch.Count == MaxProposals || bytes + proposal.Payload.Length > options.MaxAppendBytes))
             {
-                send(core.Leader, new ForwardProposals(madeFor, batch));
+                send(core.Leader, new ForwardProposals(proposalTerm, batch));
                 batch = [];
                 bytes = 0;
             }
@@ -100,7 +100,7 @@ internal sealed class ForwardQueue(
             bytes += proposal.Payload.Length + EntryBatchCodec.EntryOverhead;
         }
 
-        send(core.Leader, new ForwardProposals(madeFor, batch));
+        send(core.Leader, new ForwardProposals(proposalTerm, batch));
         waiting.Clear();
     }
 }

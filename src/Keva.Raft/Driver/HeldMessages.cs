@@ -8,15 +8,15 @@ namespace Keva.Raft.Driver;
 /// </summary>
 internal sealed class HeldMessages
 {
-    public const int Most = 4096;
+    public const int MaxCount = 4096;
 
     private readonly List<(long Sequence, NodeId To, RaftMessage Message)> held = [];
 
     public void Hold(long sequence, NodeId to, RaftMessage message)
     {
-        if (held.Count == Most)
+        if (held.Count == MaxCount)
         {
-            held.RemoveRange(0, Most / 2);
+            held.RemoveRange(0, MaxCount / 2);
         }
 
         held.Add((sequence, to, message));

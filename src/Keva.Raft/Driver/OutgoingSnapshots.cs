@@ -5,11 +5,11 @@ namespace Keva.Raft.Driver;
 
 /// <summary>Sends snapshots to the followers that need entries which the leader's log no longer has.</summary>
 internal sealed class OutgoingSnapshots(
-    RaftCore core, RaftOptions options, ISnapshotPort snapshots, LogForFollowers logForFollowers, Action<NodeId, RaftMessage> send)
+    RaftCore core, RaftOptions options, ISnapshotPort snapshots, LogRetention retention, Action<NodeId, RaftMessage> send)
 {
-    private readonly SortedDictionary<NodeId, SnapshotSending> transfers = [];
+    private readonly SortedDictionary<NodeId, SnapshotSender> transfers = [];
 
-    public IReadOnlyCollection<SnapshotSending> Transfers => transfers.Values;
+    public IReadOnlyCollection<SnapshotSender> Transfers => transfers.Values;
 
     public bool IsIdle => transfers.Count == 0;
 
@@ -22,7 +22,7 @@ internal sealed class OutgoingSnapshots(
     {
         foreach (var peer in ready.SnapshotsNeeded)
         {
-            transfers[peer] = new SnapshotSending(peer, options);
+            transfers[peer] = new SnapshotSender(peer, options);
             snapshots.Open(peer);
         }
     }
@@ -69,7 +69,7 @@ internal sealed class OutgoingSnapshots(
         if (response.Installed)
         {
             transfers.Remove(from);
-            logForFollowers.OnSnapshotInstalled(transfer);
+            retention.OnSnapshotInstalled(transfer);
             snapshots.Close(from);
             core.OnSnapshotSent(from, response.Snapshot.Index);
         }
@@ -88,7 +88,7 @@ internal sealed class OutgoingSnapshots(
         }
     }
 
-    private void TickTransfer(SnapshotSending transfer)
+    private void TickTransfer(SnapshotSender transfer)
     {
         if (!IsLeader || transfer.IsTimedOut)
         {

@@ -22,7 +22,7 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
     /// <summary>Whether <paramref name="current"/> is on disk, and no write of another hard state is pending.</summary>
     public bool IsHardStateDurable(HardState current) => hardStateWrites.Count == 0 && DurableHardState == current;
 
-    /// <summary>Queues a write until the next call of <see cref="HandOver"/>.</summary>
+    /// <summary>Queues a write until the next call of <see cref="Flush"/>.</summary>
     /// <returns>The number of the write.</returns>
     public long Write(HardState? changed, LogReset? reset, EntryBatch? entries)
     {
@@ -38,7 +38,7 @@ internal sealed class PersistQueue(GroupId group, HardState hardState, IJournalP
     }
 
     /// <summary>Passes the queued writes to the journal.</summary>
-    public void HandOver()
+    public void Flush()
     {
         foreach (var write in collected)
         {

@@ -39,7 +39,7 @@ internal sealed class ProposalInbox
     }
 
     /// <summary>Puts the proposal that <paramref name="find"/> returns before all others.</summary>
-    public void Preface(Func<IReadOnlyList<Proposal>, Proposal?> find)
+    public void Prepend(Func<IReadOnlyList<Proposal>, Proposal?> find)
     {
         if (find(proposals) is { } first)
         {

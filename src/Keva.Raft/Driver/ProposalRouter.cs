@@ -55,7 +55,7 @@ internal sealed class ProposalRouter(RaftCore core, RaftOptions options, Persist
         if (IsLeader && forwarded.Term == core.Term)
         {
             DrainInboxOfOtherTerm(core.Term);
-            inbox.Add(core.Term, barriers.Pass(core.Term, forwarded.Proposals), from);
+            inbox.Add(core.Term, barriers.Filter(core.Term, forwarded.Proposals), from);
         }
         else
         {
@@ -76,7 +76,7 @@ internal sealed class ProposalRouter(RaftCore core, RaftOptions options, Persist
     {
         if (!inbox.IsEmpty)
         {
-            inbox.Preface(PrefaceOf);
+            inbox.Prepend(PrefaceOf);
             inbox.ProposeTo(core, core.IsStopping, Refuse);
         }
     }

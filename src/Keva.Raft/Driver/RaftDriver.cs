@@ -20,7 +20,7 @@ public sealed class RaftDriver
     private readonly PersistQueue writes;
     private readonly ProposalRouter router;
     private readonly Queue<(LogIndex Last, long Bytes)> unapplied = new();
-    private readonly LogForFollowers logForFollowers;
+    private readonly LogRetention retention;
     private readonly OutgoingSnapshots outgoingSnapshots;
     private readonly SnapshotInstaller installer;
     private readonly ConfigurationRequests changes;
@@ -28,7 +28,7 @@ public sealed class RaftDriver
     private Leadership leadership;
     private int ticksUntilHandover;
     private bool hasDamagedCheckpoint;
-    private (ClusterConfiguration? Configuration, bool IsCommitted) toldConfiguration;
+    private (ClusterConfiguration? Configuration, bool IsCommitted) notifiedConfiguration;
 
     /// <param name="group">The group that the driver runs.</param>
     /// <param name="options">The core's options.</param>
@@ -45,8 +45,8 @@ public sealed class RaftDriver
         this.core = core;
         this.ports = ports;
         writes = new PersistQueue(group, core.HardState, ports.Journal, Send);
-        logForFollowers = new LogForFollowers(core, options);
-        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, logForFollowers, Send);
+        retention = new LogRetention(core, options);
+        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, retention, Send);
         installer = new SnapshotInstaller(core, writes, ports.Snapshots);
         changes = new ConfigurationRequests(
             core, options, writes.SendWhenHardStateIsDurable, ports.Membership, change => CheckChange(change));
@@ -55,7 +55,7 @@ public sealed class RaftDriver
         if (reset is not null)
         {
             writes.Write(core.HardState, reset, null);
-            writes.HandOver();
+            writes.Flush();
         }
     }
 
@@ -75,10 +75,10 @@ public sealed class RaftDriver
     public StateHashMark LatestMark => core.LatestStateHash;
 
     /// <summary>See <see cref="RaftCore.TicksUntilDue"/>.</summary>
-    public int TicksUntilDue => !MustGiveWay && outgoingSnapshots.IsIdle && router.IsIdle && changes.IsEmpty ? core.TicksUntilDue : 1;
+    public int TicksUntilDue => !MustStepDown && outgoingSnapshots.IsIdle && router.IsIdle && changes.IsEmpty ? core.TicksUntilDue : 1;
 
-    /// <inheritdoc cref="LogForFollowers.Share"/>
-    internal LogShare? LogShare { get => logForFollowers.Share; set => logForFollowers.Share = value; }
+    /// <inheritdoc cref="LogRetention.Share"/>
+    internal LogShare? LogShare { get => retention.Share; set => retention.Share = value; }
 
     /// <summary>Whether a complete snapshot is replacing this server's state.</summary>
     internal bool IsInstallingSnapshot => installer.IsInstalling;
@@ -94,7 +94,7 @@ public sealed class RaftDriver
 
     // Whether this server should hand over its leadership. A leader must be able to write to its disk, and to send its checkpoint to
     // followers that lag far behind.
-    private bool MustGiveWay => !CanPersist || IsStopping || hasDamagedCheckpoint;
+    private bool MustStepDown => !CanPersist || IsStopping || hasDamagedCheckpoint;
 
     public void Tick(TimeSpan now)
     {
@@ -103,7 +103,7 @@ public sealed class RaftDriver
         outgoingSnapshots.Tick();
         changes.Tick();
         router.Tick();
-        if (IsLeader && MustGiveWay && --ticksUntilHandover <= 0)
+        if (IsLeader && MustStepDown && --ticksUntilHandover <= 0)
         {
             // Hand the leadership to another server if one can take it. Otherwise, this server keeps leading as best it can.
             TryHandOver();
@@ -283,7 +283,7 @@ public sealed class RaftDriver
     /// </summary>
     public void OnCheckpoint(LogIndex checkpoint)
     {
-        var to = logForFollowers.TrimPoint(checkpoint, outgoingSnapshots.Transfers);
+        var to = retention.TrimPoint(checkpoint, outgoingSnapshots.Transfers);
         if (to > core.Log.Start.Index)
         {
             var configuration = core.TrimTo(to);
@@ -345,7 +345,7 @@ public sealed class RaftDriver
 
         // Send the messages before starting the local writes, because entries take longer to reach a follower's disk than the leader's.
         // Raft allows a leader to send entries before its own disk has them (§10.2.1).
-        writes.HandOver();
+        writes.Flush();
 
         if (ready.Committed is { } committed)
         {
@@ -357,7 +357,7 @@ public sealed class RaftDriver
         outgoingSnapshots.StartTransfers(ready);
         installer.ReceiveChunks(ready);
         writes.DeliverDeferred();
-        TellClients(ready);
+        NotifyClients(ready);
     }
 
     // If no other server can take the leadership now, try again with the next tick.
@@ -383,14 +383,14 @@ public sealed class RaftDriver
 
     private void Send(NodeId to, RaftMessage message) => ports.Peers.Send(to, group, message);
 
-    private void TellClients(Ready ready)
+    private void NotifyClients(Ready ready)
     {
         foreach (var read in ready.Reads)
         {
             ports.Clients.ReadConfirmed(read);
         }
 
-        TellOfConfiguration();
+        NotifyConfiguration();
         var now = new Leadership(core.Term, core.Leader);
         if (now != leadership)
         {
@@ -399,13 +399,13 @@ public sealed class RaftDriver
         }
     }
 
-    private void TellOfConfiguration()
+    private void NotifyConfiguration()
     {
         var configuration = core.Configuration;
         var isCommitted = core.IsConfigurationCommitted;
-        if (!ReferenceEquals(configuration, toldConfiguration.Configuration) || isCommitted != toldConfiguration.IsCommitted)
+        if (!ReferenceEquals(configuration, notifiedConfiguration.Configuration) || isCommitted != notifiedConfiguration.IsCommitted)
         {
-            toldConfiguration = (configuration, isCommitted);
+            notifiedConfiguration = (configuration, isCommitted);
             ports.Membership?.ConfigurationChanged(configuration, isCommitted);
             changes.OnConfiguration();
         }

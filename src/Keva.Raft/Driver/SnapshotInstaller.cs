@@ -5,9 +5,9 @@ namespace Keva.Raft.Driver;
 /// <summary>Receives a leader's snapshot and installs it, unless the log already has the entries that the snapshot covers.</summary>
 internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISnapshotPort snapshots)
 {
-    private readonly SnapshotReceiving receiving = new(snapshots);
+    private readonly SnapshotReceiver receiver = new(snapshots);
 
-    public bool IsInstalling => receiving.IsInstalling;
+    public bool IsInstalling => receiver.IsInstalling;
 
     public void ReceiveChunks(Ready ready)
     {
@@ -21,36 +21,36 @@ internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISna
                 continue;
             }
 
-            if (!receiving.IsInstalling && LogCovers(request.Snapshot))
+            if (!receiver.IsInstalling && LogCovers(request.Snapshot))
             {
                 AnswerInstalled(from, request.Snapshot);
             }
-            else if (receiving.OnChunk(from, request) is { } answer)
+            else if (receiver.OnChunk(from, request) is { } answer)
             {
                 writes.SendWhenHardStateIsDurable(from, answer);
             }
         }
 
-        if (receiving is { IsBetweenPieces: true, LastEntry: { } begun } && LogCovers(begun))
+        if (receiver is { IsBetweenChunks: true, LastEntry: { } begun } && LogCovers(begun))
         {
             // Another leader has sent the entries that the snapshot contains, so the snapshot is no longer needed.
-            receiving.GiveUp();
+            receiver.Abort();
         }
     }
 
     public void OnChunkWritten()
     {
-        if (receiving.LastEntry is { } lastEntry && LogCovers(lastEntry))
+        if (receiver.LastEntry is { } lastEntry && LogCovers(lastEntry))
         {
             // The snapshot is no longer needed. In the meantime, the log has received the entries that the snapshot covers, for example
             // from a later leader.
-            AnswerInstalled(receiving.GiveUp(), lastEntry);
+            AnswerInstalled(receiver.Abort(), lastEntry);
         }
-        else if (receiving.OnChunkWritten(core.Term) is { } answer)
+        else if (receiver.OnChunkWritten(core.Term) is { } answer)
         {
             writes.SendWhenHardStateIsDurable(answer.To, answer.Response);
         }
-        else if (receiving.IsInstalling)
+        else if (receiver.IsInstalling)
         {
             core.BeginSnapshotInstall();
         }
@@ -58,23 +58,23 @@ internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISna
 
     public void OnInstalled()
     {
-        var (sender, snapshot) = receiving.OnInstalled();
+        var (sender, snapshot) = receiver.OnInstalled();
         var reset = new LogReset(snapshot.LastEntry, snapshot.Configuration);
         core.FinishSnapshotInstall(reset);
         writes.Write(core.HardState, reset, null);
-        writes.HandOver();
+        writes.Flush();
         writes.Deliver(
             new OutgoingMessage(sender, new InstallSnapshotResponse(core.Term, snapshot.LastEntry, 0, Installed: true), Durability.Log));
     }
 
     public void OnFailed()
     {
-        if (receiving.IsInstalling)
+        if (receiver.IsInstalling)
         {
             core.FinishSnapshotInstall(null);
         }
 
-        receiving.Forget();
+        receiver.Reset();
     }
 
     /// <summary>

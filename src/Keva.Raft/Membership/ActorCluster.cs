@@ -36,7 +36,7 @@ public sealed record ActorCluster(NodeRun Seed, ImmutableArray<NodeRun> Downed)
     public override int GetHashCode() => Seed.GetHashCode();
 
     /// <summary>Returns why these values are invalid; null if they are valid.</summary>
-    internal string? Problem()
+    internal string? Validate()
     {
         if (Seed.IsNone && Seed != NodeRun.None)
         {

@@ -169,7 +169,7 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
         Require(Members.All(member => IsVoter(member.Id) || Has(Learners, member.Id)), "a member has no role");
         Require(Members.IsEmpty || !Voters.IsEmpty, "there is no voter");
         Require(CommandVersion is >= FirstCommandVersion and <= ushort.MaxValue, "there is no such version of commands");
-        Require(Actors.Problem() is null, Actors.Problem() ?? "");
+        Require(Actors.Validate() is null, Actors.Validate() ?? "");
     }
 
     private void RequireDistinctMembers(ImmutableArray<NodeId> ids, string role)

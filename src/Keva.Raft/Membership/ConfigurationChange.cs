@@ -50,7 +50,7 @@ public sealed record ConfigurationChange(
     public ClusterConfiguration? ApplyTo(ClusterConfiguration current, out string problem)
     {
         Invariant.Check(!current.IsJoint, "a change begins from a configuration that is not joint");
-        problem = WhyNot(current);
+        problem = Validate(current);
         if (problem.Length > 0)
         {
             return null;
@@ -76,7 +76,7 @@ public sealed record ConfigurationChange(
             commandVersion: CommandVersion ?? current.CommandVersion);
     }
 
-    private string WhyNot(ClusterConfiguration current)
+    private string Validate(ClusterConfiguration current)
     {
         foreach (var id in Promote.Concat(Remove))
         {

@@ -4,7 +4,7 @@ namespace Keva.Raft.Messages;
 internal readonly record struct NodeCapacity(long UsedBytes, long MaxBytes)
 {
     /// <summary>Negative if the node is above its limit.</summary>
-    public long Room => MaxBytes - UsedBytes;
+    public long FreeBytes => MaxBytes - UsedBytes;
 
     /// <summary>The bytes above the given share of the limit. Negative if the node is below that share.</summary>
     public long BytesAbove(double share) => UsedBytes - (long)(share * MaxBytes);

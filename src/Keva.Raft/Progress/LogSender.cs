@@ -39,7 +39,7 @@ internal sealed class LogSender(RaftState state)
     /// Sends an AppendEntries message without entries. The answer tells the leader whether earlier messages were lost, and so which entries
     /// it must resend.
     /// </summary>
-    public void AskWhetherAllArrived(NodeId id, PeerProgress progress)
+    public void SendEmptyAppend(NodeId id, PeerProgress progress)
     {
         if (progress.NextIndex.Previous() < state.Log.Start.Index)
         {

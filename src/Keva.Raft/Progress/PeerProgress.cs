@@ -19,8 +19,8 @@ public enum ReplicationState
 /// </summary>
 internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
 {
-    private bool probeUnderWay;
-    private int ticksSinceHeard;
+    private bool probeInFlight;
+    private int ticksSinceContact;
 
     public ReplicationState State { get; private set; } = ReplicationState.Probe;
 
@@ -40,10 +40,10 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     public LogIndex AwaitedCommit { get; set; } = LogIndex.Zero;
 
     /// <summary>Whether the leader has heard from the follower within the last election timeout (§6.2).</summary>
-    public bool IsActive => ticksSinceHeard <= options.ElectionTicks;
+    public bool IsActive => ticksSinceContact <= options.ElectionTicks;
 
     /// <summary>Whether, in this tick, the leader has already sent an empty AppendEntries message to check for lost entries.</summary>
-    public bool WasAsked { get; set; }
+    public bool EmptyAppendSent { get; set; }
 
     /// <summary>Whether the follower's disk accepts writes, as the follower has reported.</summary>
     public bool CanPersist { get; set; } = true;
@@ -63,7 +63,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
 
     public bool IsPaused => State switch
     {
-        ReplicationState.Probe => probeUnderWay,
+        ReplicationState.Probe => probeInFlight,
         ReplicationState.Replicate => Inflight.IsFull,
         _ => true,
     };
@@ -83,14 +83,14 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
         return State == ReplicationState.Replicate ? MatchIndex : LogIndex.Zero;
     }
 
-    public void OnHeard() => ticksSinceHeard = 0;
+    public void OnContact() => ticksSinceContact = 0;
 
     public void Tick()
     {
-        WasAsked = false;
+        EmptyAppendSent = false;
         if (IsActive)
         {
-            ticksSinceHeard++;
+            ticksSinceContact++;
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
         }
         else
         {
-            probeUnderWay = true;
+            probeInFlight = true;
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
         MatchIndex = LogIndex.Max(MatchIndex, match);
         NextIndex = LogIndex.Max(NextIndex, MatchIndex.Next());
         Inflight.Free(match);
-        probeUnderWay = false;
+        probeInFlight = false;
         if (State == ReplicationState.Probe)
         {
             BecomeReplicate();
@@ -151,7 +151,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
         }
 
         NextIndex = LogIndex.Max(MatchIndex.Next(), LogIndex.Min(rejectedPrevious, next));
-        probeUnderWay = false;
+        probeInFlight = false;
         return true;
     }
 
@@ -159,13 +159,13 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     /// The follower is alive. If the leader's last probe (an AppendEntries message to find where the logs match) is unanswered, it may have
     /// been lost. So the leader may now send another probe.
     /// </summary>
-    public void OnHeartbeatAnswered() => probeUnderWay = false;
+    public void OnHeartbeatAnswered() => probeInFlight = false;
 
     public void BecomeProbe()
     {
         State = ReplicationState.Probe;
         NextIndex = MatchIndex.Next();
-        probeUnderWay = false;
+        probeInFlight = false;
         Inflight.Clear();
     }
 
@@ -189,7 +189,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     public void OnSnapshotFailed()
     {
         BecomeProbe();
-        probeUnderWay = true;
+        probeInFlight = true;
     }
 
     private void BecomeReplicate()

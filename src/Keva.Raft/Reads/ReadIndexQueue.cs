@@ -17,7 +17,7 @@ internal readonly record struct ReadRequester(NodeId From, long ReadId);
 internal sealed class ReadIndexQueue(NodeId self)
 {
     private readonly SortedDictionary<NodeId, long> answeredRound = [];
-    private readonly Queue<Batch> underWay = new();
+    private readonly Queue<Batch> inFlight = new();
     private List<ReadRequester> waiting = [];
 
     /// <summary>The number of the latest round.</summary>
@@ -29,7 +29,7 @@ internal sealed class ReadIndexQueue(NodeId self)
     public bool HasWaiting => waiting.Count > 0;
 
     /// <summary>How many rounds are still waiting for answers from a quorum.</summary>
-    public int RoundsUnderWay => underWay.Count;
+    public int RoundsInFlight => inFlight.Count;
 
     public void Add(ReadRequester requester) => waiting.Add(requester);
 
@@ -38,7 +38,7 @@ internal sealed class ReadIndexQueue(NodeId self)
     /// after the client's read had arrived, and at that time the follower knew of no term later than this leader's. If the follower and the
     /// leader together form a quorum, no other leader can have been elected before the read arrived. So a round would prove nothing more.
     /// </summary>
-    public bool IsConfirmedByAsking(NodeId asker, ClusterConfiguration configuration) =>
+    public bool IsConfirmedByRequest(NodeId asker, ClusterConfiguration configuration) =>
         Majority.ReachedBy(configuration, id => id == self || id == asker ? 1 : 0) > 0;
 
     /// <summary>
@@ -48,7 +48,7 @@ internal sealed class ReadIndexQueue(NodeId self)
     public long BeginRound(LogIndex commitIndex, TimeSpan now)
     {
         Round++;
-        underWay.Enqueue(new Batch(Round, commitIndex, now, waiting));
+        inFlight.Enqueue(new Batch(Round, commitIndex, now, waiting));
 
         // Replace the list even if it is empty: a read that arrives from now on must not join this round.
         waiting = [];
@@ -59,7 +59,7 @@ internal sealed class ReadIndexQueue(NodeId self)
     /// Whether this follower must get a heartbeat in a round that only confirms reads. Such a round needs only a quorum. The leader picks
     /// the followers that answered most recently, because they are most likely to answer soon.
     /// </summary>
-    public bool IsNeeded(NodeId follower, ClusterConfiguration configuration)
+    public bool NeedsHeartbeat(NodeId follower, ClusterConfiguration configuration)
     {
         if (configuration.IsJoint)
         {
@@ -69,7 +69,7 @@ internal sealed class ReadIndexQueue(NodeId self)
         var before = 0;
         foreach (var other in configuration.Voters)
         {
-            if (other != self && other != follower && IsAskedBefore(other, follower))
+            if (other != self && other != follower && RanksBefore(other, follower))
             {
                 before++;
             }
@@ -89,9 +89,9 @@ internal sealed class ReadIndexQueue(NodeId self)
     public IEnumerable<(ReadRequester Requester, LogIndex ReadIndex)> TakeConfirmed(ClusterConfiguration configuration)
     {
         var confirmed = Majority.ReachedBy(configuration, id => id == self ? Round : answeredRound.GetValueOrDefault(id));
-        while (underWay.TryPeek(out var batch) && batch.Round <= confirmed)
+        while (inFlight.TryPeek(out var batch) && batch.Round <= confirmed)
         {
-            underWay.Dequeue();
+            inFlight.Dequeue();
             LeaseStart = batch.BegunAt;
             foreach (var requester in batch.Requesters)
             {
@@ -100,7 +100,7 @@ internal sealed class ReadIndexQueue(NodeId self)
         }
     }
 
-    private bool IsAskedBefore(NodeId one, NodeId other)
+    private bool RanksBefore(NodeId one, NodeId other)
     {
         var first = answeredRound.GetValueOrDefault(one);
         var second = answeredRound.GetValueOrDefault(other);

@@ -3,7 +3,7 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Roles;
 
 /// <summary>Stands for election in a new term (§3.4).</summary>
-internal sealed class CandidateRole(RaftState state, IRoleChanges changes) : StandingRole(state, changes)
+internal sealed class CandidateRole(RaftState state, IRoleTransitions changes) : CampaignRole(state, changes)
 {
     private bool ownVoteCounted;
 
@@ -11,7 +11,7 @@ internal sealed class CandidateRole(RaftState state, IRoleChanges changes) : Sta
 
     public void Begin(bool leadershipTransfer)
     {
-        AskVoters(new VoteRequest(State.Term, State.Log.LastEntry, leadershipTransfer));
+        RequestVotes(new VoteRequest(State.Term, State.Log.LastEntry, leadershipTransfer));
     }
 
     /// <summary>

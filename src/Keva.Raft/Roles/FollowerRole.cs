@@ -7,13 +7,13 @@ internal sealed class FollowerRole : Role
 {
     private readonly int electionTimeout;
     private int ticksSinceContact;
-    private int ticksSinceReadsAsked;
+    private int ticksSinceReadRequest;
 
-    public FollowerRole(RaftState state, IRoleChanges changes)
+    public FollowerRole(RaftState state, IRoleTransitions changes)
         : base(state, changes)
     {
-        electionTimeout = state.DrawElectionTimeout() + Math.Max(0, -state.TicksSinceLeaderContact);
-        AskForReads();
+        electionTimeout = state.RandomElectionTimeout() + Math.Max(0, -state.TicksSinceLeaderContact);
+        RequestReadIndexes();
     }
 
     public override RoleKind Kind => RoleKind.Follower;
@@ -25,10 +25,10 @@ internal sealed class FollowerRole : Role
     public override void Tick()
     {
         ticksSinceContact++;
-        if (++ticksSinceReadsAsked >= State.Options.HeartbeatTicks)
+        if (++ticksSinceReadRequest >= State.Options.HeartbeatTicks)
         {
             // A request or its answer may have been lost.
-            AskForReads();
+            RequestReadIndexes();
         }
 
         if (ticksSinceContact < electionTimeout)
@@ -36,7 +36,7 @@ internal sealed class FollowerRole : Role
             return;
         }
 
-        if (State.MayStand && !State.IsInstallingSnapshot)
+        if (State.CanCampaign && !State.IsInstallingSnapshot)
         {
             Changes.BecomePreCandidate();
         }
@@ -77,8 +77,8 @@ internal sealed class FollowerRole : Role
 
     public override void On(NodeId from, AppendEntriesRequest message)
     {
-        HearFrom(from);
-        State.HearOfCommit(message.CommitIndex);
+        OnLeaderContact(from);
+        State.OnLeaderCommit(message.CommitIndex);
         var log = State.Log;
         if (State.IsInstallingSnapshot
             || (!State.CanPersist && !message.Entries.IsEmpty && log.PendingBytes > State.Options.MaxUnappliedBytes))
@@ -116,14 +116,14 @@ internal sealed class FollowerRole : Role
 
     public override void On(NodeId from, CommitNotice message)
     {
-        HearFrom(from);
-        CommitAsToldBy(message.CommitIndex);
+        OnLeaderContact(from);
+        FollowCommit(message.CommitIndex);
     }
 
     public override void On(NodeId from, HeartbeatRequest message)
     {
-        HearFrom(from);
-        CommitAsToldBy(message.CommitIndex);
+        OnLeaderContact(from);
+        FollowCommit(message.CommitIndex);
         Invariant.Check(
             State.StateHashes.AgreesWith(message.StateHash),
             $"this server's state equals the leader's at index {message.StateHash.Index}");
@@ -133,7 +133,7 @@ internal sealed class FollowerRole : Role
 
     public override void On(NodeId from, InstallSnapshotRequest message)
     {
-        HearFrom(from);
+        OnLeaderContact(from);
         State.Receive(new IncomingSnapshotChunk(from, message));
     }
 
@@ -148,38 +148,38 @@ internal sealed class FollowerRole : Role
 
     public override void On(NodeId from, TimeoutNow message)
     {
-        if (State.MayStand && !State.IsInstallingSnapshot)
+        if (State.CanCampaign && !State.IsInstallingSnapshot)
         {
             Changes.BecomeCandidate(leadershipTransfer: true);
         }
     }
 
-    private void HearFrom(NodeId leader)
+    private void OnLeaderContact(NodeId leader)
     {
         Invariant.Check(State.Leader.IsNone || State.Leader == leader, "a term has at most one leader (Election Safety, §3.6)");
         ticksSinceContact = 0;
-        State.HearFromLeader();
+        State.OnLeaderContact();
         if (State.Leader.IsNone)
         {
             State.Leader = leader;
-            AskForReads();
+            RequestReadIndexes();
         }
     }
 
     // The index needs no check against the leader's log: a leader announces a commit index only up to the last entry that this follower is
     // known to have.
-    private void CommitAsToldBy(LogIndex commitIndex)
+    private void FollowCommit(LogIndex commitIndex)
     {
-        State.HearOfCommit(commitIndex);
+        State.OnLeaderCommit(commitIndex);
         if (!State.IsInstallingSnapshot)
         {
             State.Log.CommitTo(commitIndex);
         }
     }
 
-    private void AskForReads()
+    private void RequestReadIndexes()
     {
-        ticksSinceReadsAsked = 0;
+        ticksSinceReadRequest = 0;
         if (State.Leader.IsNone || State.LocalReads.IsEmpty)
         {
             return;

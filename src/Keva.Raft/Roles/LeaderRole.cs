@@ -13,37 +13,37 @@ namespace Keva.Raft.Roles;
 /// </summary>
 internal sealed class LeaderRole : Role
 {
-    private readonly FollowerTable followers;
+    private readonly ProgressTracker followers;
     private readonly ReadIndexQueue reads;
     private readonly LogSender sender;
-    private readonly LogIndex firstOfTerm;
+    private readonly LogIndex termStartIndex;
     private int ticksSinceHeartbeat;
     private int ticksSinceQuorumCheck;
     private bool isTickOver;
 
     // Whether the latest round of heartbeats went only to as many followers as a quorum needs.
-    private bool hasAskedFew;
+    private bool wasPartialRound;
     private LeadershipTransfer? transfer;
 
     // Once this leader has asked the target of a transfer to stand for election, this leader no longer uses its lease. So the target can
     // stand at any time, without waiting for the lease to expire.
     private bool hasSentTimeoutNow;
 
-    public LeaderRole(RaftState state, IRoleChanges changes)
+    public LeaderRole(RaftState state, IRoleTransitions changes)
         : base(state, changes)
     {
         reads = new ReadIndexQueue(state.Self);
         sender = new LogSender(state);
-        followers = new FollowerTable(state);
+        followers = new ProgressTracker(state);
         followers.OnConfigurationChanged();
 
         // §6.4 and §3.6.2: a leader does not know how far the log is committed before it has committed an entry of its own term.
-        firstOfTerm = state.Log.LastIndex.Next();
-        Append([new LogEntry(firstOfTerm, state.Term, EntryKind.NoOperation, ReadOnlyMemory<byte>.Empty)]);
+        termStartIndex = state.Log.LastIndex.Next();
+        Append([new LogEntry(termStartIndex, state.Term, EntryKind.NoOperation, ReadOnlyMemory<byte>.Empty)]);
         foreach (var id in followers.ByNode.Keys)
         {
             // No server can answer reads until this entry is committed, so tell every follower of the commit at once.
-            TellOfCommit(id, firstOfTerm);
+            AwaitCommit(id, termStartIndex);
         }
 
         foreach (var readId in state.LocalReads.Ids)
@@ -57,11 +57,11 @@ internal sealed class LeaderRole : Role
     public override RoleKind Kind => RoleKind.Leader;
 
     // Always true, because this server is the leader itself. A leader that loses its quorum soon steps down (§6.2).
-    public override bool HearsFromLeader => true;
+    public override bool HasLeaderContact => true;
 
     private bool IsOnlyVoter => State.Configuration is { IsJoint: false, Voters: [var only] } && only == State.Self;
 
-    private bool HasCommittedInTerm => State.Log.CommitIndex >= firstOfTerm;
+    private bool HasCommittedInTerm => State.Log.CommitIndex >= termStartIndex;
 
     private bool ConfirmsReads => HasCommittedInTerm && !State.HoldsReads();
 
@@ -164,7 +164,7 @@ internal sealed class LeaderRole : Role
 
     public override int TicksUntilDue =>
         transfer is null && !followers.AnyDeparting && State.LocalReads.IsEmpty
-            && !AnyBehindCommitIndex() && !(hasAskedFew && reads.RoundsUnderWay > 0)
+            && !AnyBehindCommitIndex() && !(wasPartialRound && reads.RoundsInFlight > 0)
             ? Math.Max(1, Math.Min(HeartbeatInterval - ticksSinceHeartbeat, State.Options.ElectionTicks - ticksSinceQuorumCheck))
             : 1;
 
@@ -197,7 +197,7 @@ internal sealed class LeaderRole : Role
 
         // Send heartbeats to all followers when the interval is over. Also do so if a round that went to only some followers is still
         // unanswered, because those followers may have died.
-        if (++ticksSinceHeartbeat >= HeartbeatInterval || (hasAskedFew && reads.RoundsUnderWay > 0))
+        if (++ticksSinceHeartbeat >= HeartbeatInterval || (wasPartialRound && reads.RoundsInFlight > 0))
         {
             BroadcastHeartbeat();
         }
@@ -208,7 +208,7 @@ internal sealed class LeaderRole : Role
     public override void OnFlush()
     {
         // Two concurrent rounds are enough to keep the network busy. Reads that arrive in the meantime share the next round.
-        if (reads.HasWaiting && ConfirmsReads && reads.RoundsUnderWay < 2)
+        if (reads.HasWaiting && ConfirmsReads && reads.RoundsInFlight < 2)
         {
             SendHeartbeats(reads.BeginRound(State.Log.CommitIndex, State.Now), toAll: false);
         }
@@ -229,7 +229,7 @@ internal sealed class LeaderRole : Role
     }
 
     /// <summary>Records that clients of <paramref name="follower"/> are waiting for <paramref name="index"/> to be committed.</summary>
-    public void TellOfCommit(NodeId follower, LogIndex index)
+    public void AwaitCommit(NodeId follower, LogIndex index)
     {
         if (followers.ByNode.TryGetValue(follower, out var progress))
         {
@@ -279,7 +279,7 @@ internal sealed class LeaderRole : Role
 
     public override void On(NodeId from, AppendEntriesAccepted message)
     {
-        if (!TryHearFrom(from, out var progress))
+        if (!TryRecordContact(from, out var progress))
         {
             return;
         }
@@ -301,7 +301,7 @@ internal sealed class LeaderRole : Role
 
     public override void On(NodeId from, AppendEntriesRejected message)
     {
-        if (TryHearFrom(from, out var progress) && !progress.OnRejected(message.RejectedPrevious, NextToTry(message.Hint)))
+        if (TryRecordContact(from, out var progress) && !progress.OnRejected(message.RejectedPrevious, NextIndexFromHint(message.Hint)))
         {
             State.Ignore("the refusal no longer matters");
         }
@@ -309,7 +309,7 @@ internal sealed class LeaderRole : Role
 
     public override void On(NodeId from, HeartbeatResponse message)
     {
-        if (!TryHearFrom(from, out var progress))
+        if (!TryRecordContact(from, out var progress))
         {
             return;
         }
@@ -322,26 +322,26 @@ internal sealed class LeaderRole : Role
         Invariant.Check(message.Round <= reads.Round, "a follower answers only rounds that have begun");
         reads.OnAnswer(from, message.Round);
         ReleaseConfirmedReads();
-        if (progress is { State: ReplicationState.Replicate, WasAsked: false } && progress.MatchIndex < State.Log.LastIndex
+        if (progress is { State: ReplicationState.Replicate, EmptyAppendSent: false } && progress.MatchIndex < State.Log.LastIndex
             && (progress.IsPaused || progress.NextIndex > State.Log.LastIndex))
         {
             // The leader has sent everything that it may send, but not everything is acknowledged. Find out whether the last messages were
             // lost. Ask only once per tick. Otherwise a busy leader would ask constantly: some entries are nearly always unacknowledged,
             // this code runs for every heartbeat answer, and reads cause many heartbeats.
-            progress.WasAsked = true;
-            sender.AskWhetherAllArrived(from, progress);
+            progress.EmptyAppendSent = true;
+            sender.SendEmptyAppend(from, progress);
         }
     }
 
     public override void On(NodeId from, ReadIndexRequest message)
     {
-        if (!TryHearFrom(from, out _))
+        if (!TryRecordContact(from, out _))
         {
             return;
         }
 
         var requester = new ReadRequester(from, message.ReadId);
-        if (ConfirmsReads && reads.IsConfirmedByAsking(from, State.Configuration))
+        if (ConfirmsReads && reads.IsConfirmedByRequest(from, State.Configuration))
         {
             Release(requester, State.Log.CommitIndex);
         }
@@ -368,7 +368,7 @@ internal sealed class LeaderRole : Role
         followers.OnConfigurationChanged();
         foreach (var id in followers.ByNode.Keys)
         {
-            TellOfCommit(id, State.Log.LastIndex);
+            AwaitCommit(id, State.Log.LastIndex);
         }
 
         // §3.10: only a voter can lead.
@@ -405,7 +405,7 @@ internal sealed class LeaderRole : Role
     /// leader which servers can still write.
     /// </summary>
     private int HeartbeatInterval =>
-        reads.RoundsUnderWay <= 1 && State.CanPersist && followers.HaveEverything
+        reads.RoundsInFlight <= 1 && State.CanPersist && followers.AreAllCaughtUp
             ? Math.Max(State.Options.HeartbeatTicks, (int)(followers.LeaseTime / (2 * State.Options.TickInterval)))
             : State.Options.HeartbeatTicks;
 
@@ -430,10 +430,10 @@ internal sealed class LeaderRole : Role
     /// </param>
     private void SendHeartbeats(long round, bool toAll)
     {
-        hasAskedFew = !toAll;
+        wasPartialRound = !toAll;
         foreach (var (id, progress) in followers.ByNode)
         {
-            if (toAll || reads.IsNeeded(id, State.Configuration))
+            if (toAll || reads.NeedsHeartbeat(id, State.Configuration))
             {
                 var commit = progress.CommitToAnnounce(State.Log.CommitIndex);
                 progress.CommitSent = LogIndex.Max(progress.CommitSent, commit);
@@ -469,7 +469,7 @@ internal sealed class LeaderRole : Role
     {
         if (!requester.From.IsNone)
         {
-            TellOfCommit(requester.From, readIndex);
+            AwaitCommit(requester.From, readIndex);
             State.Send(requester.From, new ReadIndexResponse(State.Term, requester.ReadId, readIndex, Confirmed: true));
         }
         else if (State.LocalReads.Remove(requester.ReadId))
@@ -490,7 +490,7 @@ internal sealed class LeaderRole : Role
         }
 
         log.CommitTo(reached);
-        State.HearOfCommit(reached);
+        State.OnLeaderCommit(reached);
         if (State.IsConfigurationCommitted)
         {
             OnConfigurationCommitted();
@@ -507,7 +507,7 @@ internal sealed class LeaderRole : Role
         }
         else if (!State.Configuration.IsVoter(State.Self))
         {
-            StepDownAsNoVoter();
+            StepDownAsNonVoter();
         }
     }
 
@@ -515,7 +515,7 @@ internal sealed class LeaderRole : Role
     // commit, and asks the follower with the most entries to stand for election at once. The leader does not wait for that follower to
     // catch up: under load, no follower has the whole log. But the chosen follower has all committed entries, and most likely all entries
     // that were sent.
-    private void StepDownAsNoVoter()
+    private void StepDownAsNonVoter()
     {
         foreach (var (id, progress) in followers.ByNode)
         {
@@ -544,7 +544,7 @@ internal sealed class LeaderRole : Role
     /// Returns the index from which to resend entries. <paramref name="hint"/> is the last entry that the follower's log may share with the
     /// leader's log. If the result is at or before the start of the log, the follower needs a snapshot.
     /// </summary>
-    private LogIndex NextToTry(EntryId hint)
+    private LogIndex NextIndexFromHint(EntryId hint)
     {
         var start = State.Log.Start;
         if (hint.Index < start.Index)
@@ -556,7 +556,7 @@ internal sealed class LeaderRole : Role
         return candidate == start && start.Term > hint.Term ? start.Index : candidate.Index.Next();
     }
 
-    private bool TryHearFrom(NodeId from, out PeerProgress progress)
+    private bool TryRecordContact(NodeId from, out PeerProgress progress)
     {
         if (!followers.ByNode.TryGetValue(from, out progress!))
         {
@@ -564,7 +564,7 @@ internal sealed class LeaderRole : Role
             return false;
         }
 
-        progress.OnHeard();
+        progress.OnContact();
         return true;
     }
 

@@ -6,13 +6,13 @@ namespace Keva.Raft.Roles;
 /// Before a server raises its term, it asks the other servers whether it could win an election. That way, a server that cannot win does not
 /// disrupt the cluster with a higher term (§9.6).
 /// </summary>
-internal sealed class PreCandidateRole(RaftState state, IRoleChanges changes) : StandingRole(state, changes)
+internal sealed class PreCandidateRole(RaftState state, IRoleTransitions changes) : CampaignRole(state, changes)
 {
     public override RoleKind Kind => RoleKind.PreCandidate;
 
     public void Begin()
     {
-        AskVoters(new PreVoteRequest(State.Term.Next(), State.Log.LastEntry));
+        RequestVotes(new PreVoteRequest(State.Term.Next(), State.Log.LastEntry));
         Tally.Record(State.Self, granted: true);
         Decide();
     }
@@ -26,7 +26,7 @@ internal sealed class PreCandidateRole(RaftState state, IRoleChanges changes) : 
     public override void On(NodeId from, PreVoteRequest message)
     {
         base.On(from, message);
-        if (Encourages(message)
+        if (GrantsPreVote(message)
             && message.Term == State.Term.Next()
             && (message.LastEntry != State.Log.LastEntry || from.CompareTo(State.Self) > 0))
         {

@@ -16,16 +16,16 @@ public enum RoleKind
 /// messages of other terms first. So here, <c>message.Term</c> is the present term, except in a pre-vote message, where it is the term of
 /// the proposed election.
 /// </summary>
-internal abstract class Role(RaftState state, IRoleChanges changes)
+internal abstract class Role(RaftState state, IRoleTransitions changes)
 {
     public abstract RoleKind Kind { get; }
 
     protected RaftState State { get; } = state;
 
-    protected IRoleChanges Changes { get; } = changes;
+    protected IRoleTransitions Changes { get; } = changes;
 
     /// <summary>Whether this server has heard from a leader recently. If so, it refuses other candidates (§4.2.3).</summary>
-    public virtual bool HearsFromLeader => State.TicksSinceLeaderContact < State.Options.ElectionTicks;
+    public virtual bool HasLeaderContact => State.TicksSinceLeaderContact < State.Options.ElectionTicks;
 
     /// <summary>One tick has passed.</summary>
     public abstract void Tick();
@@ -54,7 +54,7 @@ internal abstract class Role(RaftState state, IRoleChanges changes)
 
     public virtual void On(NodeId from, PreVoteRequest message)
     {
-        var granted = Encourages(message);
+        var granted = GrantsPreVote(message);
         State.Send(from, new PreVoteResponse(granted ? message.Term : State.Term, granted));
     }
 
@@ -88,12 +88,12 @@ internal abstract class Role(RaftState state, IRoleChanges changes)
     /// <summary>
     /// §9.6: a server grants a pre-vote if it would vote for the sender and has not heard from a leader recently.
     /// </summary>
-    protected bool Encourages(PreVoteRequest message) =>
-        message.Term > State.Term && !HearsFromLeader && State.Log.IsCoveredBy(message.LastEntry);
+    protected bool GrantsPreVote(PreVoteRequest message) =>
+        message.Term > State.Term && !HasLeaderContact && State.Log.IsCoveredBy(message.LastEntry);
 }
 
 /// <summary>Changes the role of a server.</summary>
-internal interface IRoleChanges
+internal interface IRoleTransitions
 {
     /// <summary>
     /// Makes this server a follower of <paramref name="leader"/> in <paramref name="term"/>, which is the current term or a later one. Pass

@@ -10,12 +10,12 @@ internal sealed record Coordinate
 {
     public const int Dimensions = 8;
 
-    public const double LeastHeight = 1e-5;
+    public const double MinHeight = 1e-5;
 
-    public const double GreatestError = 1.5;
+    public const double MaxError = 1.5;
 
     /// <summary>Two positions that are closer than this count as the same.</summary>
-    private const double Zero = 1e-6;
+    private const double ZeroThreshold = 1e-6;
 
     private const byte PayloadVersion = 1;
 
@@ -27,10 +27,10 @@ internal sealed record Coordinate
     public double[] Vector { get; init; } = OriginVector;
 
     /// <summary>How uncertain the node is about its position.</summary>
-    public double Error { get; init; } = GreatestError;
+    public double Error { get; init; } = MaxError;
 
     /// <summary>The time that the node adds to all its distances, mainly because of its access link.</summary>
-    public double Height { get; init; } = LeastHeight;
+    public double Height { get; init; } = MinHeight;
 
     /// <summary>A correction that is added to every distance from this node. It is based on how far recent estimates were off.</summary>
     public double Adjustment { get; init; }
@@ -51,16 +51,16 @@ internal sealed record Coordinate
     /// Returns this coordinate, moved away from <paramref name="other"/> by a distance of <paramref name="force"/>. A negative force pulls
     /// the coordinate towards <paramref name="other"/>.
     /// </summary>
-    public Coordinate Pushed(double force, Coordinate other, Random random)
+    public Coordinate ApplyForce(double force, Coordinate other, Random random)
     {
         var direction = Difference(Vector, other.Vector);
         var distance = Magnitude(direction);
-        var isApart = distance > Zero;
+        var isApart = distance > ZeroThreshold;
         var unit = isApart ? Scaled(direction, 1 / distance) : RandomUnit(random);
         return this with
         {
             Vector = [.. Vector.Select((value, i) => value + unit[i] * force)],
-            Height = isApart ? Math.Max(LeastHeight, (Height + other.Height) * force / distance + Height) : Height,
+            Height = isApart ? Math.Max(MinHeight, (Height + other.Height) * force / distance + Height) : Height,
         };
     }
 
@@ -151,6 +151,6 @@ internal sealed record Coordinate
         }
 
         var magnitude = Magnitude(vector);
-        return magnitude > Zero ? Scaled(vector, 1 / magnitude) : [1, .. new double[Dimensions - 1]];
+        return magnitude > ZeroThreshold ? Scaled(vector, 1 / magnitude) : [1, .. new double[Dimensions - 1]];
     }
 }

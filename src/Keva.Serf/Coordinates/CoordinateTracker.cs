@@ -7,9 +7,9 @@ namespace Keva.Serf.Coordinates;
 internal sealed class CoordinateTracker(Random random)
 {
     private const double ErrorStep = 0.25;
-    private const double PlaceStep = 0.25;
+    private const double PositionStep = 0.25;
     private const double Gravity = 150;
-    private const double Least = 1e-6;
+    private const double ZeroThreshold = 1e-6;
     private const int AdjustmentWindow = 20;
     private const int LatencyWindow = 3;
 
@@ -33,11 +33,11 @@ internal sealed class CoordinateTracker(Random random)
             return;
         }
 
-        var seconds = Math.Max(Least, Median(node, roundTrip.TotalSeconds));
+        var seconds = Math.Max(ZeroThreshold, Median(node, roundTrip.TotalSeconds));
         Move(other, seconds);
         Adjust(other, seconds);
         var distanceToOrigin = Own.DistanceTo(Coordinate.Origin);
-        Own = Own.Pushed(-Math.Pow(distanceToOrigin / Gravity, 2), Coordinate.Origin, random);
+        Own = Own.ApplyForce(-Math.Pow(distanceToOrigin / Gravity, 2), Coordinate.Origin, random);
         Own = Own.IsValid ? Own : Coordinate.Origin;
         others[node] = other;
     }
@@ -84,11 +84,11 @@ internal sealed class CoordinateTracker(Random random)
     private void Move(Coordinate other, double seconds)
     {
         var distance = Own.DistanceTo(other);
-        var wrongness = Math.Abs(distance - seconds) / seconds;
-        var weight = Own.Error / Math.Max(Least, Own.Error + other.Error);
-        var error = ErrorStep * weight * wrongness + Own.Error * (1 - ErrorStep * weight);
-        var force = PlaceStep * weight * (seconds - distance);
-        Own = (Own with { Error = Math.Min(Coordinate.GreatestError, error) }).Pushed(force, other, random);
+        var relativeError = Math.Abs(distance - seconds) / seconds;
+        var weight = Own.Error / Math.Max(ZeroThreshold, Own.Error + other.Error);
+        var error = ErrorStep * weight * relativeError + Own.Error * (1 - ErrorStep * weight);
+        var force = PositionStep * weight * (seconds - distance);
+        Own = (Own with { Error = Math.Min(Coordinate.MaxError, error) }).ApplyForce(force, other, random);
     }
 
     private void Adjust(Coordinate other, double seconds)

@@ -12,7 +12,7 @@ internal sealed class UserEvents(SerfContext context)
     /// The size limit of an event. The combined size of the name and the payload must not exceed it, and neither must the size of the whole
     /// encoded message.
     /// </summary>
-    public const int MostBytes = 512;
+    public const int MaxBytes = 512;
 
     /// <summary>An event is ignored if its Lamport time lags behind this node's event clock by more than this number.</summary>
     private const int Slots = 512;
@@ -33,9 +33,9 @@ internal sealed class UserEvents(SerfContext context)
     {
         var message = new UserEventMessage(Clock.Time, name, payload.Length == 0 ? null : payload, coalesce);
         var encoded = SerfEncoder.Encode(message);
-        if (System.Text.Encoding.UTF8.GetByteCount(name) + payload.Length > MostBytes || encoded.Length > MostBytes)
+        if (System.Text.Encoding.UTF8.GetByteCount(name) + payload.Length > MaxBytes || encoded.Length > MaxBytes)
         {
-            throw new ArgumentException($"an event may take at most {MostBytes} bytes", nameof(payload));
+            throw new ArgumentException($"an event may take at most {MaxBytes} bytes", nameof(payload));
         }
 
         Clock.Increment();
@@ -85,14 +85,14 @@ internal sealed class UserEvents(SerfContext context)
     public void Merge(SerfState remote, bool ignoreOld)
     {
         Clock.WitnessClock(remote.EventLamportTime);
-        if (ignoreOld && remote.EventLamportTime < LamportClock.Last)
+        if (ignoreOld && remote.EventLamportTime < LamportClock.MaxTime)
         {
             earliest = Math.Max(earliest, remote.EventLamportTime);
         }
 
         foreach (var slot in remote.Events ?? [])
         {
-            if (slot is null || slot.LamportTime >= LamportClock.Last)
+            if (slot is null || slot.LamportTime >= LamportClock.MaxTime)
             {
                 continue;
             }

@@ -190,7 +190,7 @@ internal sealed class MemberTable(SerfContext context)
     {
         Clock.WitnessClock(remote.LamportTime);
         var left = new HashSet<string>(remote.LeftMembers ?? [], StringComparer.Ordinal);
-        foreach (var (name, time) in remote.StatusLamportTimes.Where(status => status.Value < LamportClock.Last))
+        foreach (var (name, time) in remote.StatusLamportTimes.Where(status => status.Value < LamportClock.MaxTime))
         {
             if (left.Contains(name))
             {
@@ -211,14 +211,14 @@ internal sealed class MemberTable(SerfContext context)
     {
         var now = context.Timers.Now;
         var options = context.Options;
-        foreach (var member in members.Values.Where(IsOver).ToList())
+        foreach (var member in members.Values.Where(IsExpired).ToList())
         {
             Forget(member);
         }
 
         intents.Forget(now - options.RecentIntentTimeout);
 
-        bool IsOver(MemberEntry member) => member.Status switch
+        bool IsExpired(MemberEntry member) => member.Status switch
         {
             MemberStatus.Failed => now - member.GoneSince > options.ReconnectTimeout,
             MemberStatus.Left => now - member.GoneSince > options.TombstoneTimeout && !IsSelf(member.Name),

@@ -18,7 +18,7 @@ public static class BoundedExpression
     /// </summary>
     public const int MostRepetitions = 1_000;
 
-    private const string Whole = @"\A(?:{0})\z";
+    private const string AnchoredFormat = @"\A(?:{0})\z";
 
     /// <summary>
     /// Returns false if the expression is malformed, is too long, exceeds <see cref="MostRepetitions"/>, or needs backtracking.
@@ -39,7 +39,7 @@ public static class BoundedExpression
             // Compile the expression alone first. Otherwise a stray closing parenthesis could close the group in which the code below wraps
             // the expression.
             compiled = Compile(expression);
-            compiled = matchesWhole ? Compile(Whole.Replace("{0}", expression, StringComparison.Ordinal)) : compiled;
+            compiled = matchesWhole ? Compile(AnchoredFormat.Replace("{0}", expression, StringComparison.Ordinal)) : compiled;
             return true;
         }
         catch (Exception exception) when (exception is ArgumentException or NotSupportedException)
@@ -66,22 +66,22 @@ public static class BoundedExpression
             var end = expression.IndexOf('}', i);
             if (end > i)
             {
-                product *= Math.Max(1, GreatestNumber(expression.AsSpan(i + 1, end - i - 1)));
+                product *= Math.Max(1, MaxNumber(expression.AsSpan(i + 1, end - i - 1)));
             }
         }
 
         return product;
     }
 
-    private static long GreatestNumber(ReadOnlySpan<char> counts)
+    private static long MaxNumber(ReadOnlySpan<char> counts)
     {
-        long greatest = 0, number = 0;
+        long max = 0, number = 0;
         foreach (var character in counts)
         {
             number = char.IsAsciiDigit(character) ? Math.Min(MostRepetitions + 1, number * 10 + (character - '0')) : 0;
-            greatest = Math.Max(greatest, number);
+            max = Math.Max(max, number);
         }
 
-        return greatest;
+        return max;
     }
 }

@@ -94,7 +94,7 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
     public void Relay(RelayMessage relay)
     {
         if (AddressBytes.IsUsable(relay.Address) && relay.Port is > 0 and <= ushort.MaxValue
-            && AddressBytes.ToEndPoint(relay.Address!, (int)relay.Port) is var to && IsOfMember(to))
+            && AddressBytes.ToEndPoint(relay.Address!, (int)relay.Port) is var to && IsMemberAddress(to))
         {
             context.Memberlist.SendUserMessage(to, relay.Content);
         }
@@ -129,10 +129,10 @@ internal sealed class ReceivedQueries(SerfContext context, MemberTable members, 
         }
 
         var to = AddressBytes.ToEndPoint(query.Address!, query.Port);
-        return IsOfMember(to) ? to : null;
+        return IsMemberAddress(to) ? to : null;
     }
 
-    private bool IsOfMember(IPEndPoint address) =>
+    private bool IsMemberAddress(IPEndPoint address) =>
         members.All.Any(member => member.Port == address.Port && AddressBytes.ToEndPoint(member.Address, member.Port).Equals(address));
 
     private void Send(ReceivedQuery query, QueryResponseMessage response)

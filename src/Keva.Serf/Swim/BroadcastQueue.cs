@@ -40,16 +40,16 @@ internal sealed class BroadcastQueue(int retransmitMultiplier, Func<int> cluster
     }
 
     /// <summary>
-    /// Takes up to <paramref name="most"/> messages for one packet. Together, they must fit into <paramref name="budget"/> bytes. Each
+    /// Takes up to <paramref name="max"/> messages for one packet. Together, they must fit into <paramref name="budget"/> bytes. Each
     /// message needs <paramref name="overhead"/> bytes in addition to its length. Each message that is taken counts as
     /// sent once.
     /// </summary>
-    public List<byte[]> Take(int overhead, int budget, int most)
+    public List<byte[]> Take(int overhead, int budget, int max)
     {
         var taken = new List<Broadcast>();
         foreach (var broadcast in queue)
         {
-            if (taken.Count == most || budget <= overhead)
+            if (taken.Count == max || budget <= overhead)
             {
                 break;
             }
@@ -70,10 +70,10 @@ internal sealed class BroadcastQueue(int retransmitMultiplier, Func<int> cluster
         return taken.ConvertAll(broadcast => broadcast.Message);
     }
 
-    /// <summary>Drops the messages that were sent most often, until the queue has no more than <paramref name="most"/> messages.</summary>
-    public void Prune(int most)
+    /// <summary>Drops the messages that were sent most often, until the queue has no more than <paramref name="max"/> messages.</summary>
+    public void Prune(int max)
     {
-        while (queue.Count > most)
+        while (queue.Count > max)
         {
             var last = queue.Max!;
             Forget(last);

@@ -24,7 +24,7 @@ internal interface IMemberlistListener
     /// Returns messages of the layer above that fit into the budget. Each message uses up its own length plus <paramref name="overhead"/>
     /// bytes of the budget.
     /// </summary>
-    List<byte[]> TakeBroadcasts(int overhead, int budget, int most);
+    List<byte[]> TakeBroadcasts(int overhead, int budget, int max);
 
     bool HasBroadcasts { get; }
 

@@ -10,7 +10,7 @@ internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, Node
     /// The maximum number of indirect pings in progress. No real cluster needs this many at the same time. The limit keeps a flood of
     /// messages from exhausting the memory.
     /// </summary>
-    private const int MaxAtATime = 1_024;
+    private const int MaxInFlight = 1_024;
 
     private readonly SerfOptions options = options;
     private readonly TimerQueue timers = timers;
@@ -19,34 +19,34 @@ internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, Node
 
     public void OnRequest(IPEndPoint from, IndirectPing request)
     {
-        if (!AddressBytes.IsUsable(request.Target) || waiters.Count >= MaxAtATime)
+        if (!AddressBytes.IsUsable(request.Target) || waiters.Count >= MaxInFlight)
         {
             return;
         }
 
-        var asker = AddressBytes.IsUsable(request.SourceAddress) && request.SourcePort != 0
+        var requester = AddressBytes.IsUsable(request.SourceAddress) && request.SourcePort != 0
             ? AddressBytes.ToEndPoint(request.SourceAddress!, request.SourcePort)
             : from;
         var self = states.Self;
-        var favour = new Favour(this, asker, request);
+        var relayed = new RelayedPing(this, requester, request);
         var target = AddressBytes.ToEndPoint(request.Target!, request.Port == 0 ? self.Port : request.Port);
-        sender.Send(target, new Ping(favour.SequenceNumber, request.Node, self.Address, self.Port, self.Name));
+        sender.Send(target, new Ping(relayed.SequenceNumber, request.Node, self.Address, self.Port, self.Name));
     }
 
-    private sealed class Favour : IAckWaiter
+    private sealed class RelayedPing : IAckWaiter
     {
         private readonly IndirectPings owner;
-        private readonly IPEndPoint asker;
+        private readonly IPEndPoint requester;
         private readonly IndirectPing request;
         private readonly ScheduledTimer timer;
 
-        public Favour(IndirectPings owner, IPEndPoint asker, IndirectPing request)
+        public RelayedPing(IndirectPings owner, IPEndPoint requester, IndirectPing request)
         {
             this.owner = owner;
-            this.asker = asker;
+            this.requester = requester;
             this.request = request;
             SequenceNumber = owner.waiters.Add(this);
-            timer = owner.timers.Schedule(owner.options.Timing.ProbeTimeout, OnSilence);
+            timer = owner.timers.Schedule(owner.options.Timing.ProbeTimeout, OnTimeout);
         }
 
         public uint SequenceNumber { get; }
@@ -55,7 +55,7 @@ internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, Node
         {
             timer.Cancel();
             owner.waiters.Remove(SequenceNumber);
-            owner.sender.Send(asker, new AckResponse(request.SequenceNumber, Payload: null));
+            owner.sender.Send(requester, new AckResponse(request.SequenceNumber, Payload: null));
         }
 
         public void OnNack()
@@ -63,12 +63,12 @@ internal sealed class IndirectPings(SerfOptions options, TimerQueue timers, Node
             // Nothing to do. A nack answers only a request for an indirect ping, but this node has sent the target an ordinary ping.
         }
 
-        private void OnSilence()
+        private void OnTimeout()
         {
             owner.waiters.Remove(SequenceNumber);
             if (request.WantsNack)
             {
-                owner.sender.Send(asker, new NackResponse(request.SequenceNumber));
+                owner.sender.Send(requester, new NackResponse(request.SequenceNumber));
             }
         }
     }

@@ -86,11 +86,11 @@ internal sealed class Memberlist
     /// Call this whenever the time has advanced, before any other method. It skips the gossip intervals in which
     /// there was nothing to send. New messages wait for the next interval, just as if no interval had been skipped.
     /// </summary>
-    public void SkipSilentGossip()
+    public void SkipIdleGossip()
     {
         if (!sender.HasBroadcasts)
         {
-            PlanGossipAfterNow();
+            ScheduleNextGossip();
         }
     }
 
@@ -102,8 +102,8 @@ internal sealed class Memberlist
             return;
         }
 
-        PlanGossipAfterNow();
-        foreach (var node in nodes.Pick(options.Timing.GossipNodes, IsWorthTelling))
+        ScheduleNextGossip();
+        foreach (var node in nodes.Pick(options.Timing.GossipNodes, IsGossipTarget))
         {
             if (!sender.TrySendGossip(node))
             {
@@ -112,7 +112,7 @@ internal sealed class Memberlist
         }
     }
 
-    public void Redescribe(byte[] meta) => states.Redescribe(meta);
+    public void UpdateMeta(byte[] meta) => states.UpdateMeta(meta);
 
     /// <summary>Announces that this node leaves. If no other node is alive, calls <paramref name="onSent"/> at once.</summary>
     public void Leave(Action onSent)
@@ -144,15 +144,15 @@ internal sealed class Memberlist
     public void OnStreamClosed(long stream) => streams.OnClosed(stream);
 
     public void Join(IPEndPoint address, bool ignoreOldEvents, Action<ExchangeFailure?> onFinished) =>
-        pushPull.With(address, join: true, ignoreOldEvents, onFinished);
+        pushPull.SyncWith(address, join: true, ignoreOldEvents, onFinished);
 
     /// <summary>Exchanges the whole state with a random node that is alive, if there is one.</summary>
-    public void Synchronise() => pushPull.WithAny();
+    public void SyncState() => pushPull.SyncWithRandom();
 
     /// <summary>
     /// Asks over TCP whether a node with this name is running at the address. If no answer arrives, the callback gets false.
     /// </summary>
-    public void AskAt(IPEndPoint address, string name, Action<bool> onAnswer) =>
+    public void PingOverTcp(IPEndPoint address, string name, Action<bool> onAnswer) =>
         streams.Open(
             address,
             new Ping(SequenceNumber: 0, name, Self.Address, Self.Port, Self.Name),
@@ -231,7 +231,7 @@ internal sealed class Memberlist
     {
         if (states.OnSuspect(suspect)
             && nodes.Find(suspect.Node) is { Suspicion: { } suspicion } node
-            && suspicion.WantsWordOf(Self.Name)
+            && suspicion.NeedsConfirmationFrom(Self.Name)
             && random.NextDouble() * (nodes.Count - 2) < WitnessesPerConfirmation * suspicion.ExpectedConfirmations)
         {
             prober.ProbeSoon(node);
@@ -275,7 +275,7 @@ internal sealed class Memberlist
         }
     }
 
-    private void PlanGossipAfterNow()
+    private void ScheduleNextGossip()
     {
         var late = timers.Now - nextGossip;
         if (late >= TimeSpan.Zero)
@@ -289,7 +289,7 @@ internal sealed class Memberlist
     /// Whether to send gossip to the node. Nodes that were declared dead a short time ago still get gossip: if such a node is in fact
     /// alive, it learns that it was declared dead and can refute the claim.
     /// </summary>
-    private bool IsWorthTelling(NodeRecord node) => node != Self && node.State switch
+    private bool IsGossipTarget(NodeRecord node) => node != Self && node.State switch
     {
         NodeState.Alive or NodeState.Suspect => true,
         NodeState.Dead => timers.Now - node.StateChange <= options.Timing.GossipToTheDeadTime,

@@ -31,7 +31,7 @@ internal sealed class NodeRecord(string name, byte[] address, ushort port)
 
     public bool IsGone => State is NodeState.Dead or NodeState.Left;
 
-    public void Become(NodeState state, TimeSpan now)
+    public void SetState(NodeState state, TimeSpan now)
     {
         if (State != state)
         {

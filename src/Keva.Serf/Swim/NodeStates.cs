@@ -23,7 +23,7 @@ internal sealed class NodeStates
     private readonly BroadcastQueue broadcasts;
     private readonly Awareness awareness;
     private readonly IMemberlistListener listener;
-    private Action? onFarewellSent;
+    private Action? onLeaveSent;
 
     public NodeStates(
         SerfOptions options,
@@ -54,14 +54,14 @@ internal sealed class NodeStates
     {
         Self.Describe(Self.Address, Self.Port, meta, VersionVector.Ours.ToBytes());
         Self.Incarnation = 1;
-        Self.Become(NodeState.Alive, timers.Now);
+        Self.SetState(NodeState.Alive, timers.Now);
         nodes.Add(Self);
         broadcasts.Add(MemberlistEncoder.Encode(Self.ToAlive()), Self.Name);
         listener.OnJoined(Self);
     }
 
     /// <summary>Announces the new metadata of this node, unless it has announced that it leaves.</summary>
-    public void Redescribe(byte[] meta)
+    public void UpdateMeta(byte[] meta)
     {
         if (IsLeaving)
         {
@@ -79,7 +79,7 @@ internal sealed class NodeStates
     public void Leave(Action onSent)
     {
         IsLeaving = true;
-        onFarewellSent = onSent;
+        onLeaveSent = onSent;
         OnDead(new Dead(Self.Incarnation, Self.Name, Self.Name));
     }
 
@@ -130,7 +130,7 @@ internal sealed class NodeStates
         }
 
         var moves = !node.HasAddress(alive.Address!, alive.Port);
-        if (moves && !MayMove(node))
+        if (moves && !MayChangeAddress(node))
         {
             listener.OnConflict(node, alive);
             return;
@@ -138,7 +138,7 @@ internal sealed class NodeStates
 
         if (isSelf)
         {
-            DefendDescription(alive);
+            OnAliveAboutSelf(alive);
         }
         else if (moves || alive.Incarnation > node.Incarnation)
         {
@@ -181,7 +181,7 @@ internal sealed class NodeStates
 
         Broadcast(suspect, suspect.Node);
         node.Incarnation = suspect.Incarnation;
-        node.Become(NodeState.Suspect, timers.Now);
+        node.SetState(NodeState.Suspect, timers.Now);
         StartSuspicion(node, suspect.From);
         return true;
     }
@@ -207,7 +207,7 @@ internal sealed class NodeStates
         }
         else if (IsLeaving)
         {
-            broadcasts.Add(MemberlistEncoder.Encode(dead), dead.Node, onFarewellSent);
+            broadcasts.Add(MemberlistEncoder.Encode(dead), dead.Node, onLeaveSent);
         }
         else
         {
@@ -216,7 +216,7 @@ internal sealed class NodeStates
         }
 
         node.Incarnation = dead.Incarnation;
-        node.Become(dead.From == dead.Node ? NodeState.Left : NodeState.Dead, timers.Now);
+        node.SetState(dead.From == dead.Node ? NodeState.Left : NodeState.Dead, timers.Now);
         listener.OnLeft(node);
     }
 
@@ -259,7 +259,7 @@ internal sealed class NodeStates
         node.DropSuspicion();
 
         // A running probe may still use the record. That probe must see that the node is gone.
-        node.Become(NodeState.Left, timers.Now);
+        node.SetState(NodeState.Left, timers.Now);
         nodes.Remove(node);
         listener.OnExpelled(node);
     }
@@ -272,7 +272,7 @@ internal sealed class NodeStates
         && alive.Node.Length is > 0 and <= WireLimits.NameBytes
         && (alive.Meta?.Length ?? 0) <= WireLimits.MetaBytes;
 
-    private bool MayMove(NodeRecord node) => node.State switch
+    private bool MayChangeAddress(NodeRecord node) => node.State switch
     {
         NodeState.Left => true,
         // A newly created record is also in the state Dead, but this method is never called for it. A new record takes its address from the
@@ -285,7 +285,7 @@ internal sealed class NodeStates
     /// Another node may still gossip an alive message that this node sent before its restart. This method refutes such a message, so that
     /// all nodes get the current metadata.
     /// </summary>
-    private void DefendDescription(Alive alive)
+    private void OnAliveAboutSelf(Alive alive)
     {
         var isCurrent = alive.Incarnation == Self.Incarnation
             && Same(alive.Meta, Self.Meta)
@@ -303,15 +303,15 @@ internal sealed class NodeStates
         node.DropSuspicion();
         Broadcast(alive, alive.Node);
         var wasGone = node.IsGone;
-        var isNews = !Same(node.Meta, alive.Meta) || !node.HasAddress(alive.Address!, alive.Port);
+        var isChanged = !Same(node.Meta, alive.Meta) || !node.HasAddress(alive.Address!, alive.Port);
         node.Incarnation = alive.Incarnation;
         node.Describe(alive.Address!, alive.Port, alive.Meta, alive.Version);
-        node.Become(NodeState.Alive, timers.Now);
+        node.SetState(NodeState.Alive, timers.Now);
         if (wasGone)
         {
             listener.OnJoined(node);
         }
-        else if (isNews)
+        else if (isChanged)
         {
             listener.OnUpdated(node);
         }
@@ -338,7 +338,7 @@ internal sealed class NodeStates
     private void StartSuspicion(NodeRecord node, string accuser)
     {
         var timing = options.Timing;
-        var least = Suspicion.LeastTimeout(timing, nodes.Count);
+        var minTimeout = Suspicion.MinTimeout(timing, nodes.Count);
         var expected = Math.Min(timing.SuspicionMultiplier - 2, MaxConfirmations);
         if (nodes.Count - 2 < expected)
         {
@@ -346,7 +346,7 @@ internal sealed class NodeStates
             expected = 0;
         }
 
-        node.Suspicion = new Suspicion(accuser, expected, least, timing.SuspicionMaxTimeoutMultiplier * least, timers.Now);
+        node.Suspicion = new Suspicion(accuser, expected, minTimeout, timing.SuspicionMaxTimeoutMultiplier * minTimeout, timers.Now);
         ArmSuspicion(node, node.Suspicion);
     }
 
@@ -359,14 +359,14 @@ internal sealed class NodeStates
         {
             // The timer fired late, which means that this process was paused. A refutation may still be waiting to be read, so wait one
             // more probe interval.
-            timers.Schedule(options.Timing.ProbeInterval, () => Declare(node, suspicion));
+            timers.Schedule(options.Timing.ProbeInterval, () => DeclareDead(node, suspicion));
             return;
         }
 
-        Declare(node, suspicion);
+        DeclareDead(node, suspicion);
     }
 
-    private void Declare(NodeRecord node, Suspicion suspicion)
+    private void DeclareDead(NodeRecord node, Suspicion suspicion)
     {
         if (node.Suspicion == suspicion && node.State == NodeState.Suspect)
         {

@@ -21,8 +21,8 @@ internal sealed class NodeTable(Random random)
     {
         byName.Add(node.Name, node);
         nodes.Add(node);
-        var place = random.Next(nodes.Count);
-        (nodes[place], nodes[^1]) = (nodes[^1], nodes[place]);
+        var index = random.Next(nodes.Count);
+        (nodes[index], nodes[^1]) = (nodes[^1], nodes[index]);
     }
 
     public void Remove(NodeRecord node)

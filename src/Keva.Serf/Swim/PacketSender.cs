@@ -48,10 +48,10 @@ internal sealed class PacketSender(
         var encryption = keys.Current.IsEmpty ? 0 : EncryptedBlock.Overhead;
         var budget = options.DatagramBytes - CompoundMessage.HeaderLength - encryption - reserved;
         // Gossip is piggybacked on another message, such as a ping. Reserve one part of the compound message for that other message.
-        var most = CompoundMessage.MaxParts - 1;
-        var parts = broadcasts.Take(CompoundMessage.PartOverhead, budget, most);
+        var max = CompoundMessage.MaxParts - 1;
+        var parts = broadcasts.Take(CompoundMessage.PartOverhead, budget, max);
         budget -= parts.Sum(part => part.Length + CompoundMessage.PartOverhead);
-        var messages = listener.TakeBroadcasts(CompoundMessage.PartOverhead + UserTypeLength, budget, most - parts.Count);
+        var messages = listener.TakeBroadcasts(CompoundMessage.PartOverhead + UserTypeLength, budget, max - parts.Count);
         parts.AddRange(messages.Select(content => MemberlistEncoder.Encode(new UserMessage(content))));
         return parts;
     }

@@ -32,7 +32,7 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
     /// <summary>Whether the target answered neither this node's ping nor the indirect pings through other nodes.</summary>
     public bool HasFailed { get; private set; }
 
-    public void Begin()
+    public void Start()
     {
         sequenceNumber = context.Waiters.Add(this);
         var ping = MakePing();
@@ -47,7 +47,7 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
             context.Sender.SendOnly(node.EndPoint, node.Version.ProtocolMax >= VersionVector.FirstWithChecksum, ping, suspect);
         }
 
-        timer = context.Timers.Schedule(context.Timing.ProbeTimeout, OnSilence);
+        timer = context.Timers.Schedule(context.Timing.ProbeTimeout, OnTimeout);
     }
 
     public void OnAck(AckResponse ack)
@@ -68,16 +68,16 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
         return new Ping(sequenceNumber, node.Name, self.Address, self.Port, self.Name);
     }
 
-    private void OnSilence()
+    private void OnTimeout()
     {
-        if (WasAsleep(timer!.Due))
+        if (WasPaused(timer!.Due))
         {
             End(awarenessDelta: 1);
             return;
         }
 
         isDirect = false;
-        AskOthers();
+        ProbeIndirectly();
         if (node.Version.ProtocolMax >= VersionVector.FirstWithStreamPing)
         {
             context.Streams.Open(node.EndPoint, MakePing(), OnStreamAnswer, duration - (context.Timers.Now - began));
@@ -87,7 +87,7 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
         timer = context.Timers.Schedule(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero, OnDeadline);
     }
 
-    private void AskOthers()
+    private void ProbeIndirectly()
     {
         var self = context.States.Self;
         var peers = context.Nodes.Pick(
@@ -116,7 +116,7 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
 
         HasFailed = true;
 
-        var isInDoubt = WasAsleep(timer!.Due);
+        var isInDoubt = WasPaused(timer!.Due);
 
         // The nodes that were asked for an indirect ping send a nack if their ping fails. If those nacks are missing, too, this node itself
         // may have lost its connection, so its health score gets worse (Lifeguard, section on the local health multiplier).
@@ -131,7 +131,7 @@ internal sealed class Probe(ProbeContext context, NodeRecord node, Action<int> o
     /// Whether a timer has fired more than one probe timeout late, which shows that this process was paused. In that case, a missing answer
     /// says nothing about the other node.
     /// </summary>
-    private bool WasAsleep(TimeSpan due) => context.Timers.Now - due > context.Timing.ProbeTimeout;
+    private bool WasPaused(TimeSpan due) => context.Timers.Now - due > context.Timing.ProbeTimeout;
 
     private void End(int awarenessDelta)
     {

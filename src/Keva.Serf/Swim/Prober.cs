@@ -56,7 +56,7 @@ internal sealed class Prober(ProbeContext context, Random random)
             urgent.RemoveAt(0);
             if (!node.IsGone)
             {
-                Begin(node);
+                StartProbe(node);
                 return;
             }
         }
@@ -66,27 +66,27 @@ internal sealed class Prober(ProbeContext context, Random random)
             if (next >= nodes.Count)
             {
                 next = 0;
-                ForgetTheLongGone();
+                ReapDeadNodes();
                 nodes.Shuffle();
             }
 
             var node = nodes.All[next++];
             if (node != context.States.Self && !node.IsGone)
             {
-                Begin(node);
+                StartProbe(node);
                 return;
             }
         }
     }
 
-    private void Begin(NodeRecord node)
+    private void StartProbe(NodeRecord node)
     {
         Begun++;
         current = new Probe(context, node, Finish);
-        current.Begin();
+        current.Start();
     }
 
-    private void ForgetTheLongGone() =>
+    private void ReapDeadNodes() =>
         nodes.Remove(node =>
             node != context.States.Self && node.IsGone && context.Timers.Now - node.StateChange > timing.GossipToTheDeadTime);
 

@@ -16,7 +16,7 @@ internal sealed class PushPullExchange(
     /// </summary>
     private const int UnscaledNodes = 32;
 
-    private bool willTellAgain;
+    private bool isResyncScheduled;
 
     /// <summary>
     /// Returns the <see cref="StreamTable"/>, which opens TCP streams. This property is a function to break a circular dependency: the
@@ -38,7 +38,7 @@ internal sealed class PushPullExchange(
     /// <param name="join">Whether this node joins the other's cluster.</param>
     /// <param name="ignoreOldEvents">Whether to ignore user events from before the exchange.</param>
     /// <param name="onFinished">Called at the end with null, or with the reason why the exchange failed.</param>
-    public void With(IPEndPoint to, bool join, bool ignoreOldEvents, Action<ExchangeFailure?> onFinished) =>
+    public void SyncWith(IPEndPoint to, bool join, bool ignoreOldEvents, Action<ExchangeFailure?> onFinished) =>
         Streams().Open(
             to,
             LocalState(join),
@@ -48,11 +48,11 @@ internal sealed class PushPullExchange(
             options.Timing.StreamTimeout);
 
     /// <summary>Exchanges the state with a random node that is alive, if there is one.</summary>
-    public void WithAny()
+    public void SyncWithRandom()
     {
         foreach (var node in nodes.Pick(1, node => node != states.Self && node.State == NodeState.Alive))
         {
-            With(node.EndPoint, join: false, ignoreOldEvents: false, _ => { });
+            SyncWith(node.EndPoint, join: false, ignoreOldEvents: false, _ => { });
         }
     }
 
@@ -64,21 +64,21 @@ internal sealed class PushPullExchange(
     /// <summary>Merges the other side's state. If this node refuses that state as a whole, returns the reason; otherwise null.</summary>
     public ExchangeFailure? TryMerge(PushPull remote, bool ignoreOldEvents)
     {
-        if (VersionMismatch(remote.Nodes) is { } mismatch)
+        if (ValidateVersions(remote.Nodes) is { } mismatch)
         {
             return new ExchangeFailure(mismatch);
         }
 
-        if (remote.Nodes.FirstOrDefault(IsStranger) is { } stranger)
+        if (remote.Nodes.FirstOrDefault(IsForeign) is { } foreign)
         {
             // The other side lists a node of another cluster. Refuse its whole state, and not only that node, because the events and the
             // remaining members in that state also belong to the other cluster.
-            return new ExchangeFailure("the other side knows nodes of another cluster", TagsCodec.Decode(stranger.Meta));
+            return new ExchangeFailure("the other side knows nodes of another cluster", TagsCodec.Decode(foreign.Meta));
         }
 
-        if (remote.Nodes.Any(HoldsOurAddressToBeAnother))
+        if (remote.Nodes.Any(HasStaleAddressOfSelf))
         {
-            TellAgainSoon();
+            ScheduleResync();
         }
 
         states.Merge(remote.Nodes);
@@ -93,30 +93,30 @@ internal sealed class PushPullExchange(
     private void Tick()
     {
         timers.Schedule(Interval(options.Timing.PushPullInterval, nodes.Count), Tick);
-        WithAny();
+        SyncWithRandom();
     }
 
     // Whether the other side lists a suspect or dead node that has this node's name but another address. That happens if this node has
     // moved to a new address, or has replaced a node with the same name. Other nodes accept the new address only after the old node has
     // been dead for DeadNodeReclaimTime. Until then, they ignore this node's alive message and do not pass it on, so this node must repeat
     // the message.
-    private bool HoldsOurAddressToBeAnother(PushPullNode node) =>
+    private bool HasStaleAddressOfSelf(PushPullNode node) =>
         node.State is NodeState.Suspect or NodeState.Dead
         && states.IsSelf(node.Name)
         && node.Address is { } address && !states.Self.HasAddress(address, node.Port) && states.Admits(node.Name, node.Meta);
 
-    private void TellAgainSoon()
+    private void ScheduleResync()
     {
-        if (willTellAgain || states.IsLeaving)
+        if (isResyncScheduled || states.IsLeaving)
         {
             return;
         }
 
-        willTellAgain = true;
+        isResyncScheduled = true;
         timers.Schedule(options.Timing.ProbeInterval, () =>
         {
-            willTellAgain = false;
-            WithAny();
+            isResyncScheduled = false;
+            SyncWithRandom();
         });
     }
 
@@ -124,18 +124,18 @@ internal sealed class PushPullExchange(
     /// Whether the node is alive and belongs to another cluster. Dead nodes do not count: nodes of another cluster may have used this
     /// cluster's addresses earlier, and Serf agents remember dead nodes for a long time.
     /// </summary>
-    private bool IsStranger(PushPullNode node) =>
+    private bool IsForeign(PushPullNode node) =>
         node.State is NodeState.Alive or NodeState.Suspect && !states.IsSelf(node.Name) && !states.Admits(node.Name, node.Meta);
 
     /// <summary>Every node must use a version that all other nodes support (memberlist 0.2.2, verifyProtocol).</summary>
-    private string? VersionMismatch(IReadOnlyList<PushPullNode> remote)
+    private string? ValidateVersions(IReadOnlyList<PushPullNode> remote)
     {
-        byte leastProtocol = 0, mostProtocol = byte.MaxValue, leastDelegate = 0, mostDelegate = byte.MaxValue;
-        var spoken = new List<(string Name, VersionVector Version)>();
+        byte minProtocol = 0, maxProtocol = byte.MaxValue, minDelegate = 0, maxDelegate = byte.MaxValue;
+        var versions = new List<(string Name, VersionVector Version)>();
         foreach (var node in remote)
         {
             var version = VersionVector.FromBytes(node.Version);
-            spoken.Add((node.Name, version));
+            versions.Add((node.Name, version));
             if (node.State == NodeState.Alive && node.Version is { Length: > 0 })
             {
                 Narrow(version);
@@ -144,29 +144,29 @@ internal sealed class PushPullExchange(
 
         foreach (var node in nodes.All)
         {
-            spoken.Add((node.Name, node.Version));
+            versions.Add((node.Name, node.Version));
             if (node.State == NodeState.Alive)
             {
                 Narrow(node.Version);
             }
         }
 
-        var stranger = spoken.Find(node =>
-            node.Version.ProtocolCurrent < leastProtocol || node.Version.ProtocolCurrent > mostProtocol
-            || node.Version.DelegateCurrent < leastDelegate || node.Version.DelegateCurrent > mostDelegate);
-        return stranger.Name is null ? null : $"the protocol version of node '{stranger.Name}' is not compatible with all other nodes";
+        var foreign = versions.Find(node =>
+            node.Version.ProtocolCurrent < minProtocol || node.Version.ProtocolCurrent > maxProtocol
+            || node.Version.DelegateCurrent < minDelegate || node.Version.DelegateCurrent > maxDelegate);
+        return foreign.Name is null ? null : $"the protocol version of node '{foreign.Name}' is not compatible with all other nodes";
 
         void Narrow(VersionVector version)
         {
-            leastProtocol = Math.Max(leastProtocol, version.ProtocolMin);
-            mostProtocol = Math.Min(mostProtocol, version.ProtocolMax);
-            leastDelegate = Math.Max(leastDelegate, version.DelegateMin);
-            mostDelegate = Math.Min(mostDelegate, version.DelegateMax);
+            minProtocol = Math.Max(minProtocol, version.ProtocolMin);
+            maxProtocol = Math.Min(maxProtocol, version.ProtocolMax);
+            minDelegate = Math.Max(minDelegate, version.DelegateMin);
+            maxDelegate = Math.Min(maxDelegate, version.DelegateMax);
         }
     }
 }
 
 /// <summary>Why an exchange failed.</summary>
 /// <param name="Reason">The reason, for an error message.</param>
-/// <param name="StrangerTags">The tags of a node on the other side that belongs to another cluster, if that is the reason.</param>
-internal sealed record ExchangeFailure(string Reason, IReadOnlyDictionary<string, string>? StrangerTags = null);
+/// <param name="ForeignTags">The tags of a node on the other side that belongs to another cluster, if that is the reason.</param>
+internal sealed record ExchangeFailure(string Reason, IReadOnlyDictionary<string, string>? ForeignTags = null);

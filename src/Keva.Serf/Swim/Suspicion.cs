@@ -7,8 +7,8 @@ namespace Keva.Serf.Swim;
 internal sealed class Suspicion
 {
     private readonly SortedSet<string> accusers = new(StringComparer.Ordinal);
-    private readonly TimeSpan least;
-    private readonly TimeSpan most;
+    private readonly TimeSpan min;
+    private readonly TimeSpan max;
     private readonly TimeSpan start;
     private ScheduledTimer? timer;
 
@@ -18,15 +18,15 @@ internal sealed class Suspicion
     /// <param name="expectedConfirmations">
     /// How many confirmations reduce the timeout to its minimum; zero if no other node can confirm.
     /// </param>
-    /// <param name="least">The minimum timeout.</param>
-    /// <param name="most">The timeout without any confirmation.</param>
+    /// <param name="min">The minimum timeout.</param>
+    /// <param name="max">The timeout without any confirmation.</param>
     /// <param name="start">When the suspicion began.</param>
-    public Suspicion(string accuser, int expectedConfirmations, TimeSpan least, TimeSpan most, TimeSpan start)
+    public Suspicion(string accuser, int expectedConfirmations, TimeSpan min, TimeSpan max, TimeSpan start)
     {
         accusers.Add(accuser);
         ExpectedConfirmations = expectedConfirmations;
-        this.least = least;
-        this.most = most;
+        this.min = min;
+        this.max = max;
         this.start = start;
     }
 
@@ -38,7 +38,7 @@ internal sealed class Suspicion
     public int ExpectedConfirmations { get; }
 
     /// <summary>Whether a confirmation by <paramref name="accuser"/> would shorten the timeout.</summary>
-    public bool WantsWordOf(string accuser) => Confirmations < ExpectedConfirmations && !accusers.Contains(accuser);
+    public bool NeedsConfirmationFrom(string accuser) => Confirmations < ExpectedConfirmations && !accusers.Contains(accuser);
 
     /// <summary>Adds a confirmation. Returns whether it is new and should be gossiped to other nodes.</summary>
     public bool Confirm(string accuser) => Confirmations < ExpectedConfirmations && accusers.Add(accuser);
@@ -53,7 +53,7 @@ internal sealed class Suspicion
     public void Cancel() => timer?.Cancel();
 
     /// <summary>The minimum suspicion timeout in a cluster with the given number of nodes (SWIM, section 4.2).</summary>
-    public static TimeSpan LeastTimeout(GossipTiming timing, int nodes)
+    public static TimeSpan MinTimeout(GossipTiming timing, int nodes)
     {
         var scale = Math.Max(1.0, Math.Log10(Math.Max(1, nodes)));
         return timing.SuspicionMultiplier * (Math.Floor(scale * 1_000) / 1_000) * timing.ProbeInterval;
@@ -63,11 +63,11 @@ internal sealed class Suspicion
     {
         if (ExpectedConfirmations == 0)
         {
-            return least;
+            return min;
         }
 
         var fraction = Math.Log(confirmations + 1) / Math.Log(ExpectedConfirmations + 1);
-        var timeout = TimeSpan.FromMilliseconds(Math.Floor((most - fraction * (most - least)).TotalMilliseconds));
-        return timeout > least ? timeout : least;
+        var timeout = TimeSpan.FromMilliseconds(Math.Floor((max - fraction * (max - min)).TotalMilliseconds));
+        return timeout > min ? timeout : min;
     }
 }

@@ -10,7 +10,7 @@ internal static class LzwCode
 
     public const int End = 257;
 
-    public const int LeastWidth = 9;
+    public const int MinWidth = 9;
 
     public const int MaxWidth = 12;
 

@@ -33,7 +33,7 @@ internal ref struct LzwDecoder
     private void Decode()
     {
         var highest = LzwCode.End;
-        var width = LzwCode.LeastWidth;
+        var width = LzwCode.MinWidth;
         var hasPrevious = false;
         int previousStart = 0, previousLength = 0;
         for (var code = Read(width); code != LzwCode.End; code = Read(width))
@@ -42,7 +42,7 @@ internal ref struct LzwDecoder
             {
                 Array.Clear(entryLength);
                 highest = LzwCode.End;
-                width = LzwCode.LeastWidth;
+                width = LzwCode.MinWidth;
                 hasPrevious = false;
                 continue;
             }

@@ -12,7 +12,7 @@ internal sealed class LzwEncoder
     private readonly ushort[] nextSibling = new ushort[LzwCode.TableSize];
     private readonly byte[] lastByte = new byte[LzwCode.TableSize];
     private int highest = LzwCode.End;
-    private int width = LzwCode.LeastWidth;
+    private int width = LzwCode.MinWidth;
     private uint pendingBits;
     private int pendingCount;
 
@@ -94,7 +94,7 @@ internal sealed class LzwEncoder
         }
 
         Write(LzwCode.Clear);
-        width = LzwCode.LeastWidth;
+        width = LzwCode.MinWidth;
         highest = LzwCode.End;
         Array.Clear(firstChild);
         return false;

@@ -8,8 +8,8 @@ namespace Keva.Serf.Wire;
 /// must find the end of the message itself.
 /// </summary>
 /// <param name="keyring">The keys for decryption. If there are none, encrypted messages are refused.</param>
-/// <param name="takesPlain">Whether plain text is accepted although there are keys.</param>
-internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = false)
+/// <param name="acceptsPlain">Whether plain text is accepted although there are keys.</param>
+internal sealed class StreamMessageReader(Keyring keyring, bool acceptsPlain = false)
 {
     private const string RefusedPlain = "Encryption is configured but remote state is not encrypted";
     private const string RefusedEncrypted = "Remote state is encrypted and encryption is not configured";
@@ -52,7 +52,7 @@ internal sealed class StreamMessageReader(Keyring keyring, bool takesPlain = fal
     private MemberlistMessage? TryReadMessage(ReadOnlyMemory<byte> available)
     {
         var isEncrypted = available.Span[0] == (byte)MessageType.Encrypt;
-        if (isEncrypted ? keyring.IsEmpty : !keyring.IsEmpty && !takesPlain)
+        if (isEncrypted ? keyring.IsEmpty : !keyring.IsEmpty && !acceptsPlain)
         {
             Refusal = isEncrypted ? RefusedEncrypted : RefusedPlain;
             throw new MalformedMessageException(Refusal);

@@ -18,7 +18,7 @@ public readonly ref struct BackupRecord
     private const int CreateRevisionAt = 8;
     private const int ModRevisionAt = 16;
     private const int VersionAt = 24;
-    private const int EndsAtAt = 32;
+    private const int ExpiryAt = 32;
     private const int KeyAt = 40;
 
     public ReadOnlySpan<byte> Key { get; private init; }
@@ -94,7 +94,7 @@ public readonly ref struct BackupRecord
             CreateRevision = BinaryPrimitives.ReadInt64LittleEndian(bytes[CreateRevisionAt..]),
             ModRevision = BinaryPrimitives.ReadInt64LittleEndian(bytes[ModRevisionAt..]),
             Version = BinaryPrimitives.ReadInt64LittleEndian(bytes[VersionAt..]),
-            EndsAt = BinaryPrimitives.ReadInt64LittleEndian(bytes[EndsAtAt..]),
+            EndsAt = BinaryPrimitives.ReadInt64LittleEndian(bytes[ExpiryAt..]),
         };
         bytes = bytes[end..];
         return record.IsWellFormed;
@@ -107,7 +107,7 @@ public readonly ref struct BackupRecord
         BinaryPrimitives.WriteInt64LittleEndian(destination[CreateRevisionAt..], CreateRevision);
         BinaryPrimitives.WriteInt64LittleEndian(destination[ModRevisionAt..], ModRevision);
         BinaryPrimitives.WriteInt64LittleEndian(destination[VersionAt..], Version);
-        BinaryPrimitives.WriteInt64LittleEndian(destination[EndsAtAt..], EndsAt);
+        BinaryPrimitives.WriteInt64LittleEndian(destination[ExpiryAt..], EndsAt);
         Key.CopyTo(destination[KeyAt..]);
         Value.CopyTo(destination[(KeyAt + Key.Length)..]);
     }
@@ -115,9 +115,9 @@ public readonly ref struct BackupRecord
     /// <summary>Copies the record into the form that a state machine uses.</summary>
     public KeyValueRecord ToState()
     {
-        Span<byte> front = stackalloc byte[Lifetime.LargestSize];
+        Span<byte> front = stackalloc byte[Lifetime.MaxSize];
         var keptVersion = new Lifetime(EndsAt, UInt128.Zero).Write(ref front, Version);
-        return KeyValueRecord.Create(new RecordView(Key, Value, CreateRevision, ModRevision, keptVersion) { Front = front });
+        return KeyValueRecord.Create(new RecordView(Key, Value, CreateRevision, ModRevision, keptVersion) { ValuePrefix = front });
     }
 
     private bool IsWellFormed =>

@@ -43,7 +43,7 @@ public static class ChangeRecord
         return value;
     }
 
-    internal static bool IsOne(ReadOnlySpan<byte> key) => key.StartsWith(SystemKeys.Changes.Span);
+    internal static bool IsChangeKey(ReadOnlySpan<byte> key) => key.StartsWith(SystemKeys.Changes.Span);
 
     /// <summary>Returns false if the record is not in the format that <see cref="ValueOf"/> writes.</summary>
     internal static bool TryRead(RecordView record, out KeyChange change)

@@ -31,12 +31,12 @@ internal sealed class DirtyRecords(long baseIndex)
     {
         const int SampleSize = 32;
         var ends = entries.SampleOf(KeyInterval.UserKeys, SampleSize)
-            .Select(changed => current.FirstIn(KeyInterval.UserKeys with { Start = KeyInterval.OfKey(changed.Key).End }))
+            .Select(changed => current.FirstIn(KeyInterval.UserKeys with { Start = KeyInterval.ForKey(changed.Key).End }))
             .Count(successor => !successor.IsNone && !entries.TryGet(successor.KeySpan, out _));
         return (long)Count * ends / SampleSize;
     }
 
-    public CheckpointDelta Take(StoreMetadata metadata)
+    public CheckpointDelta TakeDelta(StoreMetadata metadata)
     {
         var delta = new CheckpointDelta(this, baseIndex, metadata, entries) { DeletedRanges = deletedRanges };
         entries = new KeyValueMap();
@@ -51,7 +51,7 @@ internal sealed class DirtyRecords(long baseIndex)
     /// Takes back a delta that may not have been written to the checkpoint, and marks its keys as changed again. The same happens to the
     /// keys of all later deltas. Those deltas depend on the returned one, so the next delta must replace them all.
     /// </summary>
-    public void Return(CheckpointDelta delta, KeyValueMap current)
+    public void ReturnDelta(CheckpointDelta delta, KeyValueMap current)
     {
         if (delta.IsReturned)
         {

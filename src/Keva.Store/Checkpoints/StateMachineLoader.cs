@@ -38,7 +38,7 @@ public sealed class StateMachineLoader
 {
     private readonly StoreMetadata metadata;
     private readonly TreeBuilder tree = new();
-    private readonly RecordMemory memory = new();
+    private readonly RecordArena memory = new();
     private readonly DerivedState derived = new();
     private readonly List<KeyChange> changes = [];
     private StateHash hash;
@@ -78,24 +78,24 @@ public sealed class StateMachineLoader
             return false;
         }
 
-        var places = new KeyValueRecord[number];
-        for (var i = 0; i < places.Length; i++)
+        var slots = new KeyValueRecord[number];
+        for (var i = 0; i < slots.Length; i++)
         {
             var record = recordAt(i);
-            places[i] = record.IsWellFormed && !ChangeRecord.IsOne(record.Key) ? memory.Reserve(record) : default;
+            slots[i] = record.IsWellFormed && !ChangeRecord.IsChangeKey(record.Key) ? memory.Reserve(record) : default;
         }
 
         var hashes = new UInt128[number];
-        forEach(places.Length, i =>
+        forEach(slots.Length, i =>
         {
-            if (!places[i].IsNone)
+            if (!slots[i].IsNone)
             {
-                hashes[i] = places[i].Write(recordAt(i)).ContentHash;
+                hashes[i] = slots[i].Write(recordAt(i)).ContentHash;
             }
         });
-        for (var i = 0; i < places.Length; i++)
+        for (var i = 0; i < slots.Length; i++)
         {
-            if (!(places[i].IsNone ? Add(recordAt(i)) : Append(places[i], hashes[i])))
+            if (!(slots[i].IsNone ? Add(recordAt(i)) : Append(slots[i], hashes[i])))
             {
                 return false;
             }
@@ -115,7 +115,7 @@ public sealed class StateMachineLoader
             return Refuse(LoadProblem.MalformedRecord, $"Record {count} (counted from 0) is malformed.");
         }
 
-        if (ChangeRecord.IsOne(record.Key))
+        if (ChangeRecord.IsChangeKey(record.Key))
         {
             return MayFollow(record) && TakeChange(record);
         }

@@ -39,7 +39,7 @@ public readonly record struct Condition(ConditionKind Kind, ReadOnlyMemory<byte>
     internal KeyInterval? Interval => End.IsEmpty ? null : new KeyInterval(Key, End);
 
     /// <summary>The oldest kind of transaction that can contain this condition.</summary>
-    internal CommandKind Needs
+    internal CommandKind RequiredKind
     {
         get
         {

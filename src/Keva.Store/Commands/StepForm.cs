@@ -63,8 +63,9 @@ public enum StepKind : byte
 
 /// <summary>
 /// Describes one kind of step that a transaction can contain. <see cref="All"/> has a row for each kind. The codec, the command versions,
-/// the access checks, the routing to spaces and the code that builds answers all use these rows. <see cref="TransactionRun"/> implements
-/// each step. Once a row has shipped in a release, it must never change, because nodes with different releases must compute the same state.
+/// the access checks, the routing to spaces and the code that builds answers all use these rows. <see cref="TransactionExecutor"/>
+/// implements each step. Once a row has shipped in a release, it must never change, because nodes with different releases must compute the
+/// same state.
 /// </summary>
 /// <param name="Version">
 /// The command version that introduced the step. A new kind of step needs a new version, which no release has used yet

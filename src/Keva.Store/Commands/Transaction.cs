@@ -24,17 +24,17 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
             var kind = IdempotencyKey.IsEmpty ? CommandKind.Transaction : repeatable;
             foreach (var condition in If)
             {
-                kind = CommandKinds.Later(kind, condition.Needs);
+                kind = CommandKinds.Later(kind, condition.RequiredKind);
             }
 
             foreach (var step in Then)
             {
-                kind = CommandKinds.Later(kind, step.Needs);
+                kind = CommandKinds.Later(kind, step.RequiredKind);
             }
 
             foreach (var step in Else)
             {
-                kind = CommandKinds.Later(kind, step.Needs);
+                kind = CommandKinds.Later(kind, step.RequiredKind);
             }
 
             return kind;
@@ -112,7 +112,7 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
 
     /// <summary>Whether the transaction changes nothing in either branch, and its conditions need only the records of their keys.</summary>
     internal bool IsConditionalRead =>
-        If.All(ConditionCheck.NeedsOnlyItsRecord) && Then.Concat(Else).All(static step => step.Kind == StepKind.Get);
+        If.All(ConditionEvaluator.NeedsOnlyItsRecord) && Then.Concat(Else).All(static step => step.Kind == StepKind.Get);
 
     /// <summary>Whether this node must answer a <see cref="IsConditionalRead"/> from one read, without the log.</summary>
     internal bool BypassesLog { get; init; }

@@ -20,12 +20,12 @@ internal static class TransactionCodec
     private const int LengthSize = sizeof(uint);
     private const int SessionSize = 16;
     private const int ComparisonSize = 2;
-    private const int LeastConditionSize = 1 + sizeof(long) + 2 * LengthSize;
+    private const int MinConditionSize = 1 + sizeof(long) + 2 * LengthSize;
 
     public static int SizeOf(Transaction transaction, bool isTimed) => checked((int)(
         (isTimed ? LengthSize + transaction.IdempotencyKey.Length : 0) + 3 * CountSize
         + OverheadOf(transaction.If)
-        + (transaction.Then.Length + transaction.Else.Length) * LeastStepSize(isTimed) + transaction.ContentBytes));
+        + (transaction.Then.Length + transaction.Else.Length) * MinStepSize(isTimed) + transaction.ContentBytes));
 
     public static void Write(Span<byte> body, Transaction transaction, bool isTimed)
     {
@@ -41,7 +41,7 @@ internal static class TransactionCodec
 
     /// <summary>The size of the conditions without their count, their keys and their values.</summary>
     public static int OverheadOf(ImmutableArray<Condition> conditions) =>
-        conditions.Sum(static condition => LeastConditionSize + (condition.Kind == ConditionKind.Compare ? ComparisonSize : 0));
+        conditions.Sum(static condition => MinConditionSize + (condition.Kind == ConditionKind.Compare ? ComparisonSize : 0));
 
     public static void WriteConditions(ref Span<byte> body, ImmutableArray<Condition> conditions)
     {
@@ -86,7 +86,7 @@ internal static class TransactionCodec
         return true;
     }
 
-    private static int LeastStepSize(bool isTimed) => 1 + (isTimed ? sizeof(long) + SessionSize : 0) + 2 * LengthSize;
+    private static int MinStepSize(bool isTimed) => 1 + (isTimed ? sizeof(long) + SessionSize : 0) + 2 * LengthSize;
 
     private static void WriteSteps(ref Span<byte> body, ImmutableArray<TransactionStep> steps, bool isTimed)
     {
@@ -111,7 +111,7 @@ internal static class TransactionCodec
     public static bool TryReadConditions(ref ReadOnlyMemory<byte> body, out ImmutableArray<Condition> conditions)
     {
         conditions = [];
-        if (!TryReadCount(ref body, LeastConditionSize, out var count))
+        if (!TryReadCount(ref body, MinConditionSize, out var count))
         {
             return false;
         }
@@ -119,7 +119,7 @@ internal static class TransactionCodec
         var read = ImmutableArray.CreateBuilder<Condition>(count);
         while (read.Count < count)
         {
-            if (body.Length < LeastConditionSize)
+            if (body.Length < MinConditionSize)
             {
                 return false;
             }
@@ -155,7 +155,7 @@ internal static class TransactionCodec
     private static bool TryReadSteps(ref ReadOnlyMemory<byte> body, bool isTimed, out ImmutableArray<TransactionStep> steps)
     {
         steps = [];
-        if (!TryReadCount(ref body, LeastStepSize(isTimed), out var count))
+        if (!TryReadCount(ref body, MinStepSize(isTimed), out var count))
         {
             return false;
         }
@@ -163,7 +163,7 @@ internal static class TransactionCodec
         var read = ImmutableArray.CreateBuilder<TransactionStep>(count);
         while (read.Count < count)
         {
-            if (body.Length < LeastStepSize(isTimed))
+            if (body.Length < MinStepSize(isTimed))
             {
                 return false;
             }
@@ -193,7 +193,7 @@ internal static class TransactionCodec
     }
 
     // Checks that the body is long enough for this many parts before the caller allocates memory for them.
-    public static bool TryReadCount(ref ReadOnlyMemory<byte> body, int leastSize, out int count)
+    public static bool TryReadCount(ref ReadOnlyMemory<byte> body, int minSize, out int count)
     {
         count = 0;
         if (body.Length < CountSize)
@@ -203,7 +203,7 @@ internal static class TransactionCodec
 
         count = BinaryPrimitives.ReadUInt16LittleEndian(body.Span);
         body = body[CountSize..];
-        return (long)count * leastSize <= body.Length;
+        return (long)count * minSize <= body.Length;
     }
 
     public static void WriteBytes(ref Span<byte> body, ReadOnlyMemory<byte> bytes)

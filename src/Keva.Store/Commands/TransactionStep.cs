@@ -18,7 +18,7 @@ public readonly record struct TransactionStep(StepKind Kind, ReadOnlyMemory<byte
     public StepForm Form => StepForm.Of(Kind);
 
     /// <summary>The oldest kind of transaction that can contain this step.</summary>
-    internal CommandKind Needs
+    internal CommandKind RequiredKind
     {
         get
         {

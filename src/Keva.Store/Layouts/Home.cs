@@ -49,7 +49,7 @@ internal sealed record Home(string Group, int Parts, string Together, int StemSt
 
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(key[..(StemLengthOf(key) ?? key.Length)], hash);
-        return PartNames[Jump(BinaryPrimitives.ReadUInt64LittleEndian(hash), Parts)];
+        return PartNames[JumpHash(BinaryPrimitives.ReadUInt64LittleEndian(hash), Parts)];
     }
 
     /// <summary>Whether the group had all keys that it has in this home. If parts are added, keys move only into the new parts.</summary>
@@ -70,7 +70,7 @@ internal sealed record Home(string Group, int Parts, string Together, int StemSt
     }
 
     // Jump consistent hash (Lamping and Veach, 2014): if a bucket is added, keys move only into that bucket.
-    private static int Jump(ulong hash, int buckets)
+    private static int JumpHash(ulong hash, int buckets)
     {
         var bucket = 0L;
         for (var next = 0L; next < buckets; next = (long)((bucket + 1) * ((double)(1L << 31) / ((hash >> 33) + 1))))

@@ -4,10 +4,10 @@ namespace Keva.Store.Layouts;
 internal sealed record Slice(KeyInterval Keys, Home From, Home To)
 {
     /// <summary>Closes all keys while a backup is restored. The keys keep their homes, and only the restore opens them again.</summary>
-    public static readonly Slice OfRestore = new(KeyInterval.UserKeys, Home.Main, Home.Main);
+    public static readonly Slice ForRestore = new(KeyInterval.UserKeys, Home.Main, Home.Main);
 
     /// <summary>Closes all keys while a layout is in doubt. No key moves to its home: that only tells it from a restore.</summary>
-    public static readonly Slice OfDoubt = new(KeyInterval.UserKeys, Home.Main, Home.Spread(parts: 1));
+    public static readonly Slice ForDoubt = new(KeyInterval.UserKeys, Home.Main, Home.Spread(parts: 1));
 
     public bool IsRestore => From == To;
 
@@ -50,7 +50,7 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
     public IEnumerable<string> Groups => Homes.Groups.Union(Rules.Map.Groups, StringComparer.Ordinal);
 
     /// <summary>The layout of a cluster that has stored none: each space has its prefix.</summary>
-    public static Layout Of(IEnumerable<string> spaces)
+    public static Layout FromSpaces(IEnumerable<string> spaces)
     {
         var rules = new LayoutRules(spaces.Select(space => new LayoutRule(space, Home.In(space))));
         return new Layout(0, rules.Map, rules);
@@ -60,7 +60,7 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
 
     /// <summary>The group that has all possible keys with the prefix; null if they are in several homes or stems.</summary>
     public string? OwnerOfAll(ReadOnlyMemory<byte> prefix) => Homes.At(prefix.Span) is var home
-        && Homes.IsAll(KeyInterval.OfPrefix(prefix), home) && (!home.IsSpread || home.StemLengthOf(prefix.Span) is not null)
+        && Homes.IsAll(KeyInterval.ForPrefix(prefix), home) && (!home.IsSpread || home.StemLengthOf(prefix.Span) is not null)
             ? home.OwnerOf(prefix.Span)
             : null;
 
@@ -98,7 +98,7 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
     /// This layout for a group that may have missed later ones. Any of the group's keys may have moved, and the later layout would delete
     /// a write to such a key. So all keys are closed.
     /// </summary>
-    public Layout InDoubt() => this with { IsInDoubt = true, Slice = Slice is { IsRestore: true } ? Slice : Slice.OfDoubt };
+    public Layout InDoubt() => this with { IsInDoubt = true, Slice = Slice is { IsRestore: true } ? Slice : Slice.ForDoubt };
 
     public Layout Closing(Slice slice) => this with { Number = Number + 1, Slice = slice };
 

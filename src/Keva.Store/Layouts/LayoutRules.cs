@@ -5,7 +5,7 @@ namespace Keva.Store.Layouts;
 
 internal sealed record LayoutRule(string Prefix, Home Home)
 {
-    public KeyInterval Keys => KeyInterval.OfPrefix(Encoding.UTF8.GetBytes(Prefix));
+    public KeyInterval Keys => KeyInterval.ForPrefix(Encoding.UTF8.GetBytes(Prefix));
 
     public bool Covers(string prefix) => prefix.StartsWith(Prefix, StringComparison.Ordinal);
 }

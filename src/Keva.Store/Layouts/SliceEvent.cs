@@ -14,7 +14,7 @@ internal sealed record SliceEvent(KeyInterval Keys, long? ClosedAt)
     public bool IsRestore { get; init; }
 
     /// <summary>Returns null for any other change.</summary>
-    public static SliceEvent? Of(in KeyChange change)
+    public static SliceEvent? FromChange(in KeyChange change)
     {
         if (change.Kind != KeyChangeKind.Set || !SystemKeys.IsSliceEvent(change.Record.KeySpan))
         {
@@ -35,5 +35,5 @@ internal sealed record SliceEvent(KeyInterval Keys, long? ClosedAt)
         return KeyValueRecord.Create(new RecordView(SystemKeys.SliceEvent, value.ToArray(), revision, revision, version: 1));
     }
 
-    public bool Concerns(ReadOnlyMemory<byte> prefix) => !Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty;
+    public bool Affects(ReadOnlyMemory<byte> prefix) => !Keys.Intersect(KeyInterval.ForPrefix(prefix)).IsEmpty;
 }

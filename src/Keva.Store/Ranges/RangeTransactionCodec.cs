@@ -42,26 +42,27 @@ internal static class RangeTransactionCodec
     private const int KeepsValue = 2;
     private const int KeepsLifetime = 4;
 
-    public static long SizeOf(RangeTransaction transaction) => SizeOf(transaction, HasEnds(transaction.Kind));
+    public static long SizeOf(RangeTransaction transaction) => SizeOf(transaction, HasRangeEnds(transaction.Kind));
 
-    public static void Write(ref Span<byte> body, RangeTransaction transaction) => Write(ref body, transaction, HasEnds(transaction.Kind));
+    public static void Write(ref Span<byte> body, RangeTransaction transaction) =>
+        Write(ref body, transaction, HasRangeEnds(transaction.Kind));
 
     /// <summary>Keys and values point into the body. Returns null unless the body is exactly one transaction of this kind.</summary>
     public static RangeTransaction? Read(ReadOnlyMemory<byte> body, CommandKind kind) =>
-        Read(ref body, depth: 1, HasEnds(kind)) is { } read && body.IsEmpty && read.Kind == kind ? read : null;
+        Read(ref body, depth: 1, HasRangeEnds(kind)) is { } read && body.IsEmpty && read.Kind == kind ? read : null;
 
-    private static bool HasEnds(CommandKind kind) => kind == CommandKinds.RangeComparison;
+    private static bool HasRangeEnds(CommandKind kind) => kind == CommandKinds.RangeComparison;
 
-    private static long SizeOf(RangeTransaction transaction, bool hasEnds) =>
-        sizeof(long) + (3 * sizeof(ushort)) + OverheadOf(transaction.If) + (hasEnds ? transaction.If.Length * sizeof(uint) : 0)
+    private static long SizeOf(RangeTransaction transaction, bool hasRangeEnds) =>
+        sizeof(long) + (3 * sizeof(ushort)) + OverheadOf(transaction.If) + (hasRangeEnds ? transaction.If.Length * sizeof(uint) : 0)
         + transaction.If.Sum(static condition => (long)condition.Key.Length + condition.Value.Length + condition.End.Length)
-        + transaction.Then.Sum(step => SizeOf(step, hasEnds)) + transaction.Else.Sum(step => SizeOf(step, hasEnds));
+        + transaction.Then.Sum(step => SizeOf(step, hasRangeEnds)) + transaction.Else.Sum(step => SizeOf(step, hasRangeEnds));
 
-    private static void Write(ref Span<byte> body, RangeTransaction transaction, bool hasEnds)
+    private static void Write(ref Span<byte> body, RangeTransaction transaction, bool hasRangeEnds)
     {
         WriteNumbers(ref body, transaction.MaxAnswerBytes);
         WriteConditions(ref body, transaction.If);
-        foreach (var condition in hasEnds ? transaction.If : [])
+        foreach (var condition in hasRangeEnds ? transaction.If : [])
         {
             WriteBytes(ref body, condition.End);
         }
@@ -72,21 +73,21 @@ internal static class RangeTransactionCodec
             body = body[sizeof(ushort)..];
             foreach (var step in steps)
             {
-                Write(ref body, step, hasEnds);
+                Write(ref body, step, hasRangeEnds);
             }
         }
     }
 
-    private static long SizeOf(RangeStep step, bool hasEnds) => HeadSize + step switch
+    private static long SizeOf(RangeStep step, bool hasRangeEnds) => HeadSize + step switch
     {
         RangeStep.Get get => LengthsSize + get.Keys.Start.Length + get.Keys.End.Length + (NumbersOfGet * sizeof(long)),
         RangeStep.Put put => LengthsSize + put.Key.Length + put.Value.Length + sizeof(long),
         RangeStep.Delete delete => LengthsSize + delete.Keys.Start.Length + delete.Keys.End.Length,
-        RangeStep.Nested nested => SizeOf(nested.Transaction, hasEnds),
+        RangeStep.Nested nested => SizeOf(nested.Transaction, hasRangeEnds),
         _ => sizeof(long),
     };
 
-    private static void Write(ref Span<byte> body, RangeStep step, bool hasEnds)
+    private static void Write(ref Span<byte> body, RangeStep step, bool hasRangeEnds)
     {
         switch (step)
         {
@@ -113,7 +114,7 @@ internal static class RangeTransactionCodec
                 break;
             case RangeStep.Nested nested:
                 WriteHead(ref body, Nested);
-                Write(ref body, nested.Transaction, hasEnds);
+                Write(ref body, nested.Transaction, hasRangeEnds);
                 break;
         }
     }
@@ -140,14 +141,14 @@ internal static class RangeTransactionCodec
         }
     }
 
-    private static RangeTransaction? Read(ref ReadOnlyMemory<byte> body, int depth, bool hasEnds) =>
+    private static RangeTransaction? Read(ref ReadOnlyMemory<byte> body, int depth, bool hasRangeEnds) =>
         depth <= RangeTransaction.MaxDepth && TryReadNumber(ref body, out var maxAnswerBytes) && maxAnswerBytes >= 0
-        && TryReadConditions(ref body, out var conditions) && (!hasEnds || TryReadEnds(ref body, ref conditions))
-        && ReadSteps(ref body, depth, hasEnds) is { } then && ReadSteps(ref body, depth, hasEnds) is { } otherwise
+        && TryReadConditions(ref body, out var conditions) && (!hasRangeEnds || TryReadRangeEnds(ref body, ref conditions))
+        && ReadSteps(ref body, depth, hasRangeEnds) is { } then && ReadSteps(ref body, depth, hasRangeEnds) is { } otherwise
             ? new RangeTransaction(conditions, then, otherwise) { MaxAnswerBytes = maxAnswerBytes }
             : null;
 
-    private static bool TryReadEnds(ref ReadOnlyMemory<byte> body, ref ImmutableArray<Condition> conditions)
+    private static bool TryReadRangeEnds(ref ReadOnlyMemory<byte> body, ref ImmutableArray<Condition> conditions)
     {
         var read = conditions.ToBuilder();
         for (var i = 0; i < read.Count; i++)
@@ -164,7 +165,7 @@ internal static class RangeTransactionCodec
         return true;
     }
 
-    private static ImmutableArray<RangeStep>? ReadSteps(ref ReadOnlyMemory<byte> body, int depth, bool hasEnds)
+    private static ImmutableArray<RangeStep>? ReadSteps(ref ReadOnlyMemory<byte> body, int depth, bool hasRangeEnds)
     {
         if (!TryReadCount(ref body, HeadSize + sizeof(long), out var count))
         {
@@ -172,7 +173,7 @@ internal static class RangeTransactionCodec
         }
 
         var steps = ImmutableArray.CreateBuilder<RangeStep>(count);
-        while (steps.Count < count && ReadStep(ref body, depth, hasEnds) is { } step)
+        while (steps.Count < count && ReadStep(ref body, depth, hasRangeEnds) is { } step)
         {
             steps.Add(step);
         }
@@ -180,7 +181,7 @@ internal static class RangeTransactionCodec
         return steps.Count == count ? steps.MoveToImmutable() : null;
     }
 
-    private static RangeStep? ReadStep(ref ReadOnlyMemory<byte> body, int depth, bool hasEnds)
+    private static RangeStep? ReadStep(ref ReadOnlyMemory<byte> body, int depth, bool hasRangeEnds)
     {
         if (body.Span is not [var kind, var flags, ..])
         {
@@ -202,7 +203,7 @@ internal static class RangeTransactionCodec
                 },
             (Delete, < 2) when ReadInterval(ref body) is { } keys => new RangeStep.Delete(keys, Has(ReturnsPrevious)),
             (KeysOfLease, 0) when TryReadNumber(ref body, out var lease) => new RangeStep.KeysOfLease(lease),
-            (Nested, 0) when Read(ref body, depth + 1, hasEnds) is { } inner => new RangeStep.Nested(inner),
+            (Nested, 0) when Read(ref body, depth + 1, hasRangeEnds) is { } inner => new RangeStep.Nested(inner),
             _ => null,
         };
 

@@ -25,7 +25,7 @@ public sealed class SnapshotChunkWriter(int maxChunkBytes)
             return false;
         }
 
-        EnsureRoomFor(size);
+        Reserve(size);
         SnapshotChunkCodec.WriteRecord(buffer.AsSpan(length), record);
         length += size;
         Count++;
@@ -51,7 +51,7 @@ public sealed class SnapshotChunkWriter(int maxChunkBytes)
         return chunk;
     }
 
-    private void EnsureRoomFor(int size)
+    private void Reserve(int size)
     {
         var needed = checked(length + size);
         if (needed > buffer.Length)

@@ -33,7 +33,7 @@ public sealed record Space(
     private const byte EndingFlag = 2;
     private const byte FilledByMoveFlag = 4;
     private const byte ManyReplicasFlag = 8;
-    private const byte OrdersFlag = 16;
+    private const byte TargetsFlag = 16;
 
     /// <summary>
     /// Whether the group's membership has changed since the group was created. If so, the first configuration is out of date. A replica
@@ -67,7 +67,7 @@ public sealed record Space(
     /// The voters that were wanted since <see cref="Configuration"/> was recorded, and are wanted no more. The group's leader may still
     /// follow such an order. Null if the record does not keep the orders. The store does not interpret them.
     /// </summary>
-    internal byte[]? EarlierOrders { get; init; }
+    internal byte[]? EarlierTargets { get; init; }
 
     /// <summary>Whether the record is still the one with which the group was founded, so that the group has never had an order.</summary>
     internal bool IsAsFounded => RecordRevision == Start.Revision;
@@ -78,8 +78,8 @@ public sealed record Space(
     /// <summary>The value of the space's record (<see cref="SystemKeys.Space"/>).</summary>
     public byte[] Encode()
     {
-        var ordersAt = ConfigurationAt + Configuration.Length;
-        var wantedAt = ordersAt + (EarlierOrders is null ? 0 : sizeof(int) + EarlierOrders.Length);
+        var targetsAt = ConfigurationAt + Configuration.Length;
+        var wantedAt = targetsAt + (EarlierTargets is null ? 0 : sizeof(int) + EarlierTargets.Length);
         var bytes = new byte[wantedAt + Wanted.Length];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Group);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(4), Start.Index);
@@ -87,30 +87,30 @@ public sealed record Space(
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(20), Start.Revision);
         bytes[FlagsAt] = (byte)((HasMoved ? MovedFlag : 0) | (IsEnding ? EndingFlag : 0)
             | (IsFilledByMove ? FilledByMoveFlag : 0) | (HasManyReplicas ? ManyReplicasFlag : 0)
-            | (EarlierOrders is null ? 0 : OrdersFlag));
+            | (EarlierTargets is null ? 0 : TargetsFlag));
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(LengthAt), Configuration.Length);
         Configuration.Span.CopyTo(bytes.AsSpan(ConfigurationAt));
-        if (EarlierOrders is not null)
+        if (EarlierTargets is not null)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(ordersAt), EarlierOrders.Length);
-            EarlierOrders.CopyTo(bytes.AsSpan(ordersAt + sizeof(int)));
+            BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(targetsAt), EarlierTargets.Length);
+            EarlierTargets.CopyTo(bytes.AsSpan(targetsAt + sizeof(int)));
         }
 
         Wanted.Span.CopyTo(bytes.AsSpan(wantedAt));
         return bytes;
     }
 
-    internal static Space Of(KeyValueRecord record) =>
-        Of(SystemKeys.PrefixOfSpace(record.KeySpan), record.Value.Span, record.ModRevision);
+    internal static Space Decode(KeyValueRecord record) =>
+        Decode(SystemKeys.PrefixOfSpace(record.KeySpan), record.Value.Span, record.ModRevision);
 
-    internal static Space Of(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> value, long recordRevision)
+    internal static Space Decode(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> value, long recordRevision)
     {
         var bytes = value.ToArray();
         StoreInvariant.Check(bytes.Length >= ConfigurationAt, "the record of a space can be read");
         var length = BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(LengthAt));
         StoreInvariant.Check(length >= 0 && length <= bytes.Length - ConfigurationAt, "the record of a space contains two configurations");
         var rest = bytes.AsMemory(ConfigurationAt + length);
-        var orders = (bytes[FlagsAt] & OrdersFlag) != 0 ? TakeOrders(ref rest) : null;
+        var targets = (bytes[FlagsAt] & TargetsFlag) != 0 ? TakeTargets(ref rest) : null;
         return new Space(
             prefix.ToArray(),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes),
@@ -125,18 +125,18 @@ public sealed record Space(
             IsEnding = (bytes[FlagsAt] & EndingFlag) != 0,
             IsFilledByMove = (bytes[FlagsAt] & FilledByMoveFlag) != 0,
             HasManyReplicas = (bytes[FlagsAt] & ManyReplicasFlag) != 0,
-            EarlierOrders = orders,
+            EarlierTargets = targets,
             RecordRevision = recordRevision,
         };
     }
 
-    private static byte[] TakeOrders(ref Memory<byte> rest)
+    private static byte[] TakeTargets(ref Memory<byte> rest)
     {
         var hasLength = BinaryPrimitives.TryReadInt32LittleEndian(rest.Span, out var length);
         StoreInvariant.Check(hasLength && length >= 0 && length <= rest.Length - sizeof(int), "the orders of a space can be read");
-        var orders = rest.Slice(sizeof(int), length).ToArray();
+        var targets = rest.Slice(sizeof(int), length).ToArray();
         rest = rest[(sizeof(int) + length)..];
-        return orders;
+        return targets;
     }
 }
 

@@ -41,7 +41,7 @@ public sealed class SpaceTable
     internal Layout? StoredLayout { get; private set; }
 
     /// <summary>In group 0's table: says which group has each key.</summary>
-    internal Layout Layout => StoredLayout ?? (ofPrefixes ??= Layout.Of(prefixed.Select(space => space.Name)));
+    internal Layout Layout => StoredLayout ?? (ofPrefixes ??= Layout.FromSpaces(prefixed.Select(space => space.Name)));
 
     /// <summary>The revision of the layout's record, for conditional changes.</summary>
     internal long LayoutRevision { get; private set; }
@@ -88,7 +88,7 @@ public sealed class SpaceTable
     internal bool ServesAll(ReadOnlyMemory<byte> prefix) => StoredLayout is null
         ? !Overlapping(prefix).Any()
         : SystemKeys.Contains(prefix.Span)
-            || (!HasEnded && !StoredLayout.IsAnyClosed(KeyInterval.OfPrefix(prefix)) && StoredLayout.OwnerOfAll(prefix) == Self);
+            || (!HasEnded && !StoredLayout.IsAnyClosed(KeyInterval.ForPrefix(prefix)) && StoredLayout.OwnerOfAll(prefix) == Self);
 
     /// <summary>Whether the keys have this home, and this group may read and write its share of them.</summary>
     internal bool Serves(HomeRange range) => StoredLayout is null
@@ -115,7 +115,7 @@ public sealed class SpaceTable
         }
 
         // A watch of several groups has the whole prefix in group 0. Its router reads the same table, and checks the rest.
-        return Self.Length == 0 ? !StoredLayout.IsAnyClosed(KeyInterval.OfPrefix(prefix)) : ServesAll(prefix);
+        return Self.Length == 0 ? !StoredLayout.IsAnyClosed(KeyInterval.ForPrefix(prefix)) : ServesAll(prefix);
     }
 
     /// <summary>Whether keys may appear or vanish without a change, because of a restore or a recovery.</summary>
@@ -125,7 +125,7 @@ public sealed class SpaceTable
     internal bool AwaitsMove(bool isFilledByMove) => isFilledByMove && StoredLayout is null;
 
     /// <summary>In the table of a space or a part: says which keys this group has.</summary>
-    internal Layout OwnLayout(Space self) => StoredLayout ?? Layout.Of(self.IsFilledByMove ? [] : [self.Name]);
+    internal Layout OwnLayout(Space self) => StoredLayout ?? Layout.FromSpaces(self.IsFilledByMove ? [] : [self.Name]);
 
     /// <summary>In group 0's table: whether a key of the interval could belong to another group, or is on its way there.</summary>
     internal bool Overlaps(KeyInterval keys) => !keys.IsEmpty && (StoredLayout is not null

@@ -30,7 +30,7 @@ internal sealed class Branch : TreeNode
         return count;
     }
 
-    public void ForgetRecordCount() => recordCount = 0;
+    public void InvalidateRecordCount() => recordCount = 0;
 
     public int ChildIndex(ReadOnlySpan<byte> key)
     {
@@ -118,15 +118,15 @@ internal sealed class Branch : TreeNode
         {
             var right = (Leaf)children[index + 1];
             leaf.Balance(right);
-            Reseparate(index, Separator.Between(leaf[leaf.Count - 1], right[0]));
+            ReplaceSeparator(index, Separator.Between(leaf[leaf.Count - 1], right[0]));
         }
         else
         {
-            Reseparate(index, ((Branch)children[index]).Balance(this[index], (Branch)children[index + 1]));
+            ReplaceSeparator(index, ((Branch)children[index]).Balance(this[index], (Branch)children[index + 1]));
         }
     }
 
-    private void Reseparate(int index, KeyValueRecord separator)
+    private void ReplaceSeparator(int index, KeyValueRecord separator)
     {
         RemoveKeys(index, 1);
         InsertKey(index, separator);
@@ -134,7 +134,7 @@ internal sealed class Branch : TreeNode
 
     private void Merge(KeyValueRecord separator, Branch right)
     {
-        ForgetRecordCount();
+        InvalidateRecordCount();
         Insert(Count, separator, right.children[0]);
         right.MoveWithChildren(0, right.Count, this);
     }
@@ -142,8 +142,8 @@ internal sealed class Branch : TreeNode
     /// <summary>Makes this branch and the next one about equally full. Returns the new separator between them.</summary>
     private KeyValueRecord Balance(KeyValueRecord separator, Branch right)
     {
-        ForgetRecordCount();
-        right.ForgetRecordCount();
+        InvalidateRecordCount();
+        right.InvalidateRecordCount();
 
         // Moves one child at a time, and replaces the separator between the two branches each time. That is fast enough, because balancing
         // is rare and moves at most half a node's children.

@@ -148,15 +148,15 @@ internal static class BenchCommand
 
         var directory = Path.GetFullPath(result.GetValue(Directory)!);
         System.IO.Directory.CreateDirectory(directory);
-        SyncGuard.Verify(directory);
+        FsyncGuard.Verify(directory);
         var against = result.GetValue(Against) ?? [];
         var isAgainstEtcd = against.Contains(EtcdCluster.SystemName, StringComparer.Ordinal) && HasEtcd();
         var ordinary = against.Contains(KevaBuild.OrdinaryName, StringComparer.Ordinal) ? KevaBuild.FindOrdinary() : null;
 
         // Look at the machine before building anything, because a build would make it look busy.
-        var machine = await Machine.LookAsync(directory, isAgainstEtcd);
+        var machine = await Machine.DetectAsync(directory, isAgainstEtcd);
         var release = CommitsIn(against) is [var commit, ..]
-            ? await ReleasedBuild.OfAsync(commit, AppContext.BaseDirectory, cancellation)
+            ? await ReleasedBuild.ForCommitAsync(commit, AppContext.BaseDirectory, cancellation)
             : null;
         var options = new BenchOptions
         {
@@ -177,11 +177,11 @@ internal static class BenchCommand
             : await BenchRun.RunAsync(context, machine with { Release = release?.SystemName }, result.GetValue(Json));
     }
 
-    private static void Limit(OptionResult result, double value, double least, double most)
+    private static void Limit(OptionResult result, double value, double least, double max)
     {
-        if (!(value >= least && value <= most))
+        if (!(value >= least && value <= max))
         {
-            result.AddError(FormattableString.Invariant($"{result.Option.Name} must be from {least} to {most}"));
+            result.AddError(FormattableString.Invariant($"{result.Option.Name} must be from {least} to {max}"));
         }
     }
 

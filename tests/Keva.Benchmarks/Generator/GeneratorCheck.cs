@@ -97,7 +97,7 @@ internal static class GeneratorCheck
                 : (string[])["-d", seconds, node.Url + "/v1/storage/key/v000100-0000001"],
         ];
         var before = ProcessUsage.EndedChildrenSeconds();
-        var said = await ProgramOutput.OfAsync(load.Tool, arguments, context.Cancellation);
+        var said = await ProgramOutput.CaptureAsync(load.Tool, arguments, context.Cancellation);
         var used = ProcessUsage.EndedChildrenSeconds() - before;
         var found = Regex.Match(
             said,

@@ -14,12 +14,12 @@ internal enum Verdict
 }
 
 /// <summary>A limit for a measured value.</summary>
-/// <param name="What">A description of the value.</param>
+/// <param name="Description">A description of the value.</param>
 /// <param name="Workload">The workload that measures the value; null if every workload does.</param>
 /// <param name="Measure">Finds the value in the figures; null if it was not measured.</param>
-internal sealed record Budget(string What, string? Workload, Bound Bound, Func<FigureSet, Measurement?> Measure)
+internal sealed record Budget(string Description, string? Workload, Bound Bound, Func<FigureSet, Measurement?> Measure)
 {
-    public BudgetResult Judge(FigureSet figures)
+    public BudgetResult Evaluate(FigureSet figures)
     {
         var measured = Measure(figures);
         return new BudgetResult(this, measured, measured switch

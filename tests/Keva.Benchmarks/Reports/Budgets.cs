@@ -75,7 +75,7 @@ internal static class Budgets
 
     /// <param name="release">The name of the older build, if one was measured.</param>
     /// <param name="isAgainstEtcd">Whether etcd was measured.</param>
-    public static IReadOnlyList<BudgetResult> Judge(FigureSet figures, string? release, bool isAgainstEtcd)
+    public static IReadOnlyList<BudgetResult> Evaluate(FigureSet figures, string? release, bool isAgainstEtcd)
     {
         Budget[] budgets =
         [
@@ -85,7 +85,7 @@ internal static class Budgets
             .. Growing,
             Errors,
         ];
-        return [.. budgets.Select(budget => budget.Judge(figures))];
+        return [.. budgets.Select(budget => budget.Evaluate(figures))];
     }
 
     public static IEnumerable<string> Lines(IEnumerable<BudgetResult> results)
@@ -95,7 +95,7 @@ internal static class Budgets
         foreach (var (budget, measured, verdict) in results)
         {
             table.Add(
-                budget.What,
+                budget.Description,
                 budget.Bound.ToString(),
                 measured is null ? "" : Text(measured.Value),
                 measured is { Rounds.Count: > 1 } ? $"{Text(measured.Minimum)}–{Text(measured.Maximum)}" : "",

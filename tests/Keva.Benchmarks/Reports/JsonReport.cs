@@ -38,7 +38,7 @@ internal static class JsonReport
             }),
             Budgets = budgets.Select(result => new
             {
-                result.Budget.What,
+                result.Budget.Description,
                 Bound = result.Budget.Bound.ToString(),
                 Measured = result.Measured?.Value,
                 Verdict = result.Verdict.ToString(),

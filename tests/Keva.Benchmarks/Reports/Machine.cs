@@ -29,7 +29,7 @@ internal sealed record Machine(
             : Array.Empty<string>(),
     ];
 
-    public static async Task<Machine> LookAsync(string directory, bool withEtcd) => new(
+    public static async Task<Machine> DetectAsync(string directory, bool withEtcd) => new(
         ProcessorName(),
         Environment.ProcessorCount,
         ProcessUsage.FieldIn(File.ReadAllText("/proc/meminfo"), "MemTotal:") / (1024.0 * 1024.0),
@@ -73,7 +73,7 @@ internal sealed record Machine(
             return null;
         }
 
-        var said = await ProgramOutput.OfAsync(program, ["--version"], CancellationToken.None);
+        var said = await ProgramOutput.CaptureAsync(program, ["--version"], CancellationToken.None);
         return said.Split('\n')[0].Replace("etcd Version: ", "", StringComparison.Ordinal).Trim();
     }
 }

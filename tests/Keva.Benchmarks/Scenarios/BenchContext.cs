@@ -26,8 +26,8 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
     ];
 
     /// <summary>Starts a new cluster of today's build.</summary>
-    public async Task<KevaCluster> StartTodaysAsync(int size = 3) =>
-        (KevaCluster)await StartAsync(new KevaCluster(KevaBuild.Today, Options.Directory, size));
+    public async Task<KevaCluster> StartCurrentAsync(int size = 3) =>
+        (KevaCluster)await StartAsync(new KevaCluster(KevaBuild.Current, Options.Directory, size));
 
     /// <summary>Starts a new cluster of each compared store.</summary>
     public async Task<ServerCluster[]> StartStoresAsync()

@@ -26,7 +26,7 @@ internal sealed record BenchOptions
     public KevaBuild? Ordinary { get; init; }
 
     /// <summary>All builds of Keva that the run compares.</summary>
-    public KevaBuild[] Builds => [.. new[] { KevaBuild.Today, Ordinary, Release }.OfType<KevaBuild>()];
+    public KevaBuild[] Builds => [.. new[] { KevaBuild.Current, Ordinary, Release }.OfType<KevaBuild>()];
 
     /// <summary>The directory for the servers' data.</summary>
     public required string Directory { get; init; }

@@ -20,7 +20,7 @@ internal sealed class CheckpointScenario : IScenario
     private const int KeysInTransaction = 128;
 
     // Two metrics that are read one after the other may differ by the writes in between. A checkpoint covers far more entries.
-    private const int FewestEntries = 10_000;
+    private const int MinEntries = 10_000;
 
     private static readonly int[] Sizes = [200_000, 2_000_000, 10_000_000];
 
@@ -94,14 +94,14 @@ internal sealed class CheckpointScenario : IScenario
     /// </summary>
     private static async Task MeasureOverwritesAsync(BenchContext context, KevaCluster store, int keys)
     {
-        var (name, node, content) = (NameOf(keys), store.Nodes[0], new ContentMeasurement(context));
+        var (name, node, content) = (NameOf(keys), store.Nodes[0], new DataCostMeasurement(context));
         var disk = DiskUsage.CountersOf(context.Options.Directory) ?? throw new BenchmarkException("the disk has no counters");
         await content.RestartAsync(store, name, store.Nodes);
         await SettleAsync(context, store);
 
         var before = DiskUsage.WrittenBytes(disk);
         var first = await CheckpointedAsync();
-        while (await CheckpointedAsync() <= first + FewestEntries)
+        while (await CheckpointedAsync() <= first + MinEntries)
         {
             await OverwriteAsync(context, node, keys);
         }
@@ -148,7 +148,7 @@ internal sealed class CheckpointScenario : IScenario
 
         // The leader trims its log after a checkpoint.
         await new LoadMeasurement(context).WaitUntilSettledAsync([store]);
-        await new ContentMeasurement(context).RestartAsync(store, Absence, [follower]);
+        await new DataCostMeasurement(context).RestartAsync(store, Absence, [follower]);
         var snapshots = await store.MetricAsync(follower, "keva_snapshot_receives_installed_total", context.Cancellation);
         context.Figures.Add(Absence, store.Name, Metric.Snapshots, snapshots);
     }

@@ -32,12 +32,12 @@ internal static class ClientLoad
 
         async Task CallAsync(int caller)
         {
-            var dice = new Random((job.Seed * job.Connections) + caller);
+            var random = new Random((job.Seed * job.Connections) + caller);
             while (Measured() < job.Seconds)
             {
                 try
                 {
-                    await clients[caller % clients.Length].SetAsync(keys[dice.Next(keys.Length)], space.Value, null, cancellation);
+                    await clients[caller % clients.Length].SetAsync(keys[random.Next(keys.Length)], space.Value, null, cancellation);
                     if (Measured() is >= 0 and var seconds && seconds < job.Seconds)
                     {
                         Interlocked.Increment(ref writes);

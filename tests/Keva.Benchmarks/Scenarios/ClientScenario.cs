@@ -18,15 +18,15 @@ internal sealed class ClientScenario : IScenario
     /// <summary>The name of the load generator among the systems.</summary>
     public const string Generator = "generator";
 
-    private const int UnderWay = 64;
+    private const int InFlight = 64;
 
-    private static readonly Workload[] All = [new(Reads, 0, Target.Leader, UnderWay), new(Writes, 1, Target.Leader, UnderWay)];
+    private static readonly Workload[] All = [new(Reads, 0, Target.Leader, InFlight), new(Writes, 1, Target.Leader, InFlight)];
 
     public IReadOnlyList<(string Name, string Title)> Workloads => [.. All.Select(workload => (workload.Name, TitleOf(workload)))];
 
     public async Task RunAsync(BenchContext context)
     {
-        await using var cluster = await context.StartTodaysAsync();
+        await using var cluster = await context.StartCurrentAsync();
         foreach (var workload in All.Where(workload => context.Options.IsWanted(workload.Name)))
         {
             context.Figures.Describe(workload.Name, TitleOf(workload));
@@ -35,8 +35,8 @@ internal sealed class ClientScenario : IScenario
     }
 
     private static string TitleOf(Workload workload) =>
-        $"{(workload.WriteShare > 0 ? "durable writes" : "linearizable reads")} at the leader by the .NET client, {UnderWay} under way, "
-        + $"and by the load generator with {UnderWay} connections";
+        $"{(workload.WriteShare > 0 ? "durable writes" : "linearizable reads")} at the leader by the .NET client, {InFlight} under way, "
+        + $"and by the load generator with {InFlight} connections";
 
     private static async Task MeasureAsync(BenchContext context, ServerCluster cluster, Workload workload)
     {
@@ -74,13 +74,13 @@ internal sealed class ClientScenario : IScenario
         var space = new KeySpace(workload.ValueBytes);
         var keys = Enumerable.Range(0, workload.Keys).Select(number => System.Text.Encoding.ASCII.GetString(space.KeyOf(number))).ToArray();
         var began = Stopwatch.GetTimestamp();
-        var counts = await Task.WhenAll(Enumerable.Range(0, UnderWay).Select(seed => Task.Run(async () =>
+        var counts = await Task.WhenAll(Enumerable.Range(0, InFlight).Select(seed => Task.Run(async () =>
         {
-            var dice = new Random(seed);
+            var random = new Random(seed);
             var count = 0L;
             while (Stopwatch.GetElapsedTime(began).TotalSeconds < seconds)
             {
-                var key = keys[dice.Next(keys.Length)];
+                var key = keys[random.Next(keys.Length)];
                 var isRight = workload.WriteShare > 0
                     ? await keva.SetAsync(key, space.Value, cancellationToken: context.Cancellation) > 0
                     : await keva.GetAsync(key, context.Cancellation) is { } entry && entry.Value.Span.SequenceEqual(space.Value);

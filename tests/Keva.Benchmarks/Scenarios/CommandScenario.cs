@@ -21,9 +21,10 @@ internal sealed class CommandScenario : IScenario
     public async Task RunAsync(BenchContext context)
     {
         context.Figures.Describe(Get, Title);
-        await using var cluster = await context.StartTodaysAsync();
+        await using var cluster = await context.StartCurrentAsync();
         var leader = await cluster.LeaderAsync(context.Cancellation);
-        await ProgramOutput.OfAsync(KevaBuild.Today.Program, ["kv", "set", Key, Value, "--address", leader.Url], context.Cancellation);
+        await ProgramOutput.CaptureAsync(
+            KevaBuild.Current.Program, ["kv", "set", Key, Value, "--address", leader.Url], context.Cancellation);
 
         // The first command reads the program's files from the disk.
         foreach (var build in context.Options.Builds)
@@ -56,7 +57,7 @@ internal sealed class CommandScenario : IScenario
 
     private static async Task GetAsync(KevaBuild build, ServerNode node, CancellationToken cancellation)
     {
-        var printed = await ProgramOutput.OfAsync(build.Program, ["kv", "get", Key, "--address", node.Url], cancellation);
+        var printed = await ProgramOutput.CaptureAsync(build.Program, ["kv", "get", Key, "--address", node.Url], cancellation);
         if (printed.TrimEnd() != Value)
         {
             throw new BenchmarkException($"{build.SystemName}: 'keva kv get' has printed '{printed}' instead of '{Value}'");

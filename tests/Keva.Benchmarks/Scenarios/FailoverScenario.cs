@@ -18,7 +18,7 @@ internal sealed class FailoverScenario : IScenario
     private const int RoundsOfWholeRun = 5;
 
     private static readonly Workload WarmUp = new("warm-up", 1, Target.Leader, 1);
-    private static readonly TimeSpan TryEvery = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
 
     public IReadOnlyList<(string Name, string Title)> Workloads => [(Failover, Title)];
@@ -57,11 +57,11 @@ internal sealed class FailoverScenario : IScenario
         var leader = await store.LeaderAsync(cancellation);
         var survivor = store.Nodes.First(node => node != leader);
         using var client = new FailoverClient(store.Dialect, survivor);
-        await client.FirstAcknowledgementAsync(TryEvery, Deadline, cancellation);
+        await client.FirstAcknowledgementAsync(RetryInterval, Deadline, cancellation);
 
         var killedAt = Stopwatch.GetTimestamp();
         await leader.KillAsync();
-        var acknowledgedAt = await client.FirstAcknowledgementAsync(TryEvery, Deadline, cancellation);
+        var acknowledgedAt = await client.FirstAcknowledgementAsync(RetryInterval, Deadline, cancellation);
         var gap = Stopwatch.GetElapsedTime(killedAt, acknowledgedAt).TotalMilliseconds;
 
         store.Start(leader);

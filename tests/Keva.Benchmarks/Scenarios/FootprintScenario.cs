@@ -13,7 +13,7 @@ internal sealed class FootprintScenario : IScenario
     ];
 
     private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan BetweenSamples = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(100);
 
     public IReadOnlyList<(string Name, string Title)> Workloads { get; } =
         [.. Cases.SelectMany(data => Phases.Select((_, phase) => WorkloadOf(data.Keys, data.ValueBytes, phase)))];
@@ -39,17 +39,17 @@ internal sealed class FootprintScenario : IScenario
 
     private static async Task MeasureAsync(BenchContext context, int keys, int valueBytes, string[] workloads)
     {
-        await using var store = await context.StartTodaysAsync(size: 1);
-        var content = new ContentMeasurement(context);
+        await using var store = await context.StartCurrentAsync(size: 1);
+        var content = new DataCostMeasurement(context);
         await WriteAllAsync();
         await Task.Delay(Rest, context.Cancellation);
         content.RecordMemory(store, workloads[0]);
 
         var overwriting = OverwriteTwiceAsync();
         var peak = 0L;
-        while (await Task.WhenAny(overwriting, Task.Delay(BetweenSamples, context.Cancellation)) != overwriting)
+        while (await Task.WhenAny(overwriting, Task.Delay(SampleInterval, context.Cancellation)) != overwriting)
         {
-            peak = Math.Max(peak, ContentMeasurement.MemoryOf(store));
+            peak = Math.Max(peak, DataCostMeasurement.MemoryOf(store));
         }
 
         await overwriting;

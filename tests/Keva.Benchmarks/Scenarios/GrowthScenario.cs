@@ -105,7 +105,7 @@ internal sealed class GrowthScenario : IScenario
 
     private static async Task RunMillionAsync(BenchContext context, LoadMeasurement load, ServerCluster[] stores)
     {
-        var content = new ContentMeasurement(context);
+        var content = new DataCostMeasurement(context);
         foreach (var store in stores)
         {
             await load.FillAsync(store, Million, ValueBytes);

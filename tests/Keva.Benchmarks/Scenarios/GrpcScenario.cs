@@ -28,7 +28,7 @@ internal sealed class GrpcScenario : IScenario
 
     public async Task RunAsync(BenchContext context)
     {
-        await using var keva = await context.StartAsync(new KevaCluster(KevaBuild.Today, context.Options.Directory, speaksEtcd: true));
+        await using var keva = await context.StartAsync(new KevaCluster(KevaBuild.Current, context.Options.Directory, speaksEtcd: true));
         await using var etcd = context.Options.IsAgainstEtcd ? await context.StartAsync(new EtcdCluster(context.Options.Directory)) : null;
         var load = new LoadMeasurement(context);
         foreach (var workload in workloads.Where(workload => context.IsWanted(workload.Name)))
@@ -47,7 +47,7 @@ internal sealed class GrpcScenario : IScenario
             context.Figures.Describe(use.Name, use.Title);
             await context.TakeTurnsAsync(clusters, context.Options.Rounds, async (cluster, round) =>
             {
-                using var client = new EtcdUses(cluster.PortOf(await cluster.LeaderAsync(context.Cancellation)));
+                using var client = new EtcdWorkloads(cluster.PortOf(await cluster.LeaderAsync(context.Cancellation)));
                 await (prepared.Add(cluster) ? client.PrepareAsync() : Task.CompletedTask);
                 await use.RunAsync(client, round == 0 ? context.Options.Seconds : 0);
                 var rate = await use.RunAsync(client, context.Options.Seconds);
@@ -57,5 +57,5 @@ internal sealed class GrpcScenario : IScenario
         }
     }
 
-    private sealed record Use(string Name, string Title, Func<EtcdUses, double, Task<double>> RunAsync);
+    private sealed record Use(string Name, string Title, Func<EtcdWorkloads, double, Task<double>> RunAsync);
 }

@@ -58,9 +58,9 @@ internal sealed class GrpcStream : IDisposable
             for (var isOver = false; !isOver;)
             {
                 var read = await messages.ReadAsync();
-                foreach (var piece in read.Buffer)
+                foreach (var chunk in read.Buffer)
                 {
-                    await stream.WriteAsync(piece);
+                    await stream.WriteAsync(chunk);
                 }
 
                 await stream.FlushAsync();

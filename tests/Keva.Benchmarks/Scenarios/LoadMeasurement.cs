@@ -189,7 +189,7 @@ internal sealed class LoadMeasurement(BenchContext context)
         Ports = workload.PortsOf(cluster, await cluster.LeaderAsync(context.Cancellation)),
         Connections = workload.Connections,
         IsMultiplexed = !workload.IsUnshared,
-        IsSingly = workload.IsSingly,
+        IsUnbatched = workload.IsUnbatched,
         Threads = GeneratorProcess.ThreadsFor(workload.Connections),
         Seconds = seconds,
         WriteShare = workload.WriteShare,

@@ -79,7 +79,7 @@ internal sealed class OrderScenario : IScenario
 
     private sealed class Turn(BenchContext context, string workload, KevaCluster cluster)
     {
-        private static readonly TimeSpan BetweenWrites = TimeSpan.FromMilliseconds(50);
+        private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(50);
         private static readonly KeySpace Space = new(ValueBytes);
 
         private string Url => cluster.Nodes[0].Url;
@@ -153,9 +153,9 @@ internal sealed class OrderScenario : IScenario
         private async Task TrickleAsync(Func<Task> afterWrite, Action beforeWrite)
         {
             using var http = new HttpClient();
-            for (var number = 0; number < Math.Max(1, 2 * context.Options.Seconds / BetweenWrites.TotalSeconds); number++)
+            for (var number = 0; number < Math.Max(1, 2 * context.Options.Seconds / WriteInterval.TotalSeconds); number++)
             {
-                await Task.Delay(2 * Random.Shared.NextDouble() * BetweenWrites, context.Cancellation);
+                await Task.Delay(2 * Random.Shared.NextDouble() * WriteInterval, context.Cancellation);
                 using var value = new ReadOnlyMemoryContent(Space.Value);
                 beforeWrite();
                 var url = $"{cluster.Nodes[number % Nodes].Url}/v1/storage/key/{AnyKey()}";

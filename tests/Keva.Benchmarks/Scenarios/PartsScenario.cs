@@ -46,8 +46,8 @@ internal sealed class PartsScenario : IScenario
     private static async Task CompareAsync(BenchContext context, int nodes, bool[] loads, List<ProcessorLimit> limits)
     {
         var parent = CgroupParent.OfThisProcess();
-        await using var planned = await context.StartTodaysAsync(nodes);
-        await using var many = await context.StartTodaysAsync(nodes);
+        await using var planned = await context.StartCurrentAsync(nodes);
+        await using var many = await context.StartCurrentAsync(nodes);
         var sides = new List<(string Name, KevaCluster Cluster)>();
         var measurement = new LoadMeasurement(context);
         foreach (var cluster in (KevaCluster[])[planned, many])

@@ -79,10 +79,10 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
                 limits.Add(new ProcessorLimit(parent));
             }
 
-            await using var nine = await context.StartTodaysAsync(Nine);
-            await using var three = await context.StartTodaysAsync(Three);
-            await using var second = isSpread ? await context.StartTodaysAsync(Three) : null;
-            await using var third = isSpread ? await context.StartTodaysAsync(Three) : null;
+            await using var nine = await context.StartCurrentAsync(Nine);
+            await using var three = await context.StartCurrentAsync(Three);
+            await using var second = isSpread ? await context.StartCurrentAsync(Three) : null;
+            await using var third = isSpread ? await context.StartCurrentAsync(Three) : null;
             KevaCluster[] small = [.. new[] { three, second, third }.OfType<KevaCluster>()];
             foreach (var (limit, processId) in limits.Zip(small.Prepend(nine).SelectMany(cluster => cluster.ProcessIds)))
             {

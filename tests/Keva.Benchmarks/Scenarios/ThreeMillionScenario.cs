@@ -24,9 +24,9 @@ internal sealed class ThreeMillionScenario : IScenario
             context.Figures.Describe(name, title);
         }
 
-        await using var store = await context.StartTodaysAsync();
+        await using var store = await context.StartCurrentAsync();
         var load = new LoadMeasurement(context);
-        var content = new ContentMeasurement(context);
+        var content = new DataCostMeasurement(context);
         await load.FillAsync(store, Keys, ValueBytes);
         await load.WaitUntilSettledAsync([store]);
         await load.WaitUntilQuietAsync([store]);

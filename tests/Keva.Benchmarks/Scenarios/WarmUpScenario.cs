@@ -43,7 +43,7 @@ internal sealed class WarmUpScenario : IScenario
         });
     }
 
-    private static async Task<SpeedCurve> MeasureAsync(BenchContext context, ServerCluster store, Workload workload)
+    private static async Task<ThroughputCurve> MeasureAsync(BenchContext context, ServerCluster store, Workload workload)
     {
         var ready = Stopwatch.GetTimestamp();
         var load = new LoadMeasurement(context);
@@ -52,7 +52,7 @@ internal sealed class WarmUpScenario : IScenario
             await load.FillAsync(store, workload.Keys, workload.ValueBytes);
         }
 
-        var curve = new SpeedCurve();
+        var curve = new ThroughputCurve();
         var warmFrom = context.Options.ClusterWarmUpSeconds;
         for (var elapsed = 0.0; elapsed < warmFrom + context.Options.Seconds;)
         {

@@ -19,7 +19,7 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
     public int ValueBytes { get; init; } = 100;
 
     /// <summary>Whether the generator sends each request by itself, as many separate clients do, instead of several at once.</summary>
-    public bool IsSingly { get; init; }
+    public bool IsUnbatched { get; init; }
 
     /// <summary>Whether each gRPC request has its own connection. Otherwise all requests to a node share one connection.</summary>
     public bool IsUnshared { get; init; }
@@ -38,7 +38,7 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
 
     public string Title => string.Create(
         CultureInfo.InvariantCulture,
-        $"{What} {Where}, {Connections} connection{(Connections == 1 ? "" : "s")}{(IsSingly ? ", each request by itself" : "")}, "
+        $"{What} {Where}, {Connections} connection{(Connections == 1 ? "" : "s")}{(IsUnbatched ? ", each request by itself" : "")}, "
         + $"{Keys:#,0} keys, values of {ValueBytes:#,0} bytes");
 
     private string What => WriteShare switch

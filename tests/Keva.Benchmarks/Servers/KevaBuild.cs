@@ -10,7 +10,7 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// The program to measure. <c>scripts/bench</c> sets the environment variable to the native program, unless the user has set it.
     /// Without the variable, this is the program that was built together with the benchmark.
     /// </summary>
-    public static readonly KevaBuild Today = new(Name, ProgramIn("KEVA_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, Name));
+    public static readonly KevaBuild Current = new(Name, ProgramIn("KEVA_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, Name));
 
     /// <summary>Returns the ordinary build of today's sources, which <c>scripts/bench</c> names in an environment variable.</summary>
     /// <exception cref="BenchmarkException">The variable names no file.</exception>

@@ -163,8 +163,8 @@ internal sealed class KevaCluster : ServerCluster
         var names = new HashSet<string?>(StringComparer.Ordinal);
         foreach (var node in Nodes.Where(node => node.IsRunning))
         {
-            using var picture = JsonDocument.Parse(await Client.GetStringAsync($"{node.Url}/v1/cluster", cancellation));
-            names.Add(picture.RootElement.GetProperty("leader").GetString());
+            using var view = JsonDocument.Parse(await Client.GetStringAsync($"{node.Url}/v1/cluster", cancellation));
+            names.Add(view.RootElement.GetProperty("leader").GetString());
         }
 
         return names.Count == 1 ? Nodes.SingleOrDefault(node => node.IsRunning && node.Name == names.Single()) : null;

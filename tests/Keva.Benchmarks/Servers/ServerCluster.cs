@@ -54,7 +54,7 @@ internal abstract class ServerCluster : IAsyncDisposable
         await WaitUntilReadyAsync(Nodes, cancellation);
         foreach (var node in Nodes)
         {
-            SyncGuard.Verify(node);
+            FsyncGuard.Verify(node);
         }
     }
 

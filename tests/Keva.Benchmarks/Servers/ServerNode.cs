@@ -5,7 +5,7 @@ namespace Keva.Benchmarks.Servers;
 /// <summary>A server with its directory and its ports on the loopback interface. Its process can be started and killed.</summary>
 internal sealed class ServerNode(string name, string directory, int port, int peerPort) : IDisposable
 {
-    private const int ShownLogCharacters = 2000;
+    private const int MaxLogCharacters = 2000;
 
     private Process? process;
 
@@ -70,7 +70,7 @@ internal sealed class ServerNode(string name, string directory, int port, int pe
     public string LogEnd()
     {
         var log = File.Exists(LogFile) ? File.ReadAllText(LogFile) : "";
-        return log.Length <= ShownLogCharacters ? log : log[^ShownLogCharacters..];
+        return log.Length <= MaxLogCharacters ? log : log[^MaxLogCharacters..];
     }
 
     public void Dispose() => process?.Dispose();

@@ -12,7 +12,8 @@ internal static class ApplicationCluster
     public static async Task<ClusterUnderTest> StartAsync(
         ITestOutputHelper output, string[] settings, bool canBeCut = false, IReadOnlyDictionary<string, string>? environment = null)
     {
-        var cluster = new ClusterUnderTest(output, settings: [.. Elections.Quick, .. settings], canBeCut: canBeCut, program: ProgramPath);
+        var cluster =
+            new ClusterUnderTest(output, settings: [.. ElectionTimeouts.Quick, .. settings], canBeCut: canBeCut, program: ProgramPath);
         try
         {
             foreach (var node in cluster.Nodes)

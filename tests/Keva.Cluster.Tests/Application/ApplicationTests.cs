@@ -7,11 +7,11 @@ namespace Keva.Cluster.Tests.Application;
 public sealed class ApplicationTests(ITestOutputHelper output)
 {
     // The exit code of an application that has lost contact with the majority: see docs/EMBEDDING.md.
-    private const int GivenUp = 75;
+    private const int DownedExitCode = 75;
 
     // The smallest allowed value, to keep the tests short.
     // An application needs ten election timeouts within down-after.
-    private static readonly string[] Quickly = ["cluster.down-after=5s", "raft.election-timeout=500ms"];
+    private static readonly string[] ShortTimeouts = ["cluster.down-after=5s", "raft.election-timeout=500ms"];
 
     private static readonly TimeSpan MoveLimit = TimeLimit.OfSeconds(25);
 
@@ -22,11 +22,11 @@ public sealed class ApplicationTests(ITestOutputHelper output)
         await using var cluster = await ApplicationCluster.StartAsync(output, settings: []);
         Assert.True((await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess);
         Assert.Equal("b", (await cluster.Nodes[1].Client.GetAsync("a")).Text);
-        var home = await HomeOfSingletonAsync(cluster.Nodes);
+        var home = await FindSingletonAsync(cluster.Nodes);
         await Eventually.BecomesTrueAsync(
             async () => (await cluster.Nodes[2].Client.GetAsync("only-one")).Text == "is here", "the singleton has written");
         await home.KillAsync();
-        var next = await HomeOfSingletonAsync(cluster.AllBut(home), MoveLimit);
+        var next = await FindSingletonAsync(cluster.AllBut(home), MoveLimit);
         output.WriteLine($"it moved from {home.Name} to {next.Name}");
         home.Start();
         await cluster.Nodes.WaitForActorClusterAsync();
@@ -34,7 +34,7 @@ public sealed class ApplicationTests(ITestOutputHelper output)
         // After a graceful stop the singleton moves at once, and the node remains a member of the store.
         var stopped = await next.StopAsync();
         Assert.Equal(0, stopped.ExitCode);
-        await HomeOfSingletonAsync(cluster.AllBut(next));
+        await FindSingletonAsync(cluster.AllBut(next));
         Assert.Equal(3, (await home.Client.ClusterAsync()).Members.Count);
         SingletonRuns.AssertNeverTwice(cluster.Nodes);
     }
@@ -42,11 +42,11 @@ public sealed class ApplicationTests(ITestOutputHelper output)
     [Fact]
     public async Task An_isolated_or_paused_application_exits_and_rejoins_after_a_restart()
     {
-        await using var cluster = await ApplicationCluster.StartAsync(output, Quickly, canBeCut: true);
-        var cut = await HomeOfSingletonAsync(cluster.Nodes);
+        await using var cluster = await ApplicationCluster.StartAsync(output, ShortTimeouts, canBeCut: true);
+        var cut = await FindSingletonAsync(cluster.Nodes);
         cluster.Network.Isolate(cut);
-        Assert.Equal(GivenUp, (await cut.Process.WaitForEndAsync()).ExitCode);
-        var paused = await HomeOfSingletonAsync(cluster.AllBut(cut));
+        Assert.Equal(DownedExitCode, (await cut.Process.WaitForEndAsync()).ExitCode);
+        var paused = await FindSingletonAsync(cluster.AllBut(cut));
         cluster.Network.Heal();
         cut.Start();
         await cluster.Nodes.WaitForActorClusterAsync();
@@ -54,13 +54,13 @@ public sealed class ApplicationTests(ITestOutputHelper output)
 
         // When the paused process resumes, its singleton runs for another moment. That is unavoidable.
         paused.Pause();
-        await HomeOfSingletonAsync(cluster.AllBut(paused));
+        await FindSingletonAsync(cluster.AllBut(paused));
         paused.Resume();
-        Assert.Equal(GivenUp, (await paused.Process.WaitForEndAsync()).ExitCode);
+        Assert.Equal(DownedExitCode, (await paused.Process.WaitForEndAsync()).ExitCode);
         paused.Start();
         await cluster.Nodes.WaitForActorClusterAsync();
     }
 
-    private static Task<NodeUnderTest> HomeOfSingletonAsync(IEnumerable<NodeUnderTest> nodes, TimeSpan? deadline = null) =>
+    private static Task<NodeUnderTest> FindSingletonAsync(IEnumerable<NodeUnderTest> nodes, TimeSpan? deadline = null) =>
         Eventually.ResultOfAsync(() => Task.FromResult(nodes.FirstOrDefault(SingletonRuns.IsRunningOn)), "the singleton runs", deadline);
 }

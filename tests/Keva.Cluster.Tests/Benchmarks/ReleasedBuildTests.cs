@@ -29,12 +29,12 @@ public sealed class ReleasedBuildTests : IDisposable
         await GitAsync("tag", "v1");
         await File.WriteAllTextAsync(program, "this is not C#");
 
-        var build = await ReleasedBuild.OfAsync("v1", sources, CancellationToken.None);
+        var build = await ReleasedBuild.ForCommitAsync("v1", sources, CancellationToken.None);
         var builtAt = File.GetLastWriteTimeUtc(build.Program);
-        var again = await ReleasedBuild.OfAsync("v1", sources, CancellationToken.None);
+        var again = await ReleasedBuild.ForCommitAsync("v1", sources, CancellationToken.None);
 
         Assert.Equal("keva@v1", build.SystemName);
-        Assert.Equal("old", await ProgramOutput.OfAsync(build.Program, [], CancellationToken.None));
+        Assert.Equal("old", await ProgramOutput.CaptureAsync(build.Program, [], CancellationToken.None));
         Assert.Equal(build, again);
         Assert.Equal(builtAt, File.GetLastWriteTimeUtc(again.Program));
         Assert.Equal(
@@ -48,7 +48,7 @@ public sealed class ReleasedBuildTests : IDisposable
         await GitAsync("init", "--quiet");
 
         var refusal = await Assert.ThrowsAsync<BenchmarkException>(() =>
-            ReleasedBuild.OfAsync("nothing", repository.Path, CancellationToken.None));
+            ReleasedBuild.ForCommitAsync("nothing", repository.Path, CancellationToken.None));
         Assert.Contains("git knows no commit 'nothing'", refusal.Message, StringComparison.Ordinal);
     }
 
@@ -56,10 +56,10 @@ public sealed class ReleasedBuildTests : IDisposable
     public async Task Sources_without_a_repository_are_refused()
     {
         var refusal = await Assert.ThrowsAsync<BenchmarkException>(() =>
-            ReleasedBuild.OfAsync("1a7bae7", repository.Path, CancellationToken.None));
+            ReleasedBuild.ForCommitAsync("1a7bae7", repository.Path, CancellationToken.None));
         Assert.Contains("can only be taken from a git repository", refusal.Message, StringComparison.Ordinal);
     }
 
     private Task GitAsync(params string[] arguments) =>
-        ProgramOutput.OfAsync("git", ["-C", repository.Path, .. arguments], CancellationToken.None);
+        ProgramOutput.CaptureAsync("git", ["-C", repository.Path, .. arguments], CancellationToken.None);
 }

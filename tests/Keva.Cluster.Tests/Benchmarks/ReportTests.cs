@@ -50,7 +50,7 @@ public sealed class ReportTests
         Add(figures, "write-64", "keva", Metric.P99, 1);
         Add(figures, "write-64", "etcd", Metric.P99, 5);
         Add(figures, FailoverScenario.Failover, "keva", Metric.Failover, 1400, 9000, 1300);
-        var results = Budgets.Judge(figures, release: null, isAgainstEtcd: true);
+        var results = Budgets.Evaluate(figures, release: null, isAgainstEtcd: true);
 
         Assert.Equal(Verdict.Fail, Of("writes, 64 connections: throughput over that of etcd").Verdict);
         Assert.Equal(0.5, Of("writes, 64 connections: throughput over that of etcd").Measured!.Value, precision: 6);
@@ -58,7 +58,7 @@ public sealed class ReportTests
         Assert.Equal(Verdict.Pass, Of("failover: median").Verdict);
         Assert.Equal(Verdict.NotMeasured, Of("failover: median over that of etcd").Verdict);
 
-        BudgetResult Of(string what) => results.Single(result => result.Budget.What == what);
+        BudgetResult Of(string what) => results.Single(result => result.Budget.Description == what);
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class ReportTests
         var figures = new FigureSet();
         Add(figures, "write-64", "keva", Metric.Throughput, today);
         Add(figures, "write-64", Release, Metric.Throughput, 1000, 1000, 1000);
-        var result = Budgets.Judge(figures, Release, isAgainstEtcd: false).Single(result => result.Budget.Workload == "write-64");
+        var result = Budgets.Evaluate(figures, Release, isAgainstEtcd: false).Single(result => result.Budget.Workload == "write-64");
 
         Assert.Equal(verdict, result.Verdict.ToString());
         Assert.EndsWith(shown, Budgets.Lines([result]).Last(), StringComparison.Ordinal);
@@ -81,8 +81,8 @@ public sealed class ReportTests
     {
         var figures = new FigureSet();
         Add(figures, "write-1", "keva", Metric.Errors, 0, 0, 1);
-        var errors = Budgets.Judge(figures, release: null, isAgainstEtcd: true)
-            .Single(result => result.Budget.What.StartsWith("errors", StringComparison.Ordinal));
+        var errors = Budgets.Evaluate(figures, release: null, isAgainstEtcd: true)
+            .Single(result => result.Budget.Description.StartsWith("errors", StringComparison.Ordinal));
 
         Assert.Equal(Verdict.Fail, errors.Verdict);
     }
@@ -104,14 +104,14 @@ public sealed class ReportTests
             }
         }
 
-        Assert.All(Budgets.Judge(figures, Release, isAgainstEtcd: true), result => Assert.NotEqual(Verdict.NotMeasured, result.Verdict));
+        Assert.All(Budgets.Evaluate(figures, Release, isAgainstEtcd: true), result => Assert.NotEqual(Verdict.NotMeasured, result.Verdict));
         Assert.Subset(workloads.ToHashSet(StringComparer.Ordinal), Budgets.WorkloadsForRelease.ToHashSet(StringComparer.Ordinal));
     }
 
     [Fact]
     public void Warm_up_ends_with_the_first_interval_that_nears_the_final_throughput()
     {
-        var curve = new SpeedCurve();
+        var curve = new ThroughputCurve();
         foreach (var (end, perSecond) in new[] { (0.5, 10.0), (1.0, 79), (1.5, 80), (2.0, 60), (2.5, 90), (3.0, 100), (3.5, 500) })
         {
             curve.Add(end, perSecond);

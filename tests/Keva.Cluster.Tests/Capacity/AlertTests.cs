@@ -22,7 +22,7 @@ public sealed class AlertTests(ITestOutputHelper output)
     [FactIfProgram("promtool")]
     public async Task Refused_writes_slow_reads_lags_and_elections_in_parts_raise_their_alerts()
     {
-        string[] settings = [.. Elections.Quick, "store.max-bytes=1MiB", "http.request-timeout=18s", "http.leader-wait=15s"];
+        string[] settings = [.. ElectionTimeouts.Quick, "store.max-bytes=1MiB", "http.request-timeout=18s", "http.leader-wait=15s"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: settings);
         await cluster.Nodes[0].DoAsync("spread", "bulk/", "--parts", "3", "--yes");
         await Eventually.BecomesTrueAsync(
@@ -34,13 +34,13 @@ public sealed class AlertTests(ITestOutputHelper output)
 
         hung.Pause();
         await Task.WhenAll(Enumerable.Range(0, 30).Select(number => nodes[0].Client.GetAsync(BulkLoad.KeyOf(number))));
-        await Filling.UntilRefusedAsync(nodes, "bulk/", valueBytes: 500);
+        await FullStoreSteps.UntilRefusedAsync(nodes, "bulk/", valueBytes: 500);
         var after = await Eventually.ResultOfAsync(
             async () => await ScrapeAsync(nodes) is var series && series.Any(IsLaggingPeer) ? series : null, "a leader reports the lag");
 
         // No fault from outside keeps a replica from applying entries. So this one series gets a value by hand.
         after[after.Keys.First(name => name.StartsWith("keva_space_apply_lag_entries", StringComparison.Ordinal))] += 100;
-        var file = Path.Combine(cluster.Place, "alerts-test.yml");
+        var file = Path.Combine(cluster.DirectoryPath, "alerts-test.yml");
         await File.WriteAllTextAsync(file, JsonSerializer.Serialize(TestOf(before, after)));
         var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
 
@@ -69,7 +69,7 @@ public sealed class AlertTests(ITestOutputHelper output)
             input_series = scrape.Select(one => new { series = one.Key, values = one.Value.ToString("0", CultureInfo.InvariantCulture) }),
             promql_expr_test = new[] { new { expr, eval_time = "0m", exp_samples = new[] { new { labels = "{}", value = Keys } } } },
         });
-        var file = Path.Combine(cluster.Place, "dashboard-test.yml");
+        var file = Path.Combine(cluster.DirectoryPath, "dashboard-test.yml");
         await File.WriteAllTextAsync(file, JsonSerializer.Serialize(new { tests }));
         var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
 

@@ -38,23 +38,23 @@ public sealed class ContainerTests(ITestOutputHelper output) : IDisposable
             await asked.WaitForEndOfMoveAsync();
         }
 
-        var keys = await Filling.UntilRefusedAsync(cluster.Nodes, "bulk/", ValueBytes, Connections);
+        var keys = await FullStoreSteps.UntilRefusedAsync(cluster.Nodes, "bulk/", ValueBytes, Connections);
         Assert.InRange(keys, 36_000, 42_000);
         await absent.StopAsync();
         await OverwriteDuringBackupAsync(asked, keys);
-        ShowPeaks(cluster);
+        PrintPeaks(cluster);
 
         await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
         await (parts > 0 ? asked.WaitForWholeSpacesAsync() : Task.CompletedTask);
-        Assert.Equal("store_full", (await asked.Client.SetAsync("more", Filling.ValueOf(1 << 20))).Code);
+        Assert.Equal("store_full", (await asked.Client.SetAsync("more", FullStoreSteps.ValueOf(1 << 20))).Code);
 
         await using var client = new KevaClient(new KevaClientOptions { Addresses = asked.Url, Timeout = Eventually.Deadline });
         var options = new ParallelOptions { MaxDegreeOfParallelism = Connections };
         await Parallel.ForAsync(0, keys / 8, options, async (number, token) => await client.DeleteAsync(BulkLoad.KeyOf(number), token));
-        await asked.WaitUntilTakesAsync(1 << 20);
-        ShowPeaks(cluster);
+        await asked.WaitUntilAcceptsAsync(1 << 20);
+        PrintPeaks(cluster);
         Assert.Equal(3, cluster.Running.Count());
         Assert.DoesNotContain(containers, container => container.HasKilled);
     }
@@ -65,23 +65,23 @@ public sealed class ContainerTests(ITestOutputHelper output) : IDisposable
     {
         using var http = new HttpClient();
         await using var backup = await http.GetStreamAsync(new Uri($"{node.Url}/v1/backup"));
-        var (next, value) = (0, Filling.ValueOf(ValueBytes));
+        var (next, value) = (0, FullStoreSteps.ValueOf(ValueBytes));
         await Task.WhenAll(Enumerable.Range(0, Connections).Select(async connection =>
         {
-            using var writer = new PatientWriter(node);
-            var piece = new byte[Connections * ValueBytes / 2];
+            using var writer = new RetryingWriter(node);
+            var chunk = new byte[Connections * ValueBytes / 2];
             while (Interlocked.Increment(ref next) is var number && number <= keys)
             {
                 await writer.TrySetAsync(BulkLoad.KeyOf(number), value);
 
                 // At this pace, the backup outlasts the writes.
-                await (connection == 0 ? backup.ReadExactlyAsync(piece) : ValueTask.CompletedTask);
+                await (connection == 0 ? backup.ReadExactlyAsync(chunk) : ValueTask.CompletedTask);
             }
         }));
         await backup.CopyToAsync(Stream.Null);
     }
 
-    private void ShowPeaks(ClusterUnderTest cluster)
+    private void PrintPeaks(ClusterUnderTest cluster)
     {
         foreach (var node in cluster.Running)
         {

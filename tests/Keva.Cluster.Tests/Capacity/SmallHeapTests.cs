@@ -27,14 +27,14 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     private async Task FillAndEmptyAsync(int valueBytes)
     {
         await using var cluster = await StartAsync(size: 3, "raft.retained-log-entries=10");
-        var keys = await Filling.UntilRefusedAsync(cluster.Nodes, "bulk/", valueBytes, connections: 48);
+        var keys = await FullStoreSteps.UntilRefusedAsync(cluster.Nodes, "bulk/", valueBytes, connections: 48);
         output.WriteLine($"The values take {(double)keys * valueBytes / HeapBytes:p1} of the heap.");
         Assert.InRange((double)keys * valueBytes / HeapBytes, 0.35, 0.5);
 
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal("store_full", (await cluster.Nodes[0].Client.SetAsync("more", Filling.ValueOf(1 << 20))).Code);
+        Assert.Equal("store_full", (await cluster.Nodes[0].Client.SetAsync("more", FullStoreSteps.ValueOf(1 << 20))).Code);
 
         var leader = await cluster.LeaderAsync();
         var away = cluster.AllBut(leader)[0];
@@ -45,7 +45,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
         await cluster.WaitForEqualStatesAsync();
 
         Assert.True((await away.DeletePrefixAsync("bulk/")).IsSuccess);
-        await away.WaitUntilTakesAsync(valueBytes);
+        await away.WaitUntilAcceptsAsync(valueBytes);
         await cluster.WaitForEqualStatesAsync();
         Assert.Equal(3, cluster.Running.Count());
     }
@@ -56,7 +56,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     {
         await using var cluster = await StartAsync(size: 1, "http.request-timeout=20s");
         var node = cluster.Nodes[0];
-        var keys = await Filling.UntilRefusedAsync([node], "bulk/", valueBytes: 100, connections: 128);
+        var keys = await FullStoreSteps.UntilRefusedAsync([node], "bulk/", valueBytes: 100, connections: 128);
         Assert.InRange(keys, 800_000, 1_000_000);
         using var watcher = await WatchAsync(node, "other/");
 
@@ -78,10 +78,10 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     {
         await using var cluster = new ClusterUnderTest(output, size: 1);
         var node = cluster.Nodes[0];
-        node.Program = (await ReleasedBuild.OfAsync(WithoutLimit, Repository.Root, CancellationToken.None)).Program;
+        node.Program = (await ReleasedBuild.ForCommitAsync(WithoutLimit, Repository.Root, CancellationToken.None)).Program;
         node.Start();
         await node.WaitUntilReadyAsync();
-        await BulkLoad.RunAsync([node.UserPort], connections: 128, count: 1_000_000, Filling.ValueOf(100));
+        await BulkLoad.RunAsync([node.UserPort], connections: 128, count: 1_000_000, FullStoreSteps.ValueOf(100));
         await node.StopAsync();
         node.Environment = SmallHeap;
         node.Start();
@@ -94,7 +94,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
         await node.WaitUntilReadyAsync();
         Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync(BulkLoad.KeyOf(1))).Status);
-        await node.WaitUntilTakesAsync(100);
+        await node.WaitUntilAcceptsAsync(100);
     }
 
     [Fact]
@@ -112,8 +112,8 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
             }
 
             var reading = Task.WhenAll(watchers.Where((_, number) => number % 10 != 0).Select(one => one.ReadUntilAsync("\"}")));
-            using var writer = new PatientWriter(node);
-            Assert.True(await writer.TrySetAsync("seen/large", Filling.ValueOf(1 << 20)));
+            using var writer = new RetryingWriter(node);
+            Assert.True(await writer.TrySetAsync("seen/large", FullStoreSteps.ValueOf(1 << 20)));
             await reading;
             await WriteAsync(node, keys: 1, valueBytes: 1 << 20, connections: 1, times: 1100);
 
@@ -129,10 +129,10 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     private static async Task WriteAsync(NodeUnderTest node, int keys, int valueBytes, int connections, int times = 1)
     {
-        var (value, next) = (Filling.ValueOf(valueBytes), 0);
+        var (value, next) = (FullStoreSteps.ValueOf(valueBytes), 0);
         await Task.WhenAll(Enumerable.Range(0, connections).Select(_ => Task.Run(async () =>
         {
-            using var writer = new PatientWriter(node);
+            using var writer = new RetryingWriter(node);
             while (Interlocked.Increment(ref next) is var number && number <= keys * times)
             {
                 // A full store may have refused this key before, and then refuses it again.

@@ -40,7 +40,7 @@ public sealed class SpreadCacheTests(ITestOutputHelper output)
         Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Writers }, async (number, _) =>
         {
             var path = $"/v1/storage/key/{prefix}{number}?ttl={timeToLive}";
-            var answer = await node.Client.SendAsync(HttpMethod.Put, path, Filling.ValueOf(ValueBytes));
+            var answer = await node.Client.SendAsync(HttpMethod.Put, path, FullStoreSteps.ValueOf(ValueBytes));
             Assert.True(answer.IsSuccess, answer.ToString());
         });
 

@@ -19,12 +19,12 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
             output, settings: ["store.max-bytes=1MiB", "journal.checkpoint-interval=300ms"]);
         var node = cluster.Nodes[0];
         await node.DoAsync("spread", "bulk/", "--parts", "3", "--yes");
-        await BulkLoad.RunAsync([node.UserPort], connections: 4, Keys, Filling.ValueOf(ValueBytes));
+        await BulkLoad.RunAsync([node.UserPort], connections: 4, Keys, FullStoreSteps.ValueOf(ValueBytes));
         var before = await ScrapeAsync(node);
 
         for (var i = 0; i < Refusals; i++)
         {
-            Assert.Equal("store_full", (await node.Client.SetAsync($"bulk/large{i}", Filling.ValueOf(100 * ValueBytes))).Code);
+            Assert.Equal("store_full", (await node.Client.SetAsync($"bulk/large{i}", FullStoreSteps.ValueOf(100 * ValueBytes))).Code);
             Assert.True((await node.Client.GetAsync(BulkLoad.KeyOf(i))).IsSuccess);
         }
 

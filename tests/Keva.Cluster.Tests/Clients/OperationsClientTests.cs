@@ -10,7 +10,7 @@ public sealed class OperationsClientTests(ITestOutputHelper output)
     [Fact]
     public async Task The_client_transfers_leadership_removes_a_member_and_streams_events_across_a_failover()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         await using var keva = new KevaClient($"{cluster.Nodes[0].Url},{cluster.Nodes[1].Url}");
         Assert.True(await keva.Operations.TransferLeadershipAsync("host2"));
         await Eventually.BecomesTrueAsync(async () => (await keva.Operations.GetClusterAsync()).Leader == "host2", "host2 leads");

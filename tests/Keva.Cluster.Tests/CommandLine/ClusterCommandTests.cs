@@ -10,7 +10,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Members_are_shown_as_Petabridge_Cmd_shows_them_with_a_leader_and_without()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         var witness = cluster.AllBut(leader)[0];
         await cluster.Nodes.WaitForActorClusterAsync();
@@ -47,7 +47,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Status_reports_the_fault_tolerance_and_gives_advice()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         var (witness, victim) = (cluster.AllBut(leader)[0], cluster.AllBut(leader)[1]);
         Assert.True((await leader.Client.SetAsync("a", "b")).IsSuccess);
@@ -57,7 +57,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             async () => (whole = await StatusAsync(witness)).GetProperty("quorum").GetProperty("survives").GetInt32() == 1,
             "one more failure is survived",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
 
         // A slow test machine may cause a warning, and a cluster with a warning does not count as healthy.
         Assert.Equal(whole.GetProperty("warnings").GetArrayLength() == 0, whole.GetProperty("healthy").GetBoolean());
@@ -73,7 +73,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
             async () => !(text = (await witness.OperateAsync("cluster", "status")).Output)
                 .Contains("are known to serve", StringComparison.Ordinal),
             "the leader has judged all voters",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
         output.WriteLine(text);
         Assert.Contains("2 of 3 voters serve, 2 are needed: survives no more failure", text, StringComparison.Ordinal);
         Assert.Contains($"start {victim.Name} again with its directory", text, StringComparison.Ordinal);
@@ -92,7 +92,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Tail_fails_over_to_another_member_when_its_node_is_killed()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         await using var tail = KevaProcess.Start(["cluster", "tail", "--since", "all", "--address", leader.Url]);
         await Eventually.BecomesTrueAsync(

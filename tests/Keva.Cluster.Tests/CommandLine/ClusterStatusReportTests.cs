@@ -15,7 +15,7 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void A_cluster_of_three_survives_one_failure()
     {
-        var report = ReportOf(Picture("host2", "host1"), Answers("host1", "host2", "host3"));
+        var report = ReportOf(ModelOf("host2", "host1"), Answers("host1", "host2", "host3"));
 
         Assert.Equal("3 of 3 voters serve, 2 are needed: survives 1 more failure", report.QuorumSentence);
         Assert.Equal(["safe: stopping any one at a time"], report.Advice);
@@ -27,9 +27,9 @@ public sealed class ClusterStatusReportTests
     public void A_stop_is_safe_only_if_every_space_survives_it()
     {
         var answers = Answers("host1", "host2", "host3").ToArray();
-        var well = ReportOf(Picture("host2", "host1"), answers, Space(hasQuorum: true, survives: 1, ["host1", "host2", "host3"]));
-        var weak = ReportOf(Picture("host2", "host1"), answers, Space(hasQuorum: true, survives: 0, ["host3"], "host3 does not answer"));
-        var unknown = ReportOf(Picture("host2", "host1"), answers, Space(hasQuorum: null, survives: 0, []));
+        var well = ReportOf(ModelOf("host2", "host1"), answers, Space(hasQuorum: true, survives: 1, ["host1", "host2", "host3"]));
+        var weak = ReportOf(ModelOf("host2", "host1"), answers, Space(hasQuorum: true, survives: 0, ["host3"], "host3 does not answer"));
+        var unknown = ReportOf(ModelOf("host2", "host1"), answers, Space(hasQuorum: null, survives: 0, []));
 
         Assert.Equal((true, "safe: stopping any one at a time"), (well.IsHealthy, Assert.Single(well.Advice)));
         Assert.Equal((false, "until then, do not stop host1 or host2"), (weak.IsHealthy, weak.Advice.Last()));
@@ -44,12 +44,12 @@ public sealed class ClusterStatusReportTests
     [InlineData(true)]
     public void One_unusable_certificate_makes_every_stop_unsafe(bool isOfOlderRelease)
     {
-        var own = Judged("host3", "host2");
+        var own = WithHealth("host3", "host2");
         var answer = isOfOlderRelease
             ? Answer("host3", own) with { Warnings = [new WarningModel("certificate_unusable", Since: null, "", Hint: null)] }
             : Answer("host3", own with { Health = own.Health! with { CertificateUnusable = true } });
 
-        var report = ReportOf(Picture("host2", "host1"), [.. Answers("host1", "host2"), answer]);
+        var report = ReportOf(ModelOf("host2", "host1"), [.. Answers("host1", "host2"), answer]);
 
         Assert.False(report.IsHealthy);
         Assert.Empty(report.MayStop);
@@ -60,9 +60,9 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void After_a_failure_status_advises_which_node_to_start_and_which_not_to_stop()
     {
-        var picture = Picture("host2", "host1", failed: ["host3"]);
+        var model = ModelOf("host2", "host1", failed: ["host3"]);
 
-        var report = ReportOf(picture, [Answer("host1", picture), Answer("host2", picture with { Node = "host2" }), Silent("host3")]);
+        var report = ReportOf(model, [Answer("host1", model), Answer("host2", model with { Node = "host2" }), Silent("host3")]);
 
         Assert.Equal("2 of 3 voters serve, 2 are needed: survives no more failure", report.QuorumSentence);
         Assert.Equal(
@@ -79,9 +79,9 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void Without_a_quorum_status_counts_the_missing_voters_and_suggests_repair_last()
     {
-        var picture = Picture(leader: null, "host1", failed: ["host2", "host3"]);
+        var model = ModelOf(leader: null, "host1", failed: ["host2", "host3"]);
 
-        var report = ReportOf(picture, [Answer("host1", picture), Silent("host2"), Silent("host3")]);
+        var report = ReportOf(model, [Answer("host1", model), Silent("host2"), Silent("host3")]);
 
         Assert.Equal("1 of 3 voters runs, 2 are needed: NO QUORUM, nothing can be written until one more runs", report.QuorumSentence);
         Assert.Contains("start host2 and host3 again", report.Advice.First(), StringComparison.Ordinal);
@@ -92,7 +92,7 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void Status_prefers_the_view_of_the_leader_to_the_view_of_an_isolated_node()
     {
-        var cutOff = Picture(leader: null, "host3", failed: ["host1", "host2"]) with { Term = 4 };
+        var cutOff = ModelOf(leader: null, "host3", failed: ["host1", "host2"]) with { Term = 4 };
 
         var report = ReportOf(cutOff, [.. Answers("host1", "host2"), Answer("host3", cutOff)]);
 
@@ -104,10 +104,10 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void A_hung_voter_counts_as_down_although_its_connections_are_open()
     {
-        var picture = Judged("host1", "host2", silent: "host3");
+        var model = WithHealth("host1", "host2", silent: "host3");
 
         var report = ReportOf(
-            picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2", silent: "host3")), Silent("host3")]);
+            model, [Answer("host1", model), Answer("host2", WithHealth("host2", "host2", silent: "host3")), Silent("host3")]);
 
         Assert.Equal(["host3"], report.MayStop);
         Assert.StartsWith("start host3 again", report.Advice.First(), StringComparison.Ordinal);
@@ -116,9 +116,9 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void Status_advises_against_a_stop_while_a_voter_does_not_answer_the_command()
     {
-        var picture = Judged("host1", "host2");
+        var model = WithHealth("host1", "host2");
 
-        var report = ReportOf(picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2")), Silent("host3")]);
+        var report = ReportOf(model, [Answer("host1", model), Answer("host2", WithHealth("host2", "host2")), Silent("host3")]);
 
         Assert.False(report.IsHealthy);
         Assert.Equal("2 of 3 voters are known to serve, 2 are needed: survives no more failure", report.QuorumSentence);
@@ -128,10 +128,10 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void Status_advises_against_a_stop_while_a_voter_is_not_ready()
     {
-        var picture = Judged("host1", "host2");
-        var late = Judged("host3", "host2") with { Ready = false, NotReadyReason = "the node is catching up" };
+        var model = WithHealth("host1", "host2");
+        var late = WithHealth("host3", "host2") with { Ready = false, NotReadyReason = "the node is catching up" };
 
-        var report = ReportOf(picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2")), Answer("host3", late)]);
+        var report = ReportOf(model, [Answer("host1", model), Answer("host2", WithHealth("host2", "host2")), Answer("host3", late)]);
 
         Assert.Equal(["wait until host3 is ready", "until then, do not stop host1 or host2"], report.Advice);
     }
@@ -141,7 +141,7 @@ public sealed class ClusterStatusReportTests
     [InlineData(false)]
     public void Status_advises_against_a_stop_while_a_voter_has_a_full_disk(bool isOldRelease)
     {
-        ClusterModel By(string name) => isOldRelease ? Picture("host2", name) : Judged(name, "host2");
+        ClusterModel By(string name) => isOldRelease ? ModelOf("host2", name) : WithHealth(name, "host2");
         var full =
             Answer("host3", By("host3")) with { Warnings = [new WarningModel("disk_full", Since: null, "the disk is full", Hint: null)] };
 
@@ -155,7 +155,7 @@ public sealed class ClusterStatusReportTests
     public void Status_advises_a_network_check_if_all_nodes_run_without_a_leader()
     {
         ClusterModel Alone(string name) =>
-            Picture(leader: null, name, failed: [.. new[] { "host1", "host2", "host3" }.Where(other => other != name)]) with
+            ModelOf(leader: null, name, failed: [.. new[] { "host1", "host2", "host3" }.Where(other => other != name)]) with
             {
                 Ready = false,
             };
@@ -173,11 +173,11 @@ public sealed class ClusterStatusReportTests
     [Fact]
     public void Status_advises_a_network_check_if_the_leader_cannot_reach_a_running_voter()
     {
-        var picture = Judged("host1", "host2", silent: "host3");
-        var cutOff = Picture(leader: null, "host3", failed: ["host1", "host2"]) with { Term = 4, Ready = false };
+        var model = WithHealth("host1", "host2", silent: "host3");
+        var cutOff = ModelOf(leader: null, "host3", failed: ["host1", "host2"]) with { Term = 4, Ready = false };
 
         var report = ReportOf(
-            picture, [Answer("host1", picture), Answer("host2", Judged("host2", "host2", silent: "host3")), Answer("host3", cutOff)]);
+            model, [Answer("host1", model), Answer("host2", WithHealth("host2", "host2", silent: "host3")), Answer("host3", cutOff)]);
 
         Assert.StartsWith(
             "host3 runs, but the leader gets no answer: look at the network", report.Advice.First(), StringComparison.Ordinal);
@@ -187,11 +187,11 @@ public sealed class ClusterStatusReportTests
     public void Status_reports_diverged_state_hashes_first()
     {
         var answers = Answers("host1", "host2")
-            .Append(Answer("host3", WithHash(Picture("host2", "host3"), "host3", $"{Two}@1024")))
+            .Append(Answer("host3", WithHash(ModelOf("host2", "host3"), "host3", $"{Two}@1024")))
             .ToArray();
-        var seen = WithHash(Picture("host2", "host1"), "host3", null);
+        var seen = WithHash(ModelOf("host2", "host1"), "host3", null);
         answers[0] = Answer("host1", seen);
-        answers[1] = Answer("host2", WithHash(Picture("host2", "host2"), "host3", null));
+        answers[1] = Answer("host2", WithHash(ModelOf("host2", "host2"), "host3", null));
 
         var report = ReportOf(seen, answers);
 
@@ -211,13 +211,13 @@ public sealed class ClusterStatusReportTests
     public void Only_hashes_of_one_entry_are_compared(string marks, string sentence, bool differ)
     {
         var hashes = marks.Split(' ');
-        var picture = Picture("host2", "host1");
+        var model = ModelOf("host2", "host1");
         for (var i = 0; i < hashes.Length; i++)
         {
-            picture = WithHash(picture, $"host{i + 1}", hashes[i] == "-" ? null : hashes[i]);
+            model = WithHash(model, $"host{i + 1}", hashes[i] == "-" ? null : hashes[i]);
         }
 
-        var comparison = new StateComparison([picture]);
+        var comparison = new StateHashComparison([model]);
 
         Assert.Equal((sentence, differ), (comparison.Sentence, comparison.HasDiverged));
     }
@@ -232,7 +232,7 @@ public sealed class ClusterStatusReportTests
                 "slow_disk", new DateTime(2026, 1, 2, 12, 0, 0, DateTimeKind.Utc), "a write to the disk took 900 ms", "Look at the disk.")],
         };
 
-        var report = ReportOf(Picture("host2", "host1"), answers);
+        var report = ReportOf(ModelOf("host2", "host1"), answers);
 
         Assert.False(report.IsHealthy);
         Assert.EndsWith(
@@ -244,14 +244,14 @@ public sealed class ClusterStatusReportTests
     private static string JsonOf(ClusterStatusReport report) => CommandOutput.DocumentOf(report.ToOutput(), CliJson.Default.StatusOutput);
 
     /// <summary>The response of a node that has received the leader's health report on all members.</summary>
-    private static ClusterModel Judged(string by, string leader, string? silent = null)
+    private static ClusterModel WithHealth(string by, string leader, string? silent = null)
     {
-        var picture = Picture(leader, by, failed: silent is null ? [] : [silent]);
-        return picture with
+        var model = ModelOf(leader, by, failed: silent is null ? [] : [silent]);
+        return model with
         {
             Health = new HealthModel(
                 leader, Voters: 3, Serving: 3, Needed: 2, Survives: 1, HasQuorum: true, MayStop: [], BrokenLinks: [], "", [], []),
-            Members = [.. picture.Members.Select(member => member with { Standing = member.Name == silent ? "silent" : "serves" })],
+            Members = [.. model.Members.Select(member => member with { Standing = member.Name == silent ? "silent" : "serves" })],
         };
     }
 
@@ -261,13 +261,13 @@ public sealed class ClusterStatusReportTests
     private static KevaSpace Space(bool? hasQuorum, int survives, string[] mayStop, params string[] problems) =>
         new("cache/", ["host1", "host2", "host3"]) { Health = new KevaSpaceHealth(hasQuorum, survives, mayStop, "so it does", problems) };
 
-    private static IEnumerable<MemberAnswer> Answers(params string[] names) => names.Select(name => Answer(name, Picture("host2", name)));
+    private static IEnumerable<MemberAnswer> Answers(params string[] names) => names.Select(name => Answer(name, ModelOf("host2", name)));
 
-    private static MemberAnswer Answer(string name, ClusterModel picture) => new(name, picture, Problem: null, []);
+    private static MemberAnswer Answer(string name, ClusterModel model) => new(name, model, Problem: null, []);
 
-    private static MemberAnswer Silent(string name) => new(name, Picture: null, "it is gone", []);
+    private static MemberAnswer Silent(string name) => new(name, View: null, "it is gone", []);
 
-    private static ClusterModel Picture(string? leader, string by, string[]? failed = null) => new(
+    private static ClusterModel ModelOf(string? leader, string by, string[]? failed = null) => new(
         "demo", leader, Term: 5, CommitIndex: 1100, AppliedIndex: 1100, "00000000000000aa", by, Ready: true, NotReadyReason: null,
         CommandVersion: null,
         UpgradeWaitsFor: null,
@@ -286,6 +286,6 @@ public sealed class ClusterStatusReportTests
         ],
         Health: null);
 
-    private static ClusterModel WithHash(ClusterModel picture, string name, string? hash) =>
-        picture with { Members = [.. picture.Members.Select(member => member.Name == name ? member with { StateHash = hash } : member)] };
+    private static ClusterModel WithHash(ClusterModel model, string name, string? hash) =>
+        model with { Members = [.. model.Members.Select(member => member.Name == name ? member with { StateHash = hash } : member)] };
 }

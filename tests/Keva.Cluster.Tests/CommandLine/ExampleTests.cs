@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 /// <summary>
 /// Runs the examples from the commands' help against real nodes, changing only addresses and directories. If a command can print JSON, its
 /// first example runs again with JSON output. Other tests cover the examples that <see cref="MembershipExampleTests">change the
-/// members</see> or <see cref="EndlessExampleTests">do not end</see>.
+/// members</see> or <see cref="LongRunningExampleTests">do not end</see>.
 /// </summary>
 public sealed class ExampleTests(ITestOutputHelper output)
 {
@@ -16,7 +16,7 @@ public sealed class ExampleTests(ITestOutputHelper output)
     public async Task The_token_examples_work_after_the_bootstrap_token_is_created()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
-        var place = new ExamplePlace(cluster);
+        var place = new ExampleRunner(cluster);
         var lines = Examples.Locking.SelectMany(Examples.Of)
             .OrderByDescending(line => line.Contains("--bootstrap", StringComparison.Ordinal))
             .ToList();
@@ -33,11 +33,11 @@ public sealed class ExampleTests(ITestOutputHelper output)
         // Gossip keys can be changed only if gossip is already encrypted.
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: ["gossip.encrypt-key=AAECAwQFBgcICQoLDA0ODw=="], name: "orders");
-        var place = new ExamplePlace(cluster);
+        var place = new ExampleRunner(cluster);
         await Eventually.BecomesTrueAsync(
             async () => (await place.RunAsync("keva rtt host2 host3")).ExitCode == 0,
             "the distances are known",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
 
         var withJson = new HashSet<Command>();
         foreach (var (command, line) in Examples.All.Where(example => Examples.Kind(example) is null))

@@ -9,18 +9,18 @@ namespace Keva.Cluster.Tests.CommandLine;
 internal static class Examples
 {
     /// <summary>These run until they are stopped.</summary>
-    public static readonly string[] Endless =
+    public static readonly string[] LongRunning =
         ["keva", "keva start", "keva dev", "keva cluster tail", "keva monitor", "keva kv watch", "keva verify"];
 
     /// <summary>These change who is a member.</summary>
-    public static readonly string[] Drastic =
+    public static readonly string[] Disruptive =
     [
         "keva cluster leave", "keva cluster remove", "keva cluster down", "keva cluster down-unreachable", "keva cluster transfer",
         "keva cluster recover", "keva cluster repair", "keva force-leave",
     ];
 
     /// <summary>These need a space, and a node that has no replica of it.</summary>
-    public static readonly string[] OfSpaces = ["keva space move", "keva space delete"];
+    public static readonly string[] ForSpaces = ["keva space move", "keva space delete"];
 
     /// <summary>After the first of these commands, the cluster requires a token.</summary>
     public static readonly string[] Locking = ["keva token create", "keva token list", "keva token revoke", "keva token anonymous"];
@@ -33,17 +33,18 @@ internal static class Examples
     public static string[]? Kind((Command Command, string Line) example)
     {
         var path = HelpText.PathOf(example.Command);
-        return example.Line.Contains("--watch", StringComparison.Ordinal) || Endless.Contains(path, StringComparer.Ordinal) ? Endless
-            : Drastic.Contains(path, StringComparer.Ordinal) ? Drastic
+        return example.Line.Contains("--watch", StringComparison.Ordinal)
+            || LongRunning.Contains(path, StringComparer.Ordinal) ? LongRunning
+            : Disruptive.Contains(path, StringComparer.Ordinal) ? Disruptive
             : Locking.Contains(path, StringComparer.Ordinal) ? Locking
-            : OfSpaces.Contains(path, StringComparer.Ordinal) || example.Line.Contains("--space ", StringComparison.Ordinal) ? OfSpaces
+            : ForSpaces.Contains(path, StringComparer.Ordinal) || example.Line.Contains("--space ", StringComparison.Ordinal) ? ForSpaces
             : null;
     }
 
     public static IEnumerable<string> Of(string path) =>
         All.Where(example => HelpText.PathOf(example.Command) == path).Select(example => example.Line);
 
-    public static async Task AssertPrintsJsonAsync(ExamplePlace place, string line, int exitCode = 0)
+    public static async Task AssertPrintsJsonAsync(ExampleRunner place, string line, int exitCode = 0)
     {
         var result = await place.RunAsync(line);
         Assert.True(result.ExitCode == exitCode, $"$ {line}\nexits with {result.ExitCode}: {result.Errors}");

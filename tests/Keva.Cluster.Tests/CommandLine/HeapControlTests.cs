@@ -12,7 +12,7 @@ public sealed class HeapControlTests
 
     [Fact]
     public void A_heap_that_grows_only_with_its_data_triggers_no_collection() => Assert.All(
-        Enumerable.Range(0, 100).Select(step => Look(heap: 50 + (10 * step), data: 10 * step, isBusy: true)),
+        Enumerable.Range(0, 100).Select(step => Poll(heap: 50 + (10 * step), data: 10 * step, isBusy: true)),
         action => Assert.Equal(HeapAction.None, action));
 
     [Theory]
@@ -20,7 +20,7 @@ public sealed class HeapControlTests
     [InlineData(4000, 510)]
     public void A_busy_node_collects_in_the_background_when_its_garbage_reaches_a_share_of_its_data(int data, int garbage)
     {
-        var steps = Enumerable.Range(0, 100).TakeWhile(step => Look(heap: data + (10 * step), data, isBusy: true) == HeapAction.None);
+        var steps = Enumerable.Range(0, 100).TakeWhile(step => Poll(heap: data + (10 * step), data, isBusy: true) == HeapAction.None);
 
         Assert.Equal(garbage, 10 * steps.Count());
     }
@@ -30,14 +30,14 @@ public sealed class HeapControlTests
     [InlineData(500, 0)]
     public void After_a_deletion_an_idle_node_collects_once_and_compacts_only_a_small_heap(int remaining, int compactions)
     {
-        Look(heap: 1020, data: 1000, isBusy: true);
-        Assert.Equal(HeapAction.CollectInBackground, Look(heap: 1020, remaining, isBusy: false));
+        Poll(heap: 1020, data: 1000, isBusy: true);
+        Assert.Equal(HeapAction.CollectInBackground, Poll(heap: 1020, remaining, isBusy: false));
 
-        var later = Enumerable.Range(0, 60).Select(_ => Look(heap: remaining + 20, remaining, isBusy: false));
+        var later = Enumerable.Range(0, 60).Select(_ => Poll(heap: remaining + 20, remaining, isBusy: false));
 
         Assert.Equal(Enumerable.Repeat(HeapAction.Compact, compactions), later.Where(action => action != HeapAction.None));
     }
 
-    private HeapAction Look(long heap, long data, bool isBusy) =>
-        control.Look(heap * Mebibyte, data * Mebibyte, allocated += isBusy ? 10 * Mebibyte : 0);
+    private HeapAction Poll(long heap, long data, bool isBusy) =>
+        control.Tick(heap * Mebibyte, data * Mebibyte, allocated += isBusy ? 10 * Mebibyte : 0);
 }

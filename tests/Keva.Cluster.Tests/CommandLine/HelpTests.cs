@@ -35,7 +35,7 @@ public sealed class HelpTests
     {
         foreach (var command in All())
         {
-            var help = HelpText.Of(command, width);
+            var help = HelpText.Format(command, width);
             var text = help[..(help.IndexOf("\nExamples:", StringComparison.Ordinal) is var end and > 0 ? end : help.Length)];
             Assert.All(text.Split('\n'), line => Assert.True(line.Length <= width, $"{line.Length} characters: {line}"));
         }
@@ -66,7 +66,7 @@ public sealed class HelpTests
           keva cluster transfer
           keva cluster transfer host2
         """.ReplaceLineEndings("\n"),
-        HelpText.Of(All().Single(command => HelpText.PathOf(command) == "keva cluster transfer"), width: 80));
+        HelpText.Format(All().Single(command => HelpText.PathOf(command) == "keva cluster transfer"), width: 80));
 
     private static IEnumerable<Command> Below(Command command) => command.Subcommands.SelectMany(Below).Prepend(command);
 }

@@ -21,7 +21,7 @@ public sealed class ImportReaderTests
             + "\"val\":\"hello\"}],\"more\":false}"u8).ToArray(),
     ];
 
-    private static readonly byte[][] Pieces =
+    private static readonly byte[][] Fragments =
     [
         .. "{ } [ ] , : \" \\ null true 1 \\ud800 \"key\" \"kvs\": \"val\": \"value\" \"mod_revision\" \u00ff".Split(' ')
             .Select(Encoding.UTF8.GetBytes),
@@ -52,7 +52,7 @@ public sealed class ImportReaderTests
                         input.InsertRange(at, input.GetRange(0, random.Next(input.Count)));
                         break;
                     default:
-                        input.InsertRange(at, Pieces[random.Next(Pieces.Length)]);
+                        input.InsertRange(at, Fragments[random.Next(Fragments.Length)]);
                         break;
                 }
             }
@@ -84,10 +84,10 @@ public sealed class ImportReaderTests
         }
     }
 
-    private static async Task<List<string>> ReadAsync(byte[] file, int pieceBytes)
+    private static async Task<List<string>> ReadAsync(byte[] file, int chunkBytes)
     {
         var keys = new List<string>();
-        await foreach (var entry in new ImportReader(await TextInput.DecodeAsync(new SlowStream(file, pieceBytes), "it", default))
+        await foreach (var entry in new ImportReader(await TextInput.DecodeAsync(new SlowStream(file, chunkBytes), "it", default))
             .ReadAsync(default))
         {
             keys.Add($"{entry.Key}={Convert.ToHexString(entry.Value)} {entry.TimeToLive} {entry.Problem}");
@@ -97,9 +97,9 @@ public sealed class ImportReaderTests
     }
 
     /// <summary>Gives a few bytes at a time.</summary>
-    private sealed class SlowStream(byte[] bytes, int pieceBytes) : MemoryStream(bytes)
+    private sealed class SlowStream(byte[] bytes, int chunkBytes) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            base.ReadAsync(buffer[..Math.Min(buffer.Length, pieceBytes)], cancellationToken);
+            base.ReadAsync(buffer[..Math.Min(buffer.Length, chunkBytes)], cancellationToken);
     }
 }

@@ -24,5 +24,5 @@ public sealed class LeadingOptionTests
     public void Other_arguments_are_not_reordered(string typed) => Assert.Equal(typed, Take(typed));
 
     private static string Take(string typed) =>
-        string.Join(' ', LeadingOptions.PutBehindCommand(KevaCommands.Create(), typed.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
+        string.Join(' ', LeadingOptions.MoveAfterCommand(KevaCommands.Create(), typed.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
 }

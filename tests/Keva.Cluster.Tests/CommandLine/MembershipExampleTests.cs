@@ -9,8 +9,8 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_membership_examples_work_in_sequence()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, name: "orders");
-        var place = new ExamplePlace(cluster);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, name: "orders");
+        var place = new ExampleRunner(cluster);
         var victim = cluster["host3"];
         var run = new List<string>();
         string[] repairs = [.. Examples.Of("keva cluster repair")];
@@ -45,7 +45,7 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
             run.Add(example);
         }
 
-        Assert.Equal(Examples.Drastic.SelectMany(Examples.Of).Order(StringComparer.Ordinal), run.Order(StringComparer.Ordinal));
+        Assert.Equal(Examples.Disruptive.SelectMany(Examples.Of).Order(StringComparer.Ordinal), run.Order(StringComparer.Ordinal));
 
         async Task AllOfAsync(string path)
         {

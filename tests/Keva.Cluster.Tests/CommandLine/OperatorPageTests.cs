@@ -15,7 +15,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     /// <summary>Sections whose commands do not run here, and why.</summary>
     private static readonly Dictionary<string, string> RunElsewhere = new(StringComparer.Ordinal)
     {
-        ["From a seed list"] = "the command needs three machines; SeedListTests and FormingTests cover it",
+        ["From a seed list"] = "the command needs three machines; SeedListTests and FormationTests cover it",
         ["Spread keys"] = "the command needs a second, empty cluster; SpreadBackupTests runs it",
         ["TLS for a running cluster"] = UnderLoad,
         ["Tokens for a running cluster"] = UnderLoad,
@@ -27,7 +27,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_commands_on_the_operations_page_work()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: ElectionTimeouts.Quick);
         situations["scripts/keva start"] = () => StopAsync(cluster.Nodes);
         situations["keva start --config-file keva.toml --node-identity host3"] = cluster["host3"].KillAsync;
         situations["keva start --config-file keva.toml --node-identity host2"] = cluster["host2"].KillAsync;
@@ -56,9 +56,9 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_commands_on_the_backup_page_work()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: ElectionTimeouts.Quick);
         var client = cluster.Nodes[0].Client;
-        var backup = Path.Combine(cluster.Place, "backup", "keva-5.backup");
+        var backup = Path.Combine(cluster.DirectoryPath, "backup", "keva-5.backup");
         situations["keva cluster repair --working-directory"] = async () =>
         {
             await cluster.Nodes[0].DoAsync("backup", backup);
@@ -70,7 +70,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         {
             await cluster.CreateSpacesAsync("cache/");
             Assert.True((await client.SetAsync("cache/a", "1")).IsSuccess);
-            await cluster.Nodes[0].DoAsync("backup", Path.Combine(cluster.Place, "nightly.backup"));
+            await cluster.Nodes[0].DoAsync("backup", Path.Combine(cluster.DirectoryPath, "nightly.backup"));
             Assert.True((await client.SendAsync(HttpMethod.Delete, "/v1/spaces/cache/")).IsSuccess);
         };
         situations["keva kv get greeting"] = async () => Assert.True((await client.SetAsync("greeting", "hello")).IsSuccess);
@@ -88,7 +88,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_commands_on_the_membership_page_work()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: ElectionTimeouts.Quick);
         situations["keva cluster down"] = async () =>
         {
             await cluster["host3"].KillAsync();
@@ -100,7 +100,8 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [Fact]
     public async Task Every_excluded_section_exists_and_has_commands()
     {
-        var pages = Directory.GetFiles(Repository.PathOf("docs"), "*.md").Select(path => PageBlock.OfAsync(Path.GetFileName(path)));
+        var pages =
+            Directory.GetFiles(Repository.PathOf("docs"), "*.md").Select(path => PageCodeBlock.ReadAllAsync(Path.GetFileName(path)));
         var sections = (await Task.WhenAll(pages)).SelectMany(page => page).Select(block => block.Section);
         Assert.Empty(RunElsewhere.Keys.Except(sections, StringComparer.Ordinal));
     }
@@ -143,7 +144,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         matchTimeoutMilliseconds: 1_000)]
     private static partial Regex NodeStart();
 
-    private static async Task AssertWorksAsync(string line, string? printed, ExamplePlace place)
+    private static async Task AssertWorksAsync(string line, string? printed, ExampleRunner place)
     {
         if (line.StartsWith("keva cluster tail", StringComparison.Ordinal))
         {
@@ -158,7 +159,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         if (line.Contains("| jq -e", StringComparison.Ordinal))
         {
             await Eventually.BecomesTrueAsync(
-                async () => (await place.RunAsync(line)).ExitCode == 0, $"'{line}' succeeds", pause: Eventually.BetweenPrograms);
+                async () => (await place.RunAsync(line)).ExitCode == 0, $"'{line}' succeeds", pause: Eventually.ProgramPollInterval);
             return;
         }
 
@@ -172,24 +173,24 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         Assert.True(result.ExitCode == expected, $"$ {line}\nexits with {result.ExitCode}: {result.Output}{result.Errors}");
         var output = (result.Output + result.Errors).Trim();
         Assert.True(
-            printed is null || WithoutParticulars(printed) == WithoutParticulars(output),
+            printed is null || WithoutVariableParts(printed) == WithoutVariableParts(output),
             $"$ {line}\nprints\n{output}\nand not what the page says:\n{printed}");
     }
 
     /// <summary>Masks numbers, secrets and the cluster's name, because the page shows the output of another cluster.</summary>
-    private static string WithoutParticulars(string printed) =>
-        Particulars().Replace(printed, "…").Replace("'orders'", "'keva'", StringComparison.Ordinal);
+    private static string WithoutVariableParts(string printed) =>
+        VariableParts().Replace(printed, "…").Replace("'orders'", "'keva'", StringComparison.Ordinal);
 
     [GeneratedRegex(@"keva_\S+|\d[\d.:TZ-]*( [KMG]?i?B\b)?", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1_000)]
-    private static partial Regex Particulars();
+    private static partial Regex VariableParts();
 
     private async Task RunAsync(string page, ClusterUnderTest cluster)
     {
-        Directory.CreateDirectory(Path.Combine(cluster.Place, "backup"));
-        Directory.CreateDirectory(Path.Combine(cluster.Place, "scripts"));
-        File.CreateSymbolicLink(Path.Combine(cluster.Place, "scripts", "keva"), KevaProcess.ProgramPath);
-        var place = new ExamplePlace(cluster);
-        foreach (var block in (await PageBlock.OfAsync(page)).Where(block => !RunElsewhere.ContainsKey(block.Section)))
+        Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, "backup"));
+        Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, "scripts"));
+        File.CreateSymbolicLink(Path.Combine(cluster.DirectoryPath, "scripts", "keva"), KevaProcess.ProgramPath);
+        var place = new ExampleRunner(cluster);
+        foreach (var block in (await PageCodeBlock.ReadAllAsync(page)).Where(block => !RunElsewhere.ContainsKey(block.Section)))
         {
             if (situations.Keys.SingleOrDefault(begin => block.Commands[0].Line.StartsWith(begin, StringComparison.Ordinal))
                 is { } situation)

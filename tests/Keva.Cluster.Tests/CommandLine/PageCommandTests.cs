@@ -34,7 +34,7 @@ public sealed class PageCommandTests
     private static IEnumerable<string> ErrorsOf(string line)
     {
         var program = KevaCommands.Create();
-        var words = ShellWords.Part(line).Words.Skip(1).ToArray();
+        var words = ShellWords.Split(line).Words.Skip(1).ToArray();
         return CommandRunner.Parse(program, words).Errors
             .Where(error => !error.Message.Contains("equired", StringComparison.Ordinal))
             .Select(error => $"{line}: {error.Message}");

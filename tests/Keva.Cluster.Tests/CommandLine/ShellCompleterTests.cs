@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 [Trait(Tier.Name, Tier.Quick)]
 public sealed class ShellCompleterTests
 {
-    private static readonly CompletionNode Root = CompletionNode.Of(KevaCommands.CreateForShell());
+    private static readonly CompletionNode Root = CompletionNode.FromCommand(KevaCommands.CreateForShell());
 
     [Theory]
     [InlineData("cl", 0, "cluster")]
@@ -33,8 +33,8 @@ public sealed class ShellCompleterTests
     [Fact]
     public void Completion_finds_the_common_prefix_of_all_candidates()
     {
-        Assert.Equal("s", ShellCompleter.Complete(Root, "cluster s", []).Common);
-        Assert.Equal("down", ShellCompleter.Complete(Root, "cluster d", []).Common);
-        Assert.Equal("", ShellCompleter.Complete(Root, "nonsense", []).Common);
+        Assert.Equal("s", ShellCompleter.Complete(Root, "cluster s", []).CommonPrefix);
+        Assert.Equal("down", ShellCompleter.Complete(Root, "cluster d", []).CommonPrefix);
+        Assert.Equal("", ShellCompleter.Complete(Root, "nonsense", []).CommonPrefix);
     }
 }

@@ -21,7 +21,7 @@ public sealed class ShellHistoryTests
     [InlineData("kv set a 'secret", null)]
     [InlineData("secret", null)]
     public void The_file_has_nothing_that_may_be_secret(string line, string? kept) =>
-        Assert.Equal(kept, new ShellHistory(file: null, KevaCommands.CreateForShell()).Presentable(line));
+        Assert.Equal(kept, new ShellHistory(file: null, KevaCommands.CreateForShell()).Redact(line));
 
     [Fact]
     public void The_history_persists_in_a_file_that_only_the_owner_can_read()

@@ -21,7 +21,7 @@ public sealed class ShellWordsTests
     [InlineData("a\\", "a\\")]
     public void A_line_is_split_into_words_by_POSIX_shell_rules(string line, string words)
     {
-        var parsed = ShellWords.Part(line);
+        var parsed = ShellWords.Split(line);
 
         Assert.Null(parsed.OpenQuote);
         Assert.Equal(words, string.Join('|', parsed.Words));
@@ -30,7 +30,7 @@ public sealed class ShellWordsTests
     [Theory]
     [InlineData("kv set a 'b", '\'')]
     [InlineData("kv set a \"b'", '"')]
-    public void An_unclosed_quote_is_reported(string line, char quote) => Assert.Equal(quote, ShellWords.Part(line).OpenQuote);
+    public void An_unclosed_quote_is_reported(string line, char quote) => Assert.Equal(quote, ShellWords.Split(line).OpenQuote);
 
     [Theory]
     [InlineData("")]
@@ -42,5 +42,5 @@ public sealed class ShellWordsTests
     [InlineData("ключ")]
     [InlineData("#")]
     public void A_quoted_word_parses_back_to_the_same_word(string word) =>
-        Assert.Equal([word], ShellWords.Part(ShellWords.Quote(word)).Words);
+        Assert.Equal([word], ShellWords.Split(ShellWords.Quote(word)).Words);
 }

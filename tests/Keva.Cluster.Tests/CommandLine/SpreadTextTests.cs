@@ -47,7 +47,7 @@ public sealed class SpreadTextTests
 
             All keys stay available with 1 failed node, instead of 2 now. With --replicas 5, they stay available with 2.
             """.ReplaceLineEndings("\n"),
-            PlanText.OfSpreading(plan, "", together: null));
+            SpreadPlanText.FormatSpread(plan, "", together: null));
     }
 
     [Theory]
@@ -65,5 +65,5 @@ public sealed class SpreadTextTests
     [InlineData("space create a/ --replicas 2", "3 or 5")]
     [InlineData("kv delete a --no-atomic", "--prefix")]
     public void A_wrong_command_line_is_refused_before_a_node_is_asked(string line, string problem) => Assert.Contains(
-        problem, CommandRunner.FindProblem(CommandRunner.Parse(KevaCommands.Create(), line.Split(' '))), StringComparison.Ordinal);
+        problem, CommandRunner.Validate(CommandRunner.Parse(KevaCommands.Create(), line.Split(' '))), StringComparison.Ordinal);
 }

@@ -11,7 +11,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_failing_standard_stream_gives_a_one_line_error()
     {
-        await using var node = new AnsweringServer("""{"revision":1,"members":[]}""", headers: "Keva-Node: host1\r\n");
+        await using var node = new StubHttpServer("""{"revision":1,"members":[]}""", headers: "Keva-Node: host1\r\n");
         foreach (var (command, exitCode, error) in new[]
         {
             ("keva kv get a > /dev/full", 1, Full),
@@ -37,7 +37,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Output_tolerates_a_closed_pipe_and_does_not_overwrite_a_shared_file()
     {
-        await using var node = new AnsweringServer(new string('a', 500_000), headers: "Keva-Node: host1\r\n");
+        await using var node = new StubHttpServer(new string('a', 500_000), headers: "Keva-Node: host1\r\n");
 
         var first = await RunAsync(node, "set -o pipefail; keva kv get a | head -c 3");
         Assert.Equal((0, "aaa", ""), (first.ExitCode, first.Output, first.Errors));
@@ -48,7 +48,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Output_is_UTF8_regardless_of_the_locale()
     {
-        await using var node = new AnsweringServer("""{"revision":1}""", headers: "Keva-Node: host1\r\n");
+        await using var node = new StubHttpServer("""{"revision":1}""", headers: "Keva-Node: host1\r\n");
 
         var result = await RunAsync(node, "export LC_ALL=de_DE.ISO-8859-1; keva kv set ключ ü --format json > file; cat file");
 
@@ -69,7 +69,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
         Assert.Equal("keva: line 4 is not UTF-8 text; this line and all lines after it were not run", Assert.Single(result.ErrorLines));
     }
 
-    private static async Task<ProgramResult> RunAsync(AnsweringServer node, string command)
+    private static async Task<ProgramResult> RunAsync(StubHttpServer node, string command)
     {
         using var directory = new TemporaryDirectory();
         return await BashCommand.RunAsync(

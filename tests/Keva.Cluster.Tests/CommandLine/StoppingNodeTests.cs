@@ -19,7 +19,7 @@ public sealed class StoppingNodeTests(ITestOutputHelper output)
         for (var answers = 0; answers <= 5; answers++)
         {
             var left = answers;
-            await using var first = new LyingServer(
+            await using var first = new TamperingProxy(
                 node, (_, forward) => Interlocked.Decrement(ref left) >= 0 ? forward() : Task.FromResult(stopping));
 
             var result = await KevaProcess.RunAsync(["lock", $"lock{answers}", "--address", $"{first.Url},{node.Url}", "--", "true"]);

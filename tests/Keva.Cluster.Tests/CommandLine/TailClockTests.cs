@@ -16,9 +16,9 @@ public sealed class TailClockTests
     {
         var (firstAhead, secondAhead) = (TimeSpan.FromSeconds(firstAheadSeconds), TimeSpan.FromSeconds(secondAheadSeconds));
         var began = DateTimeOffset.UtcNow;
-        await using var second = new AnsweringServer(
+        await using var second = new StubHttpServer(
             request => Answer("host2", began + secondAhead, "127.0.0.1:9", request), headers: HeadersAt(began + secondAhead));
-        await using var first = new AnsweringServer(
+        await using var first = new StubHttpServer(
             request => Answer("host1", began + firstAhead, second.Authority, request), headers: HeadersAt(began + firstAhead));
 
         await using var tail = KevaProcess.Start(["cluster", "tail", "--address", first.Url]);
@@ -39,7 +39,7 @@ public sealed class TailClockTests
                 + $"data: {{\"id\":{time.ToUnixTimeMilliseconds()},\"sentence\":\"{node} is stopping\"}}\n\n"
             : $$"""{"cluster":"keva","node":"{{node}}","term":1,"members":[{"name":"host1","http_address":"127.0.0.1:9"},{"name":"other","http_address":"{{other}}"}]}""";
 
-    private static long? SinceOf(AnsweringServer node) => node.Requests
+    private static long? SinceOf(StubHttpServer node) => node.Requests
         .Where(request => request.Contains("/events?since=", StringComparison.Ordinal))
         .Select(request => (long?)long.Parse(request.Split('=')[1].Split(' ')[0], CultureInfo.InvariantCulture))
         .FirstOrDefault();

@@ -46,7 +46,7 @@ public sealed class UnreachableNodeTests
             && command.Name is not ("shell" or "restore"))
 
         // The first example supplies the required arguments.
-        .Select(command => ShellWords.Part(HelpText.ExamplesOf(command)[0]).Words.Skip(1)
+        .Select(command => ShellWords.Split(HelpText.ExamplesOf(command)[0]).Words.Skip(1)
             .TakeWhile(word => word != "--address")
             .Select(word => word == "$(keva keygen)" ? "AAECAwQFBgcICQoLDA0ODw==" : word)
             .ToArray())

@@ -8,7 +8,7 @@ internal static class DiskSteps
 {
     public const string Space = "space/";
 
-    private static readonly string[] Settings = ["journal.wal-bytes=1MiB", "journal.retry-interval=100ms", .. Elections.Quick];
+    private static readonly string[] Settings = ["journal.wal-bytes=1MiB", "journal.retry-interval=100ms", .. ElectionTimeouts.Quick];
 
     public static string[] KeysOf(string prefix) => [$"{prefix}1", $"{prefix}2", $"{prefix}3"];
 

@@ -16,8 +16,8 @@ public sealed class BinaryKeyTests(ITestOutputHelper output)
     {
         await using var cluster = await StartClusterAsync(output, size: 1);
         var node = cluster.Nodes[0];
-        var backup = Path.Combine(cluster.Place, "backup");
-        var export = Path.Combine(cluster.Place, "export");
+        var backup = Path.Combine(cluster.DirectoryPath, "backup");
+        var export = Path.Combine(cluster.DirectoryPath, "export");
         using var etcd = new EtcdConnection(node.EtcdAddress);
         await Task.WhenAll(Enumerable.Range(0, Count).Select(i => etcd.PutAsync($"bin/\u00ff{(char)(0x80 + i)}", $"{i}")));
         await node.DoAsync("backup", backup);
@@ -32,7 +32,7 @@ public sealed class BinaryKeyTests(ITestOutputHelper output)
         Directory.Delete(node.DataDirectory, recursive: true);
         var restored = await BashCommand.RunAsync(
             $"keva restore backup --node-identity {node.Name} --working-directory '{node.DataDirectory}'",
-            cluster.Place,
+            cluster.DirectoryPath,
             new Dictionary<string, string>());
         Assert.True(restored.ExitCode == 0, restored.Errors);
         node.Start();

@@ -21,7 +21,8 @@ public sealed partial class ComparisonWithEtcdTests(ITestOutputHelper output)
         var (address, peer) = (NewAddress(), $"http://{NewAddress()}");
         await using var real = KevaProcess.Start(
             [
-                "--data-dir", Path.Combine(cluster.Place, "etcd"), "--listen-client-urls", $"http://{address}", "--advertise-client-urls",
+                "--data-dir", Path.Combine(cluster.DirectoryPath, "etcd"), "--listen-client-urls", $"http://{address}",
+                "--advertise-client-urls",
                 $"http://{address}", "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster",
                 $"default={peer}",
             ],

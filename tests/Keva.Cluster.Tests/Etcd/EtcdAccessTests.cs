@@ -14,22 +14,22 @@ public sealed class EtcdAccessTests(ITestOutputHelper output)
     {
         await using var cluster = await StartClusterAsync(output, size: 1);
         var node = cluster.Nodes[0];
-        using var stranger = new EtcdConnection(node.EtcdAddress);
-        var (secret, readable, own) = (await stranger.GrantAsync(), await stranger.GrantAsync(), await stranger.GrantAsync());
-        await stranger.PutAsync("secret", lease: secret);
-        await stranger.PutAsync("news", lease: readable);
-        using var early = await stranger.WatchAsync("secret");
-        var file = Path.Combine(cluster.Place, "admin");
+        using var outsider = new EtcdConnection(node.EtcdAddress);
+        var (secret, readable, own) = (await outsider.GrantAsync(), await outsider.GrantAsync(), await outsider.GrantAsync());
+        await outsider.PutAsync("secret", lease: secret);
+        await outsider.PutAsync("news", lease: readable);
+        using var early = await outsider.WatchAsync("secret");
+        var file = Path.Combine(cluster.DirectoryPath, "admin");
         await File.WriteAllTextAsync(
             file,
             await node.DoAsync("token", "create", "root", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory));
         var password = await node.DoAsync("token", "create", "app", "--allow", "write:app/*", "--allow", "read:news", "--token-file", file);
-        var auth = new Auth.AuthClient(stranger.Calls);
+        var auth = new Auth.AuthClient(outsider.Calls);
         var token = (await auth.AuthenticateAsync(new() { Name = "app", Password = password.Trim() })).Token;
         using var app = new EtcdConnection(node.EtcdAddress, ("token", token));
 
         Assert.Equal(StatusCode.Unauthenticated, (await RefusalOfAsync(early.NextAsync())).StatusCode);
-        Assert.Equal("etcdserver: user name is empty", (await RefusalOfAsync(stranger.GetAsync("news"))).Detail);
+        Assert.Equal("etcdserver: user name is empty", (await RefusalOfAsync(outsider.GetAsync("news"))).Detail);
         Assert.Equal(StatusCode.InvalidArgument, (await RefusalOfAsync(auth.AuthenticateAsync(new() { Password = "guess" }))).StatusCode);
         await app.PutAsync("app/a", lease: own);
         Assert.Single((await app.GetAsync("app/", "app0")).Kvs);
@@ -96,13 +96,13 @@ public sealed class EtcdAccessTests(ITestOutputHelper output)
             ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",
             ["ETCDCTL_DIAL_TIMEOUT"] = "60s",
         };
-        Task<ProgramResult> RunAsync(string script) => BashCommand.RunAsync("set -e\n" + script, cluster.Place, environment);
+        Task<ProgramResult> RunAsync(string script) => BashCommand.RunAsync("set -e\n" + script, cluster.DirectoryPath, environment);
         await RunAsync("keva cert create certs --config-file keva.toml; cat certs/security.toml >> keva.toml");
         node.Start();
         await Eventually.BecomesTrueAsync(
             async () => (await RunAsync("curl -sf --cacert certs/ca.pem $ETCDCTL_ENDPOINTS/health")).ExitCode == 0,
             "the port is healthy",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
         var manual = (await File.ReadAllTextAsync(Repository.PathOf("docs", "ETCD.md"))).Split("```")
             .Single(block => block.StartsWith("sh\n", StringComparison.Ordinal) && block.Contains("openssl", StringComparison.Ordinal));
 

@@ -46,7 +46,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
         var result = await BashCommand.RunAsync(
             "set -e; etcdctl put ctl/a 1; etcdctl lock ctl/lock etcdctl get ctl/a; etcdctl member list; etcdctl endpoint status; "
             + "etcdctl endpoint health; etcdctl compact 1; etcdctl defrag; etcdctl alarm list; ! etcdctl user list",
-            shared.Cluster.Place,
+            shared.Cluster.DirectoryPath,
             new Dictionary<string, string>
             {
                 ["ETCDCTL_ENDPOINTS"] = node.EtcdAddress!,

@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests.Etcd;
 /// <summary>etcd's clients with many leases, and through restarts. The tests of the release tier have the full size.</summary>
 public sealed class EtcdEnduranceTests(ITestOutputHelper output)
 {
-    private static readonly ParallelOptions ManyAtOnce = new() { MaxDegreeOfParallelism = 256 };
+    private static readonly ParallelOptions Parallelism = new() { MaxDegreeOfParallelism = 256 };
 
     [Fact]
     public async Task After_a_restart_a_quiet_watch_resumes_and_a_compaction_still_holds()
@@ -21,7 +21,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
         var known = (await etcd.PutAsync("quiet", "2")).Header.Revision;
         await etcd.Keys.CompactAsync(new() { Revision = known });
         await WriteAsync(etcd, mebibytes: 10);
-        await node.DoAsync("backup", Path.Combine(cluster.Place, "writes-a-checkpoint"));
+        await node.DoAsync("backup", Path.Combine(cluster.DirectoryPath, "writes-a-checkpoint"));
 
         await node.KillAsync();
         node.Start();
@@ -82,7 +82,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Release)]
     public async Task One_stream_keeps_ten_thousand_short_leases_for_two_minutes_through_a_change_of_leader()
     {
-        await using var cluster = await StartClusterAsync(output, size: 3, Elections.Quick);
+        await using var cluster = await StartClusterAsync(output, size: 3, ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         using var etcd = new EtcdConnection(cluster.Nodes.First(node => node != leader).EtcdAddress);
         var leases = await GrantAsync(etcd, count: 10_000, seconds: 10);
@@ -112,9 +112,9 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
         using var other = new EtcdConnection(cluster.Nodes[1].EtcdAddress);
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         var granting = Parallel.ForAsync(
-            0, 200_000, ManyAtOnce, async (i, _) => await etcd.PutAsync($"leased/{i}", lease: await etcd.GrantAsync(seconds: 45)));
+            0, 200_000, Parallelism, async (i, _) => await etcd.PutAsync($"leased/{i}", lease: await etcd.GrantAsync(seconds: 45)));
         var slowest = TimeSpan.Zero;
-        var most = 0L;
+        var max = 0L;
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
 
         for (var left = 0L; !granting.IsCompleted || left > 0; await pace.WaitForNextTickAsync(deadline.Token))
@@ -123,12 +123,12 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
             await other.PutAsync("other");
             slowest = TimeSpan.FromTicks(Math.Max(slowest.Ticks, Stopwatch.GetElapsedTime(began).Ticks));
             left = (await other.Keys.RangeAsync(new() { Key = Bytes("leased/"), RangeEnd = Bytes("m"), CountOnly = true })).Count;
-            most = Math.Max(most, left);
+            max = Math.Max(max, left);
         }
 
         await granting;
-        output.WriteLine($"{most} leases at once; the slowest other write took {slowest.TotalMilliseconds:0} ms");
-        Assert.InRange(most, 10_001, 200_000);
+        output.WriteLine($"{max} leases at once; the slowest other write took {slowest.TotalMilliseconds:0} ms");
+        Assert.InRange(max, 10_001, 200_000);
     }
 
     private static Task PrintsAsync(KevaProcess client, string text) =>
@@ -137,7 +137,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
     private static async Task<long[]> GrantAsync(EtcdConnection etcd, int count, long seconds)
     {
         var leases = new long[count];
-        await Parallel.ForAsync(0, count, ManyAtOnce, async (i, _) => leases[i] = await etcd.GrantAsync(seconds));
+        await Parallel.ForAsync(0, count, Parallelism, async (i, _) => leases[i] = await etcd.GrantAsync(seconds));
         return leases;
     }
 

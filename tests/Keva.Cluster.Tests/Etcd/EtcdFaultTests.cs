@@ -16,7 +16,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
 {
     private const string Former = "332313e";
 
-    private static readonly TimeSpan BetweenCalls = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan CallInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentQueue<Operation> history = new();
     private long lastValue;
@@ -24,7 +24,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     [Fact]
     public async Task While_leaders_are_killed_the_history_is_linearizable_a_lease_lasts_and_a_watch_misses_nothing()
     {
-        await using var cluster = await StartClusterAsync(output, size: 3, Elections.Quick);
+        await using var cluster = await StartClusterAsync(output, size: 3, ElectionTimeouts.Quick);
         using var first = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
         var start = (await first.PutAsync("held", lease: await first.GrantAsync())).Header.Revision;
         using var stop = new CancellationTokenSource(10 * Eventually.Deadline);
@@ -91,7 +91,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         var deletion = await etcd.DeleteAsync("k007", "k407");
         Assert.Equal((400, deletion.Header.Revision + 1), (deletion.Deleted, (await watch.NextAsync()).CompactRevision));
         await etcd.PutAsync("k100", new string('x', 64 * 1024));
-        await node.DoAsync("backup", Path.Combine(cluster.Place, "writes-a-checkpoint"));
+        await node.DoAsync("backup", Path.Combine(cluster.DirectoryPath, "writes-a-checkpoint"));
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{node.EtcdAddress}/v3/watch");
         request.Content = new StringContent("""{"create_request":{"key":"YQ=="}}""");
@@ -148,7 +148,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         await using var cluster = new ClusterUnderTest(output);
         var (node, older) = (cluster.Nodes[0], cluster.Nodes[2]);
         node.EtcdAddress = NewAddress();
-        older.Program = (await ReleasedBuild.OfAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        older.Program = (await ReleasedBuild.ForCommitAsync(Former, Repository.Root, CancellationToken.None)).Program;
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
         await node.WaitForLogAsync($"Start {older.Name} with");
@@ -168,7 +168,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     private static async Task<List<long>> WatchUntilLastKeyAsync(NodeUnderTest[] nodes, long start, CancellationToken stop)
     {
         List<long> revisions = [start];
-        using var pace = new PeriodicTimer(BetweenCalls);
+        using var pace = new PeriodicTimer(CallInterval);
         for (var attempt = 0; ; attempt++)
         {
             await pace.WaitForNextTickAsync(stop);
@@ -207,7 +207,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     {
         var random = new Random(client);
         using var etcd = new EtcdConnection(node.EtcdAddress);
-        using var pace = new PeriodicTimer(BetweenCalls);
+        using var pace = new PeriodicTimer(CallInterval);
         while (await pace.WaitForNextTickAsync(CancellationToken.None) && !stop.IsCancellationRequested)
         {
             var (key, began) = (random.Next(2) == 0 ? "k1" : "k2", Stopwatch.GetTimestamp());

@@ -12,7 +12,7 @@ public sealed class HungNodeTests(ITestOutputHelper output)
     [Fact]
     public async Task An_application_gets_new_settings_soon_though_its_node_hangs()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.AllBut(leader).First();
         using var application = new ApplicationUnderTest(follower, leader);

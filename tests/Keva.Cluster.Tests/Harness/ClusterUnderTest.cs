@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests.Harness;
 /// </summary>
 internal sealed class ClusterUnderTest : IAsyncDisposable
 {
-    private const int ShownLogCharacters = 6_000;
+    private const int MaxLogCharacters = 6_000;
 
     private static readonly string[] FixedAddresses = ["membership.fixed-addresses=on"];
 
@@ -23,8 +23,8 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 
     /// <param name="output">Where the logs go in the end.</param>
     /// <param name="size">How many nodes.</param>
-    /// <param name="settings">Settings of all nodes, as for <c>--set</c>. They override <see cref="Elections.Calm"/>.</param>
-    /// <param name="directoryOf">Where a node keeps its data; <c>workdir1</c> and so on in <see cref="Place"/> if null.</param>
+    /// <param name="settings">Settings of all nodes, as for <c>--set</c>. They override <see cref="ElectionTimeouts.Relaxed"/>.</param>
+    /// <param name="directoryOf">Where a node keeps its data; <c>workdir1</c> and so on in <see cref="DirectoryPath"/> if null.</param>
     /// <param name="canBeCut">Whether the nodes reach each other through <see cref="Network"/>.</param>
     /// <param name="program">See <see cref="NodeUnderTest.Program"/>.</param>
     /// <param name="name">The cluster's name in the configuration file; the file has none if null.</param>
@@ -39,7 +39,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     {
         this.output = output;
         this.name = name;
-        this.settings = [.. Elections.Calm, .. settings ?? [], .. canBeCut ? FixedAddresses : []];
+        this.settings = [.. ElectionTimeouts.Relaxed, .. settings ?? [], .. canBeCut ? FixedAddresses : []];
         ConfigFile = directory.Sub("keva.toml");
         Nodes = Enumerable.Range(1, size)
             .Select(number => (Name: $"host{number}", Directory: directory.Sub($"workdir{number}")))
@@ -55,7 +55,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     }
 
     /// <summary>The directory that has the configuration file.</summary>
-    public string Place => directory.Path;
+    public string DirectoryPath => directory.Path;
 
     /// <summary>The configuration file that all nodes share. If the network can be cut, each node has its own file instead.</summary>
     public string ConfigFile { get; }
@@ -137,9 +137,9 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         Eventually.ResultOfAsync(
             async () =>
             {
-                var pictures = await Task.WhenAll(Running.Select(node => node.Client.ClusterAsync()));
-                var leader = pictures[0].Leader;
-                return leader is not null && pictures.All(picture => picture.Leader == leader) && this[leader].IsRunning
+                var views = await Task.WhenAll(Running.Select(node => node.Client.ClusterAsync()));
+                var leader = views[0].Leader;
+                return leader is not null && views.All(view => view.Leader == leader) && this[leader].IsRunning
                     ? this[leader]
                     : null;
             },
@@ -148,7 +148,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     /// <summary>
     /// Transfers leadership to this node unless it already leads. The first leader depends on how fast each node started.
     /// </summary>
-    public async Task LetLeadAsync(NodeUnderTest node)
+    public async Task MakeLeaderAsync(NodeUnderTest node)
     {
         if (await LeaderAsync() != node)
         {
@@ -188,7 +188,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
             await node.DisposeAsync();
             var log = node.Log;
             output.WriteLine($"--- {node.Name} ({node.Url}), {log.Length} characters of log");
-            output.WriteLine(log.Length <= ShownLogCharacters ? log : "..." + log[^ShownLogCharacters..]);
+            output.WriteLine(log.Length <= MaxLogCharacters ? log : "..." + log[^MaxLogCharacters..]);
         }
 
         if (network is not null)

@@ -48,7 +48,7 @@ internal sealed class DamagedJournal : IDisposable
         return damaged;
     }
 
-    public void PutBack()
+    public void Restore()
     {
         foreach (var file in Directory.GetFiles(copies.Path))
         {

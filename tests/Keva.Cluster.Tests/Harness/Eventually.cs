@@ -10,7 +10,7 @@ internal static class Eventually
     public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     /// <summary>How long to wait before a program is run again: each run keeps a processor busy for some tenths of a second.</summary>
-    public static readonly TimeSpan BetweenPrograms = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan ProgramPollInterval = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 

@@ -6,13 +6,13 @@ internal sealed class FactIfProgramAttribute : FactAttribute
 {
     public FactIfProgramAttribute(string program)
     {
-        if (!IsThere(program))
+        if (!IsInstalled(program))
         {
             Skip = $"needs the program {program}, which is not on the PATH";
         }
     }
 
-    public static bool IsThere(string program) =>
+    public static bool IsInstalled(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
             .Any(directory => File.Exists(Path.Combine(directory, program)));

@@ -54,19 +54,19 @@ internal sealed class FaultScenario : IAsyncDisposable
         Eventually.BecomesTrueAsync(
             async () =>
             {
-                var pictures = await Task.WhenAll(witnesses.Select(witness => witness.Client.ClusterAsync()));
-                return pictures.All(picture => picture.Leader is { } leader && leader != old.Name);
+                var views = await Task.WhenAll(witnesses.Select(witness => witness.Client.ClusterAsync()));
+                return views.All(view => view.Leader is { } leader && leader != old.Name);
             },
             $"another node than {old.Name} leads");
 
     /// <summary>Call this after all faults are healed.</summary>
-    public async Task AssertNothingIsWrongAsync()
+    public async Task AssertConsistentAsync()
     {
         await Cluster.WaitUntilReadyAsync();
         await Clients.WaitForMoreAsync(WritesAfter);
         await Clients.StopAsync();
         Clients.History.AssertStrictlySerializable();
-        await Clients.WaitUntilAllShowTheSameAsync();
+        await Clients.WaitForConvergenceAsync();
         Assert.Equal(Cluster.Nodes.Length, Cluster.Running.Count());
         Clients.History.AssertStrictlySerializable();
         output.WriteLine($"{Clients.History}; {Stopwatch.GetElapsedTime(started).TotalSeconds:f1} s");

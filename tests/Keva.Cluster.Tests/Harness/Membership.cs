@@ -19,10 +19,10 @@ internal static class Membership
             await Eventually.BecomesTrueAsync(
                 async () =>
                 {
-                    var pictures = await Task.WhenAll(
+                    var views = await Task.WhenAll(
                         witnesses.Select(async witness => (witness.Name, Picture: await witness.Client.ClusterAsync())));
-                    seen = string.Join('\n', pictures.Select(seen => $"{seen.Name}: {Describe(seen.Picture)}"));
-                    return Array.TrueForAll(pictures, seen => IsComplete(seen.Picture, names, voters));
+                    seen = string.Join('\n', views.Select(seen => $"{seen.Name}: {Describe(seen.Picture)}"));
+                    return Array.TrueForAll(views, seen => IsComplete(seen.Picture, names, voters));
                 },
                 $"{string.Join(", ", witnesses.Select(witness => witness.Name))} show the members {string.Join(", ", names)}, "
                 + $"{voters} of them voters");
@@ -44,8 +44,8 @@ internal static class Membership
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                var pictures = await Task.WhenAll(nodes.Select(node => node.Client.ClusterAsync()));
-                return pictures.All(picture => picture.Members
+                var views = await Task.WhenAll(nodes.Select(node => node.Client.ClusterAsync()));
+                return views.All(view => view.Members
                     .Where(member => member.Akka == "up")
                     .Select(member => member.Name)
                     .SequenceEqual(names, StringComparer.Ordinal));
@@ -74,7 +74,8 @@ internal static class Membership
     /// <summary>Waits until the node reports that it is not ready, with a reason that contains the given text.</summary>
     public static Task<string> WaitUntilNotReadyAsync(this NodeUnderTest node, string because) =>
         Eventually.ResultOfAsync(
-            async () => await node.WhyNotReadyAsync() is { } reason && reason.Contains(because, StringComparison.Ordinal) ? reason : null,
+            async () =>
+                await node.NotReadyReasonAsync() is { } reason && reason.Contains(because, StringComparison.Ordinal) ? reason : null,
             $"{node.Name} is not ready because '{because}'");
 
     /// <summary>The name and status of each member that <c>keva members</c> lists.</summary>
@@ -93,16 +94,16 @@ internal static class Membership
         async () => (await witness.GossipMembersAsync()).SequenceEqual(expected),
         $"{witness.Name} sees {string.Join(", ", expected)}",
         TimeSpan.FromMinutes(1),
-        Eventually.BetweenPrograms);
+        Eventually.ProgramPollInterval);
 
-    public static string Describe(ClusterPicture picture) =>
-        $"{picture.Leader ?? "nobody"} leads in term {picture.Term}; "
+    public static string Describe(ClusterResponse view) =>
+        $"{view.Leader ?? "nobody"} leads in term {view.Term}; "
         + string.Join(
-            ", ", picture.Members.Select(member => $"{member.Name} {member.Id} {member.Role} {member.Status} at {member.KevaAddress}"));
+            ", ", view.Members.Select(member => $"{member.Name} {member.Id} {member.Role} {member.Status} at {member.KevaAddress}"));
 
-    private static bool IsComplete(ClusterPicture picture, string[] names, int voters) =>
-        picture.Leader is not null
-        && picture.Names.SequenceEqual(names, StringComparer.Ordinal)
-        && picture.Members.Count(member => member.IsVoter) == voters
-        && picture.Members.All(member => member.Status == "up");
+    private static bool IsComplete(ClusterResponse view, string[] names, int voters) =>
+        view.Leader is not null
+        && view.Names.SequenceEqual(names, StringComparer.Ordinal)
+        && view.Members.Count(member => member.IsVoter) == voters
+        && view.Members.All(member => member.Status == "up");
 }

@@ -7,7 +7,7 @@ using System.Text.Json;
 namespace Keva.Cluster.Tests.Harness;
 
 /// <summary>A member as <c>/v1/cluster</c> tells of it.</summary>
-internal sealed record MemberLine(
+internal sealed record MemberResponse(
     string Id, string Name, string KevaAddress, string Role, string Status, long? MatchIndex, long? AppliedIndex, string? StateHash)
 {
     /// <summary>Its status in Akka.Cluster; null if it is not in there.</summary>
@@ -17,11 +17,11 @@ internal sealed record MemberLine(
 }
 
 /// <summary>What <c>/v1/cluster</c> tells.</summary>
-internal sealed record ClusterPicture(string? Leader, long Term, long CommitIndex, IReadOnlyList<MemberLine> Members)
+internal sealed record ClusterResponse(string? Leader, long Term, long CommitIndex, IReadOnlyList<MemberResponse> Members)
 {
     public IEnumerable<string> Names => Members.Select(member => member.Name);
 
-    public MemberLine this[string name] => Members.Single(member => member.Name == name);
+    public MemberResponse this[string name] => Members.Single(member => member.Name == name);
 }
 
 /// <summary>An ordinary HTTP client for one node. It does not follow redirects.</summary>
@@ -55,10 +55,10 @@ internal sealed class NodeClient(string url) : IDisposable
     public Task<Answer> CommandAsync(string json, string contentType = "application/json") =>
         SendAsync(HttpMethod.Post, "/", Encoding.UTF8.GetBytes(json), contentType);
 
-    public async Task<ClusterPicture> ClusterAsync()
+    public async Task<ClusterResponse> ClusterAsync()
     {
         var json = (await SendAsync(HttpMethod.Get, "/v1/cluster")).Json;
-        return new ClusterPicture(
+        return new ClusterResponse(
             json.GetProperty("leader").GetString(),
             json.GetProperty("term").GetInt64(),
             json.GetProperty("commit_index").GetInt64(),
@@ -111,7 +111,7 @@ internal sealed class NodeClient(string url) : IDisposable
         }
     }
 
-    private static MemberLine ReadMember(JsonElement member) =>
+    private static MemberResponse ReadMember(JsonElement member) =>
         new(
             member.GetProperty("id").GetString()!,
             member.GetProperty("name").GetString()!,

@@ -120,7 +120,7 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
     public void Wipe() => Directory.Delete(DataDirectory, recursive: true);
 
     /// <summary>The reason that the node gives for not being ready; null if it is ready.</summary>
-    public async Task<string?> WhyNotReadyAsync()
+    public async Task<string?> NotReadyReasonAsync()
     {
         var ready = await Client.SendAsync(HttpMethod.Get, "/health/ready");
         return ready.IsSuccess ? null : ready.Text;

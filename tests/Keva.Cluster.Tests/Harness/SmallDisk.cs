@@ -71,7 +71,7 @@ internal sealed class SmallDisk : IDisposable
     }
 
     /// <summary>Ends the stall, so that blocked and new writes complete.</summary>
-    public void GoOn()
+    public void Resume()
     {
         stall?.StandardInput.Close();
         stall?.WaitForExit();
@@ -81,7 +81,7 @@ internal sealed class SmallDisk : IDisposable
 
     public void Dispose()
     {
-        GoOn();
+        Resume();
         if (canStall)
         {
             TryRun("umount", "--lazy", Path);

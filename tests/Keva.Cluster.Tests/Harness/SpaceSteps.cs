@@ -21,7 +21,7 @@ internal static class SpaceSteps
 
     public static async Task<NodeUnderTest[]> ReplicasOfAsync(this ClusterUnderTest cluster, string prefix) =>
     [
-        .. ToldAdvice.TextsOf(
+        .. ReportedAdvice.TextsOf(
             (await cluster.Running.First().SpacesAsync()).Single(space => space.GetProperty("prefix").ValueEquals(prefix)), "members")
             .Select(name => cluster[name]),
     ];
@@ -33,7 +33,7 @@ internal static class SpaceSteps
             && (await node.SpacesAsync()).All(space => !space.TryGetProperty("moving_to", out _)),
         $"{node.Name} finds all spaces whole",
         MaxWait,
-        Eventually.BetweenPrograms);
+        Eventually.ProgramPollInterval);
 
     /// <summary>
     /// Waits until the node serves all its spaces and parts from its own replicas. A new replica forwards requests until it has caught up.
@@ -44,7 +44,7 @@ internal static class SpaceSteps
         {
             // A linearizable read brings the node's table of spaces up to date.
             var isUpToDate = (await node.Client.GetAsync("any")).IsSuccess;
-            var own = (await node.SpacesAsync()).Count(space => ToldAdvice.TextsOf(space, "members").Contains(node.Name));
+            var own = (await node.SpacesAsync()).Count(space => ReportedAdvice.TextsOf(space, "members").Contains(node.Name));
             var metrics = (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split('\n');
             return isUpToDate && metrics.Count(line => line.StartsWith("keva_space_is_leader{", StringComparison.Ordinal)) == own;
         },
@@ -76,7 +76,7 @@ internal static class SpaceSteps
         Eventually.BecomesTrueAsync(async () => !await node.IsMovingAsync(), "the keys have moved", MaxWait);
 
     /// <summary>Kills the nodes, and waits until the witness knows it.</summary>
-    public static async Task SeeKilledAsync(this NodeUnderTest witness, params NodeUnderTest[] nodes)
+    public static async Task KillAndDetectAsync(this NodeUnderTest witness, params NodeUnderTest[] nodes)
     {
         await Task.WhenAll(nodes.Select(node => node.KillAsync()));
         await Task.WhenAll(nodes.Select(node => witness.WaitForStatusAsync(node.Name, "failed")));

@@ -15,7 +15,7 @@ internal sealed record AcknowledgedWrite(string Key, string Value, long Revision
 internal sealed class WriteLoad : IAsyncDisposable
 {
     private const int Readers = 16;
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan FailureBackoff = TimeSpan.FromMilliseconds(10);
 
     private readonly IReadOnlyList<NodeUnderTest> nodes;
     private readonly CancellationTokenSource stop = new();
@@ -132,7 +132,7 @@ internal sealed class WriteLoad : IAsyncDisposable
             {
                 Interlocked.Increment(ref failures);
                 node++;
-                await Task.Delay(PauseAfterFailure);
+                await Task.Delay(FailureBackoff);
             }
         }
     }

@@ -33,7 +33,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     public async Task Upgrading_a_spread_cluster_enables_one_order_and_keeps_old_cursors_valid()
     {
         var older = await ProgramOfAsync(WithoutOneOrder);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick, program: older);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, program: older);
         var entry = cluster.Nodes[0];
         await cluster.CreateSpacesAsync("app/cache/");
         await entry.DoAsync("spread", "pair/", "--parts", "3", "--yes");
@@ -59,31 +59,31 @@ public sealed class OneOrderTests(ITestOutputHelper output)
             await load.AssertAllThereAsync(entry);
         }
 
-        await using var resumed = new HandWatcher([entry.Url], "prefix=app/", cursor);
-        await using var all = await HandWatcher.FromNowAsync([cluster.Nodes[1]], "pair/");
+        await using var resumed = new RawHttpWatcher([entry.Url], "prefix=app/", cursor);
+        await using var all = await RawHttpWatcher.FromNowAsync([cluster.Nodes[1]], "pair/");
         await using var writers = new PairWriters(cluster.Nodes, writers: 2, Pause);
         await writers.WaitForAsync(more: 20);
         await writers.StopAndAssertOrderAsync();
-        await Eventually.BecomesTrueAsync(() => !writers.Acknowledged.Except(all.Heard).Any(), "the watch has all pairs");
+        await Eventually.BecomesTrueAsync(() => !writers.Acknowledged.Except(all.Received).Any(), "the watch has all pairs");
         await Eventually.BecomesTrueAsync(
             () => long.TryParse(resumed.Id, CultureInfo.InvariantCulture, out _), "the cursor becomes a revision");
-        Assert.Equal(missed, resumed.Heard.Select(change => change.Key).Order(StringComparer.Ordinal));
+        Assert.Equal(missed, resumed.Received.Select(change => change.Key).Order(StringComparer.Ordinal));
     }
 
     [Fact]
     public async Task A_part_without_a_majority_stops_only_the_watches_and_lists_that_need_it_and_they_name_it()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         await cluster.Nodes[0].DoAsync("spread", "user/", "--parts", "1", "--yes");
         await cluster.Nodes[0].DoAsync("space", "create", "app/cache/", "--replicas", "5");
         var lost = (await cluster.ReplicasOfAsync("part:0"))[..2];
         var witness = cluster.AllBut(lost)[0];
-        await witness.SeeKilledAsync(lost);
+        await witness.KillAndDetectAsync(lost);
         await witness.WriteToAllAsync(["app/", "app/cache/"]);
 
-        await using var others = await HandWatcher.FromNowAsync([witness], "app/");
+        await using var others = await RawHttpWatcher.FromNowAsync([witness], "app/");
         await witness.WriteToAllAsync(["app/", "app/cache/"]);
-        await Eventually.BecomesTrueAsync(() => others.Heard.Length >= 2, "the watch of other keys goes on");
+        await Eventually.BecomesTrueAsync(() => others.Received.Length >= 2, "the watch of other keys goes on");
         foreach (var path in (string[])["/v1/storage/watch", "/v1/storage/keys"])
         {
             var refusal = await witness.Client.SendAsync(HttpMethod.Get, path);
@@ -97,9 +97,9 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["store.empty-group-lifetime=12s"]);
         var node = cluster.Nodes[0];
-        await using var watcher = new HandWatcher([node.Url], "prefix=", "0");
+        await using var watcher = new RawHttpWatcher([node.Url], "prefix=", "0");
         await using var writers = new PairWriters([node], writers: 2, Pause);
-        await Eventually.BecomesTrueAsync(() => watcher.Heard.Length > 0, "the watch has begun");
+        await Eventually.BecomesTrueAsync(() => watcher.Received.Length > 0, "the watch has begun");
 
         await node.DoAsync("spread", "--parts", "3", "--yes");
         await writers.WaitForAsync(more: 10);
@@ -108,8 +108,8 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await writers.WaitForAsync(more: 10);
         await writers.StopAndAssertOrderAsync();
 
-        await Eventually.BecomesTrueAsync(() => watcher.Heard.Length >= writers.Count * 2, "the watch has all pairs");
-        Assert.Equal(writers.Acknowledged.Order(), watcher.Heard.Order());
+        await Eventually.BecomesTrueAsync(() => watcher.Received.Length >= writers.Count * 2, "the watch has all pairs");
+        Assert.Equal(writers.Acknowledged.Order(), watcher.Received.Order());
         Assert.Equal(1, watcher.Streams);
 
         // With one group, revisions rise by one again.
@@ -130,14 +130,14 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await cluster.CreateSpacesAsync("s/");
         var last = (await node.Client.SetAsync("s/a", "in the space")).Revision;
 
-        await using var watcher = new HandWatcher([node.Url], $"prefix={prefix}", (set - 1).ToString(CultureInfo.InvariantCulture));
+        await using var watcher = new RawHttpWatcher([node.Url], $"prefix={prefix}", (set - 1).ToString(CultureInfo.InvariantCulture));
 
-        await Eventually.BecomesTrueAsync(() => watcher.Heard.Contains((last, "s/a")), "the watch has the last change");
-        Assert.Equal([set, set + 1, last], watcher.Heard.Select(change => change.Revision));
+        await Eventually.BecomesTrueAsync(() => watcher.Received.Contains((last, "s/a")), "the watch has the last change");
+        Assert.Equal([set, set + 1, last], watcher.Received.Select(change => change.Revision));
     }
 
     private static async Task<string> ProgramOfAsync(string release) =>
-        (await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None)).Program;
+        (await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None)).Program;
 
     private static async Task<string> NowAsync(NodeUnderTest node) =>
         (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?limit=1")).Revision.ToString(CultureInfo.InvariantCulture);
@@ -149,7 +149,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await node.WaitUntilReadyAsync(SpaceSteps.MaxWait);
     }
 
-    private static (long Revision, string Key)[] HeardBy(KevaProcess program)
+    private static (long Revision, string Key)[] ReceivedBy(KevaProcess program)
     {
         Assert.False(program.HasExited, program.Errors);
         return
@@ -174,13 +174,14 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await writers.WaitForAsync(more: 10);
         await RestartAsync(cluster.Nodes[0]);
         await Eventually.BecomesTrueAsync(
-            async () => !await cluster.Nodes[0].IsMovingAsync(), "the keys have moved", 5 * SpaceSteps.MaxWait, Eventually.BetweenPrograms);
+            async () =>
+                !await cluster.Nodes[0].IsMovingAsync(), "the keys have moved", 5 * SpaceSteps.MaxWait, Eventually.ProgramPollInterval);
     }
 
     private async Task SpreadAndBringBackAsync(int size, int keys, params string[] releases)
     {
         var programs = await Task.WhenAll(releases.Select(ProgramOfAsync));
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var entry = cluster.Nodes[0];
         string[] urls = [.. cluster.Nodes.Select(node => node.Url)];
         await BulkLoad.RunAsync([(await cluster.LeaderAsync()).UserPort], connections: 64, keys, new byte[20]);
@@ -194,14 +195,14 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await using var client = new KevaClient(string.Join(',', urls));
         var since = await NowAsync(entry);
         var map = await ListAsync(client);
-        await using var byHand = new HandWatcher(urls, "prefix=", since);
+        await using var byHand = new RawHttpWatcher(urls, "prefix=", since);
         using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddKeva("settings/", string.Join(',', urls)).Build();
         string[] watch = ["kv", "watch", "--since", since, "--format", "json", "--address", string.Join(',', urls)];
         var watchers = Array.ConvertAll(programs, program => KevaProcess.Start(watch, program: program));
         try
         {
             await using var writers = new PairWriters(cluster.Nodes, writers: 4, Pause);
-            await Eventually.BecomesTrueAsync(() => watchers.All(watcher => HeardBy(watcher).Length > 0), "the watches have begun");
+            await Eventually.BecomesTrueAsync(() => watchers.All(watcher => ReceivedBy(watcher).Length > 0), "the watches have begun");
             var plan = await entry.Client.SendAsync(HttpMethod.Put, "/v1/spread", "{}"u8.ToArray());
             Assert.True(plan.IsSuccess && !plan.Text.Contains("watches", StringComparison.Ordinal), plan.ToString());
             await DisturbAsync(cluster, writers);
@@ -214,11 +215,12 @@ public sealed class OneOrderTests(ITestOutputHelper output)
 
             var last = (await client.SetAsync("last", "x"), "last");
             await Eventually.BecomesTrueAsync(
-                () => watchers.Select(HeardBy).Append(byHand.Heard).All(heard => heard.Contains(last)), "all watches have the last write");
-            var heard = byHand.Heard;
+                () => watchers.Select(ReceivedBy).Append(byHand.Received).All(heard => heard.Contains(last)),
+                "all watches have the last write");
+            var heard = byHand.Received;
             Assert.Equal(heard.Distinct().OrderBy(change => change.Revision), heard);
             Assert.Empty(writers.Acknowledged.Except(heard));
-            Assert.All(watchers, watcher => Assert.Equal(heard.Order(), HeardBy(watcher).Order()));
+            Assert.All(watchers, watcher => Assert.Equal(heard.Order(), ReceivedBy(watcher).Order()));
             Array.ForEach(heard, change => map[change.Key] = change.Revision);
             var stored = await ListAsync(client);
             Assert.True(stored.Count == map.Count && !stored.Except(map).Any(), "the list and the watch give the keys of the store");

@@ -36,7 +36,7 @@ internal static class DeploymentFiles
     ];
 
     public static IEnumerable<NodeStart> AllStarts() =>
-        [new("Containerfile", ["start"], OfImage), OfService(), .. OfCompose(), OfKubernetes()];
+        [new("Containerfile", ["start"], OfImage), ServiceStart(), .. ComposeStarts(), KubernetesStart()];
 
     /// <summary>The set of pods in kubernetes.yaml.</summary>
     public static YamlNode PodSpecification() => PodSet()["spec"]["template"]["spec"];
@@ -63,7 +63,7 @@ internal static class DeploymentFiles
             && !((YamlMappingNode)document["spec"]).Children.ContainsKey("clusterIP"))["metadata"]["name"]
         .ToString();
 
-    private static NodeStart OfService()
+    private static NodeStart ServiceStart()
     {
         var command = File.ReadLines(PathOf("keva.service")).Single(line => line.StartsWith("ExecStart=", StringComparison.Ordinal))
             .Replace("/etc/keva/keva.toml", Repository.PathOf("keva.toml"), StringComparison.Ordinal)
@@ -76,13 +76,13 @@ internal static class DeploymentFiles
     public static IEnumerable<KeyValuePair<YamlNode, YamlNode>> ComposeServices() =>
         ((YamlMappingNode)Documents("compose.yaml").Single()["services"]).Children;
 
-    private static IEnumerable<NodeStart> OfCompose() =>
+    private static IEnumerable<NodeStart> ComposeStarts() =>
         from service in ComposeServices()
         let settings = ((YamlMappingNode)service.Value["environment"]).Children
             .Select(entry => KeyValuePair.Create(entry.Key.ToString(), entry.Value.ToString()))
         select new NodeStart($"compose.yaml: {service.Key}", [.. Texts(service.Value["command"])], OfImage.Concat(settings).ToDictionary());
 
-    private static NodeStart OfKubernetes()
+    private static NodeStart KubernetesStart()
     {
         var container = PodSpecification()["containers"][0];
         var settings = ((YamlSequenceNode)container["env"]).Children.OfType<YamlMappingNode>()

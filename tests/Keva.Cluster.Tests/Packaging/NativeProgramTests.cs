@@ -61,7 +61,7 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     [FactIfNative]
     public async Task Native_nodes_share_a_cluster_and_data_files_with_ordinary_nodes_of_two_releases()
     {
-        var released = await ReleasedBuild.OfAsync(Releases.Neighbour, Repository.Root, CancellationToken.None);
+        var released = await ReleasedBuild.ForCommitAsync(Releases.Neighbour, Repository.Root, CancellationToken.None);
         string[] programs = [Native, KevaProcess.OrdinaryPath, released.Program];
         await using var scenario = await FaultScenario.StartAsync(
             output, settings: [NotUpgraded.Setting, "journal.checkpoint-interval=1s"], program: Native);
@@ -83,11 +83,11 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
 
         foreach (var node in nodes)
         {
-            await cluster.LetLeadAsync(node);
+            await cluster.MakeLeaderAsync(node);
             await scenario.Clients.WaitForMoreAsync(30);
         }
 
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
     }
 
     /// <summary>The text in which a starting node tells how much memory it has.</summary>

@@ -18,9 +18,9 @@ internal sealed class PackageFile : IDisposable
         about = XDocument.Load(specification).Descendants().Single(element => element.Name.LocalName == "metadata");
     }
 
-    public string Id => Said("id");
+    public string Id => Metadata("id");
 
-    public string Version => Said("version");
+    public string Version => Metadata("version");
 
     public XElement Repository => Element("repository");
 
@@ -30,7 +30,7 @@ internal sealed class PackageFile : IDisposable
     public IEnumerable<string> Files => archive.Entries.Select(entry => entry.FullName);
 
     /// <summary>The package's metadata field with this name.</summary>
-    public string Said(string name) => Element(name).Value;
+    public string Metadata(string name) => Element(name).Value;
 
     /// <summary>The versions of another package that this package accepts; null if it does not depend on that package.</summary>
     public string? RangeOf(string dependency) => about.Descendants()

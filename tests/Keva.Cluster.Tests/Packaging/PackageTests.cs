@@ -41,15 +41,16 @@ public sealed class PackageTests(PackedPackages packed)
         Assert.All(packed.Files, file =>
         {
             using var package = new PackageFile(file);
-            Assert.Equal("Apache-2.0", package.Said("license"));
-            Assert.NotEqual("Package Description", package.Said("description"));
+            Assert.Equal("Apache-2.0", package.Metadata("license"));
+            Assert.NotEqual("Package Description", package.Metadata("description"));
             Assert.Equal("git", package.Repository.Attribute("type")?.Value);
             Assert.StartsWith("https://", package.Repository.Attribute("url")?.Value, StringComparison.Ordinal);
-            Assert.Equal(package.Repository.Attribute("url")?.Value, package.Said("projectUrl"));
+            Assert.Equal(package.Repository.Attribute("url")?.Value, package.Metadata("projectUrl"));
 
             var own = Repository.PathOf("src", package.IsTool ? Program : package.Id, "PACKAGE.md");
             Assert.Equal(
-                File.ReadAllText(File.Exists(own) ? own : Repository.PathOf("src", "PACKAGE.md")), package.TextOf(package.Said("readme")));
+                File.ReadAllText(File.Exists(own) ? own : Repository.PathOf("src", "PACKAGE.md")),
+                package.TextOf(package.Metadata("readme")));
         });
     }
 

@@ -17,7 +17,7 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
     {
         using var directory = new TemporaryDirectory();
         var building = BuildAsync(directory);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         await building;
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -34,7 +34,7 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
             "--seed", ports[3].ToString(CultureInfo.InvariantCulture)));
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(15) };
 
-        await reports.SaysAsync("Report 2 is written");
+        await reports.WaitForOutputAsync("Report 2 is written");
         await Eventually.BecomesTrueAsync(async () => await http.GetStringAsync(UrlOf(ports[0])) == "Welcome.", "the shop is open");
         await Eventually.BecomesTrueAsync(async () => await PutIntoWalletAsync(ports[2], 10) == "10", "the wallets are there");
 
@@ -49,7 +49,7 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         var leader = reports.Running.Single(instance => instance.Output.Contains("This instance leads", StringComparison.Ordinal));
         leader.Send(UnixSignal.Terminate);
         await leader.WaitForEndAsync();
-        await reports.SaysAsync("This instance leads");
+        await reports.WaitForOutputAsync("This instance leads");
 
         async Task<string> PutIntoWalletAsync(int port, int amount)
         {
@@ -91,7 +91,7 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         public IEnumerable<KevaProcess> Running => instances.Where(instance => !instance.HasExited);
 
         /// <summary>Waits until a running instance has printed the text.</summary>
-        public Task SaysAsync(string text) =>
+        public Task WaitForOutputAsync(string text) =>
             Eventually.BecomesTrueAsync(() => Running.Any(instance => instance.Output.Contains(text, StringComparison.Ordinal)), text);
 
         public async ValueTask DisposeAsync()

@@ -23,13 +23,13 @@ internal static class KeyPromises
         new("wide transactions", trial => TransactionsAsync(trial, trial.FarKey)),
         new("prefix deletion", PrefixDeletionAsync),
         new("watches", trial => WatchesAsync(trial, trial.Prefix)),
-        new("wide watches", trial => WatchesAsync(trial, Site.WidePrefix)),
+        new("wide watches", trial => WatchesAsync(trial, PromiseCluster.WidePrefix)),
         new("session keys", SessionKeysAsync),
     ];
 
-    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ShortTime = TimeSpan.FromSeconds(2);
 
-    private static async Task ValuesAsync(Trial trial)
+    private static async Task ValuesAsync(PromiseCase trial)
     {
         var (front, key) = (trial.Front, trial.Key + " ü?%#");
         await front.SetAsync(key, "first\nvalue ü");
@@ -42,7 +42,7 @@ internal static class KeyPromises
         Assert.Null(await front.GetAsync(key));
     }
 
-    private static async Task ConditionsAsync(Trial trial)
+    private static async Task ConditionsAsync(PromiseCase trial)
     {
         var (front, key) = (trial.Front, trial.Key);
         Assert.True(await front.TrySetAsync(key, "first", ifRevision: 0));
@@ -56,28 +56,28 @@ internal static class KeyPromises
         Assert.True(await RevisionOfAsync(trial, key) > first);
     }
 
-    private static async Task ExpiryAsync(Trial trial)
+    private static async Task ExpiryAsync(PromiseCase trial)
     {
         var (front, keys) = (trial.Front, trial.Keys);
         await trial.MoveAsync();
 
         await front.SetAsync(keys[0], "stays", TimeSpan.FromHours(1));
-        await front.SetAsync(keys[1], "goes", Moment);
+        await front.SetAsync(keys[1], "goes", ShortTime);
         await WaitUntilGoneAsync(trial, keys[1]);
         Assert.Equal("stays", await front.GetAsync(keys[0]));
     }
 
-    private static async Task RenewalAsync(Trial trial)
+    private static async Task RenewalAsync(PromiseCase trial)
     {
         Assert.True((await trial.Witness.SendAsync(HttpMethod.Put, NodeClient.PathOf(trial.Key) + "?ttl=1h", [1])).IsSuccess);
         await trial.MoveAsync();
 
         Assert.Contains("Keva-Ttl", (await trial.Witness.GetAsync(trial.Key)).Headers);
-        await trial.Front.TouchAsync(trial.Key, Moment);
+        await trial.Front.TouchAsync(trial.Key, ShortTime);
         await WaitUntilGoneAsync(trial, trial.Key);
     }
 
-    private static async Task WaitingAsync(Trial trial)
+    private static async Task WaitingAsync(PromiseCase trial)
     {
         await WriteAsync(trial, [trial.Key]);
         var waiting = trial.Front.WaitForChangeAsync(trial.Key, await RevisionOfAsync(trial, trial.Key));
@@ -89,7 +89,7 @@ internal static class KeyPromises
         await waiting;
     }
 
-    private static async Task IdempotencyAsync(Trial trial)
+    private static async Task IdempotencyAsync(PromiseCase trial)
     {
         var first = await trial.Front.SetOnceAsync(trial.Key, "once", trial.Name);
         await trial.Front.SetAsync(trial.Key, "later");
@@ -99,7 +99,7 @@ internal static class KeyPromises
         Assert.Equal("later", await trial.Front.GetAsync(trial.Key));
     }
 
-    private static async Task ReuseCheckAsync(Trial trial)
+    private static async Task ReuseCheckAsync(PromiseCase trial)
     {
         await trial.MoveAsync();
         await trial.Front.SetOnceAsync(trial.Key, "once", trial.Name);
@@ -116,7 +116,7 @@ internal static class KeyPromises
         }
     }
 
-    private static async Task CountersAsync(Trial trial)
+    private static async Task CountersAsync(PromiseCase trial)
     {
         Assert.Equal(5, await trial.Front.IncrementAsync(trial.Key, 5));
         await trial.MoveAsync();
@@ -125,17 +125,17 @@ internal static class KeyPromises
         Assert.Equal([6, 7, 8], sums.Order());
     }
 
-    private static async Task ListsAsync(Trial trial)
+    private static async Task ListsAsync(PromiseCase trial)
     {
         await WriteAsync(trial, Enumerable.Reverse(trial.Keys).Append(trial.FarKey));
         await trial.MoveAsync();
 
         Assert.Equal(trial.Keys, await trial.Front.ListAsync(trial.Prefix));
-        var all = await trial.Front.ListAsync(Site.WidePrefix);
+        var all = await trial.Front.ListAsync(PromiseCluster.WidePrefix);
         Assert.Equal(trial.Keys.Append(trial.FarKey), all.Where(key => key.Contains($"/{trial.Name}/", StringComparison.Ordinal)));
     }
 
-    private static async Task PastListsAsync(Trial trial)
+    private static async Task PastListsAsync(PromiseCase trial)
     {
         await trial.MoveAsync();
         await WriteAsync(trial, trial.Keys[..2]);
@@ -143,7 +143,7 @@ internal static class KeyPromises
         Assert.Equal([trial.Keys[0]], await trial.Front.ListAtAsync(trial.Prefix, await RevisionOfAsync(trial, trial.Keys[0])));
     }
 
-    private static async Task BatchReadsAsync(Trial trial)
+    private static async Task BatchReadsAsync(PromiseCase trial)
     {
         string[] keys = [.. trial.Keys, trial.FarKey];
         await WriteAsync(trial, keys);
@@ -152,7 +152,7 @@ internal static class KeyPromises
         Assert.Equal(keys.Append(null), await trial.Front.GetSeveralAsync([.. keys, trial.Key]));
     }
 
-    private static async Task TransactionsAsync(Trial trial, string other)
+    private static async Task TransactionsAsync(PromiseCase trial, string other)
     {
         await WriteAsync(trial, [trial.Key]);
         await trial.MoveAsync();
@@ -164,7 +164,7 @@ internal static class KeyPromises
         Assert.Equal(await RevisionOfAsync(trial, trial.Key), await RevisionOfAsync(trial, other));
     }
 
-    private static async Task PrefixDeletionAsync(Trial trial)
+    private static async Task PrefixDeletionAsync(PromiseCase trial)
     {
         var neighbour = trial.Prefix[..^1];
         await WriteAsync(trial, trial.Keys.Append(neighbour));
@@ -174,7 +174,7 @@ internal static class KeyPromises
         Assert.Equal([neighbour], await trial.Front.ListAsync(neighbour));
     }
 
-    private static async Task WatchesAsync(Trial trial, string prefix)
+    private static async Task WatchesAsync(PromiseCase trial, string prefix)
     {
         await WriteAsync(trial, [trial.Key]);
         var since = await RevisionOfAsync(trial, trial.Key);
@@ -188,7 +188,7 @@ internal static class KeyPromises
         Assert.Equal([$"set {trial.Keys[0]}", $"set {trial.Keys[1]}", $"delete {trial.Key}"], await own.Take(3).ToArrayAsync());
     }
 
-    private static async Task SessionKeysAsync(Trial trial)
+    private static async Task SessionKeysAsync(PromiseCase trial)
     {
         await trial.MoveAsync();
 
@@ -197,7 +197,7 @@ internal static class KeyPromises
     }
 
     /// <summary>Gives each key its own name as its value.</summary>
-    private static async Task WriteAsync(Trial trial, IEnumerable<string> keys)
+    private static async Task WriteAsync(PromiseCase trial, IEnumerable<string> keys)
     {
         foreach (var key in keys)
         {
@@ -206,9 +206,9 @@ internal static class KeyPromises
         }
     }
 
-    private static async Task<long> RevisionOfAsync(Trial trial, string key) => (await trial.Witness.GetAsync(key)).TaggedRevision;
+    private static async Task<long> RevisionOfAsync(PromiseCase trial, string key) => (await trial.Witness.GetAsync(key)).TaggedRevision;
 
-    private static async Task WaitUntilGoneAsync(Trial trial, string key)
+    private static async Task WaitUntilGoneAsync(PromiseCase trial, string key)
     {
         await Eventually.BecomesTrueAsync(
             async () => (await trial.Witness.GetAsync(key)).Status == HttpStatusCode.NoContent, $"{key} expires");

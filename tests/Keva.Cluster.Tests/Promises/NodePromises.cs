@@ -18,7 +18,7 @@ internal static class NodePromises
         new("rights", RightsAsync) { PrepareAsync = site => site.RequireTokensAsync() },
     ];
 
-    private static async Task RevisionOrderAsync(Trial trial)
+    private static async Task RevisionOrderAsync(PromiseCase trial)
     {
         var earlier = (await trial.Witness.SetAsync(trial.FarKey, "")).Revision;
         await trial.Front.SetAsync(trial.Key, "");
@@ -31,9 +31,9 @@ internal static class NodePromises
         }
     }
 
-    private static async Task MetricsAsync(Trial trial)
+    private static async Task MetricsAsync(PromiseCase trial)
     {
-        const int FewestReplicas = 3;
+        const int MinReplicas = 3;
         var value = new string('v', 20_000);
         var (keys, bytes) = (await trial.Site.SumAsync("keva_store_keys"), await trial.Site.SumAsync("keva_store_bytes"));
 
@@ -41,11 +41,11 @@ internal static class NodePromises
 
         await Eventually.BecomesTrueAsync(
             async () => await trial.Site.SumAsync("keva_store_keys") > keys
-                && await trial.Site.SumAsync("keva_store_bytes") > bytes + ((FewestReplicas - 0.5) * value.Length),
+                && await trial.Site.SumAsync("keva_store_bytes") > bytes + ((MinReplicas - 0.5) * value.Length),
             "the replicas count the key");
     }
 
-    private static async Task ExportAsync(Trial trial)
+    private static async Task ExportAsync(PromiseCase trial)
     {
         await Task.WhenAll(trial.Keys.Select(key => trial.Witness.SetAsync(key, "exported")));
         var exported = await trial.Front.ExportAsync(trial.Prefix);
@@ -57,11 +57,11 @@ internal static class NodePromises
         Assert.Equal("exported", await trial.Front.GetAsync(trial.Keys[^1]));
     }
 
-    private static async Task BackupAsync(Trial trial)
+    private static async Task BackupAsync(PromiseCase trial)
     {
         string[] keys = [.. trial.Keys, trial.FarKey];
         var written = await Task.WhenAll(keys.Select(key => trial.Witness.SetAsync(key, key)));
-        var file = Path.Combine(trial.Site.Place, trial.Name);
+        var file = Path.Combine(trial.Site.DirectoryPath, trial.Name);
 
         await trial.Front.BackUpAsync(file);
 
@@ -79,10 +79,10 @@ internal static class NodePromises
         }
     }
 
-    private static async Task FullStoreAsync(Trial trial)
+    private static async Task FullStoreAsync(PromiseCase trial)
     {
         const string Failures = "keva_server_proposals_failed_total";
-        var (front, site, large) = (trial.Front, trial.Site, new string('v', Site.MaxBytes / 8));
+        var (front, site, large) = (trial.Front, trial.Site, new string('v', PromiseCluster.MaxBytes / 8));
 
         // A replica that lags may report the ballast of the previous trial only now.
         Exception? first = null;
@@ -126,10 +126,10 @@ internal static class NodePromises
         }
     }
 
-    private static async Task EvictionAsync(Trial trial)
+    private static async Task EvictionAsync(PromiseCase trial)
     {
-        const int ValueBytes = Site.MaxBytes / 128;
-        var (front, prefix) = (trial.Front, trial.Root + Site.Evictable + trial.Name);
+        const int ValueBytes = PromiseCluster.MaxBytes / 128;
+        var (front, prefix) = (trial.Front, trial.Root + PromiseCluster.Evictable + trial.Name);
         await front.SetAsync(trial.Key, "kept");
         var evicted = await trial.Site.SumAsync("keva_store_evicted_keys_total");
 
@@ -137,7 +137,7 @@ internal static class NodePromises
         var count = 0;
         while (count < 32 || await trial.Site.SumAsync("keva_store_evicted_keys_total") == evicted)
         {
-            Assert.InRange(count, 0, 3 * Site.MaxBytes / ValueBytes);
+            Assert.InRange(count, 0, 3 * PromiseCluster.MaxBytes / ValueBytes);
             await SetWhenDecidedAsync(front, $"{prefix}{++count}", new string('v', ValueBytes));
         }
 
@@ -161,7 +161,7 @@ internal static class NodePromises
         },
         $"the store takes {key}, or is full");
 
-    private static async Task RightsAsync(Trial trial)
+    private static async Task RightsAsync(PromiseCase trial)
     {
         var (own, foreign) = (trial.Keys[0], trial.Keys[1]);
         await trial.Witness.SetAsync(foreign, "secret");

@@ -16,7 +16,7 @@ public sealed class PromiseTests(ITestOutputHelper output)
     [MemberData(nameof(Layouts))]
     public async Task Each_promise_holds_through_each_front_unless_the_table_says_how_it_differs(Layout layout)
     {
-        await using var site = new Site(output, layout);
+        await using var site = new PromiseCluster(output, layout);
         await site.StartAsync();
         var surprises = new List<string?>();
 
@@ -60,21 +60,21 @@ public sealed class PromiseTests(ITestOutputHelper output)
             name => Assert.Contains($"**{name}**", DifferenceTable.Page, StringComparison.Ordinal));
     }
 
-    private static async Task MoveAfterAsync(Site site, TaskCompletionSource[] arrivals)
+    private static async Task MoveAfterAsync(PromiseCluster site, TaskCompletionSource[] arrivals)
     {
         await Task.WhenAll(arrivals.Select(arrival => arrival.Task));
         await site.MoveAsync();
     }
 
     /// <summary>Returns null if the result is the one that the manual says.</summary>
-    private async Task<string?> TryAsync(Site site, Layout layout, Promise promise, FrontKind kind, Func<Task> moveAsync)
+    private async Task<string?> TryAsync(PromiseCluster site, Layout layout, Promise promise, FrontKind kind, Func<Task> moveAsync)
     {
         var named = table.ResultsOf(promise.Name, layout, kind.Name);
         var what = $"{promise.Name} through {kind.Name}";
         try
         {
             await using var front = kind.Open(site);
-            await promise.CheckAsync(new Trial(site, front, await site.RootForAsync(front.Node), what.Replace(' ', '-'), moveAsync));
+            await promise.CheckAsync(new PromiseCase(site, front, await site.RootForAsync(front.Node), what.Replace(' ', '-'), moveAsync));
             return named.Length == 0 ? null : $"{what}: holds, but the table says '{named[0]}'";
         }
         catch (DifferenceException difference)

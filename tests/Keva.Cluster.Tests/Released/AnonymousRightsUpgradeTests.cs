@@ -14,7 +14,7 @@ public sealed class AnonymousRightsUpgradeTests(ITestOutputHelper output)
     [FactIfCommit(Former)]
     public async Task Anonymous_rights_need_all_members_upgraded_and_a_downgraded_member_returns_401()
     {
-        var former = (await ReleasedBuild.OfAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        var former = (await ReleasedBuild.ForCommitAsync(Former, Repository.Root, CancellationToken.None)).Program;
         await using var cluster = new ClusterUnderTest(output);
         var (node, last) = (cluster.Nodes[0], cluster.Nodes[2]);
         last.Program = former;
@@ -37,7 +37,8 @@ public sealed class AnonymousRightsUpgradeTests(ITestOutputHelper output)
         last.Start();
         await last.WaitUntilReadyAsync();
         await Eventually.BecomesTrueAsync(
-            async () => (await node.OperateAsync(give)).ExitCode == 0, "all members know such rights", pause: Eventually.BetweenPrograms);
+            async () =>
+                (await node.OperateAsync(give)).ExitCode == 0, "all members know such rights", pause: Eventually.ProgramPollInterval);
         foreach (var each in cluster.Nodes)
         {
             await Eventually.BecomesTrueAsync(

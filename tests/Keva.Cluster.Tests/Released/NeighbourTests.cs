@@ -29,7 +29,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
 
     private async Task UpgradeAndGoBackAsync(string release)
     {
-        var before = await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None);
+        var before = await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None);
         await using var scenario = await FaultScenario.StartAsync(output, settings: FrequentCheckpoints, program: before.Program);
         var nodes = scenario.Cluster.Nodes;
         await nodes.WaitForActorClusterAsync();
@@ -48,7 +48,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
             }
         }
 
-        await scenario.AssertNothingIsWrongAsync();
+        await scenario.AssertConsistentAsync();
         await ChangeProgramAsync(nodes[0], program: null);
         await AssertBothAskForTokensAsync(nodes[0], nodes[1]);
     }

@@ -51,10 +51,10 @@ internal static class ReleasedData
     }
 
     /// <summary>Creates the working directories and the backup with the program under test, and packs them.</summary>
-    public static async Task LeaveAsync(ITestOutputHelper output, string archive)
+    public static async Task CreateArchiveAsync(ITestOutputHelper output, string archive)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. Elections.Quick, NotUpgraded.Setting, "journal.checkpoint-interval=200ms"]);
+            output, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting, "journal.checkpoint-interval=200ms"]);
         var node = cluster.Nodes[0];
         await cluster.CreateSpacesAsync([DeletedSpace, .. Spaces.Select(Uri.EscapeDataString)]);
         Assert.True((await node.Client.SetAsync(DeletedSpace + "key", "value")).IsSuccess);
@@ -80,7 +80,7 @@ internal static class ReleasedData
         }
 
         // A backup makes the node write a checkpoint. The other two nodes keep the last writes in their journals only.
-        string[] files = [Path.Combine(cluster.Place, BackupName), Path.Combine(cluster.Place, GroupsName)];
+        string[] files = [Path.Combine(cluster.DirectoryPath, BackupName), Path.Combine(cluster.DirectoryPath, GroupsName)];
         Assert.Equal(0, (await node.OperateAsync("backup", files[0])).ExitCode);
         await File.WriteAllLinesAsync(
             files[1], groups.Select(group => string.Create(CultureInfo.InvariantCulture, $"{group.RevisionBefore} {group.Prefix}")));

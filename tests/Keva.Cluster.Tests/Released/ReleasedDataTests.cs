@@ -18,12 +18,12 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
         var archive = Path.Combine(directory, ReleasedData.FileName);
         if (directory == Releases.Written)
         {
-            await ReleasedData.LeaveAsync(output, archive);
+            await ReleasedData.CreateArchiveAsync(output, archive);
         }
 
         using var data = new TemporaryDirectory();
         var groups = await ReleasedData.UnpackAsync(archive, data.Path);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, directoryOf: data.Sub, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, directoryOf: data.Sub, settings: ElectionTimeouts.Quick);
         var keys = groups.SelectMany(group => group.Keys).Append(new ExpectedKey(ReleasedData.DeletedSpace + "key", null, 0)).ToList();
         await AssertAllIsThereAsync(cluster, groups, keys);
 

@@ -23,11 +23,11 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     [Fact]
     public Task Requests_commands_and_metrics_stay_compatible_with_the_releases() => AssertNodeIsAsItWasAsync(space: null);
 
-    /// <summary>No released list has an exception for spaces. <see cref="SpaceExceptionTests"/> lists the requests that differ.</summary>
+    /// <summary>No released list has an exception for spaces. <see cref="SpaceDifferenceTests"/> lists the requests that differ.</summary>
     [Fact]
     public Task Requests_commands_and_metrics_stay_compatible_for_keys_in_a_space() => AssertNodeIsAsItWasAsync("app/");
 
-    /// <summary><see cref="SpreadExceptionTests"/> lists the requests that differ.</summary>
+    /// <summary><see cref="SpreadDifferenceTests"/> lists the requests that differ.</summary>
     [Fact]
     public Task Requests_commands_and_metrics_stay_compatible_for_spread_keys() =>
         AssertNodeIsAsItWasAsync(space: null, isSpread: true);
@@ -39,7 +39,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 
     [Fact]
     public async Task Every_setting_has_its_default_its_variable_and_its_place_in_a_file() =>
-        Releases.AssertKept("settings.txt", await SettingList.TodayAsync());
+        Releases.AssertKept("settings.txt", await SettingList.CurrentAsync());
 
     [Fact]
     public async Task Every_setting_takes_the_values_that_it_took()
@@ -67,7 +67,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
     public void Every_public_type_keeps_its_base_types_and_adds_no_member_to_implement() =>
-        Releases.AssertKept("types.txt", TypeList.Today());
+        Releases.AssertKept("types.txt", TypeList.Current());
 
     private async Task AssertNodeIsAsItWasAsync(string? space, bool isSpread = false)
     {
@@ -86,20 +86,20 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         Assert.True((await node.SetAsync($"{space}key", "value")).IsSuccess);
         Assert.True((await node.GetAsync($"{space}key")).IsSuccess);
 
-        var requests = await HttpList.TodayAsync(node);
-        var metrics = await MetricList.TodayAsync([.. cluster.Nodes.Select(one => one.Client)]);
+        var requests = await HttpList.CurrentAsync(node);
+        var metrics = await MetricList.CurrentAsync([.. cluster.Nodes.Select(one => one.Client)]);
         if (space is not null)
         {
-            var spaces = await SpaceList.TodayAsync(cluster, space);
+            var spaces = await SpaceList.CurrentAsync(cluster, space);
             Releases.AssertKept("spaces.txt", spaces.Lines, spaces.MayHold);
         }
         else if (isSpread)
         {
-            var spread = await SpreadList.TodayAsync(cluster.Nodes[0]);
+            var spread = await SpreadList.CurrentAsync(cluster.Nodes[0]);
             Releases.AssertKept("spread.txt", spread.Lines, spread.MayHold);
         }
 
-        var outputs = await OutputList.TodayAsync(cluster, space ?? "");
+        var outputs = await OutputList.CurrentAsync(cluster, space ?? "");
 
         // The other lists of a new release come from the cluster with only the main group.
         if ((space is not null || isSpread) && Releases.Written is not null)

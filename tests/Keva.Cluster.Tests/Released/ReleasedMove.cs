@@ -52,13 +52,13 @@ internal sealed class ReleasedMove
     }
 
     /// <summary>Creates the working directories and the backup with the program under test, and packs them.</summary>
-    public static async Task LeaveAsync(ITestOutputHelper output, string archive)
+    public static async Task CreateArchiveAsync(ITestOutputHelper output, string archive)
     {
         await using var started = await EtcdConnection.StartClusterAsync(output, size: 3, ["journal.checkpoint-interval=1h"]);
         var acknowledged = await new ReleasedMove(started).WriteUntilKilledAsync();
-        var list = Path.Combine(started.Place, AcknowledgedName);
+        var list = Path.Combine(started.DirectoryPath, AcknowledgedName);
         await File.WriteAllTextAsync(list, JsonSerializer.Serialize(acknowledged));
-        await DataArchive.PackAsync(archive, started.Nodes, [Path.Combine(started.Place, ReleasedData.BackupName), list]);
+        await DataArchive.PackAsync(archive, started.Nodes, [Path.Combine(started.DirectoryPath, ReleasedData.BackupName), list]);
     }
 
     /// <summary>Adds one to a counter, and returns the counter as the answer shows it.</summary>
@@ -93,7 +93,7 @@ internal sealed class ReleasedMove
         Assert.True(begun.IsSuccess, begun.ToString());
         await WaitForObstacleAsync(Node);
         await IncrementAllAsync();
-        await Node.DoAsync("backup", Path.Combine(cluster.Place, ReleasedData.BackupName));
+        await Node.DoAsync("backup", Path.Combine(cluster.DirectoryPath, ReleasedData.BackupName));
         ExpectedKey[] keysInBackup = [.. keys.Values];
 
         // A backup makes only its own node write checkpoints. All later writes are in the journals only.
@@ -135,7 +135,7 @@ internal sealed class ReleasedMove
     /// <summary>A restore leaves a seed in group 0.</summary>
     private async Task RestoreSpaceAsync()
     {
-        var backup = Path.Combine(cluster.Place, "space.backup");
+        var backup = Path.Combine(cluster.DirectoryPath, "space.backup");
         await SetAsync("restored/key", "restored");
         await Node.DoAsync("backup", backup);
         Assert.True((await Node.DeletePrefixAsync("restored/")).IsSuccess);

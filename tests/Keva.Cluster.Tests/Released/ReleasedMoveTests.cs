@@ -26,7 +26,7 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
     public async Task A_cluster_ends_the_move_of_a_release_with_all_keys_counters_and_leases(string release)
     {
         var acknowledged = await UnpackAsync(release);
-        await using var cluster = new ClusterUnderTest(output, settings: Elections.Quick, directoryOf: data.Sub);
+        await using var cluster = new ClusterUnderTest(output, settings: ElectionTimeouts.Quick, directoryOf: data.Sub);
         var node = cluster.Nodes[0];
         node.EtcdAddress = EtcdConnection.NewAddress();
         cluster.StartAll();
@@ -82,7 +82,7 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
         var archive = Path.Combine(directory, ReleasedMove.FileName);
         if (directory == Releases.Written)
         {
-            await ReleasedMove.LeaveAsync(output, archive);
+            await ReleasedMove.CreateArchiveAsync(output, archive);
         }
 
         return await ReleasedMove.UnpackAsync(archive, data.Path);

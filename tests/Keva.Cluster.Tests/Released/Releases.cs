@@ -14,7 +14,7 @@ internal static class Releases
     public const string WriteVariable = "KEVA_WRITE_RELEASED";
 
     private const string Needs = " needs ";
-    private const int MostShown = 20;
+    private const int MaxShown = 20;
 
     /// <summary>The directory that is being written, if any.</summary>
     public static string? Written =>
@@ -47,7 +47,7 @@ internal static class Releases
         var complaints = ListsOf(file)
             .Select(list => (list.Release, Broken: Broken([.. list.Lines.Where(line => mayHold?.Invoke(line) != true)], lines)))
             .Where(list => list.Broken.Count > 0)
-            .Select(list => Complaint(file, list.Release, list.Broken))
+            .Select(list => DescribeBroken(file, list.Release, list.Broken))
             .ToArray();
         Assert.True(complaints.Length == 0, string.Concat(complaints));
     }
@@ -77,10 +77,10 @@ internal static class Releases
         ];
     }
 
-    private static string Complaint(string file, string release, IReadOnlyList<string> broken) =>
+    private static string DescribeBroken(string file, string release, IReadOnlyList<string> broken) =>
         $"""
         Release {release} promised otherwise ({file}):
-          {string.Join("\n  ", broken.Take(MostShown))}{(broken.Count > MostShown ? $"\n  and {broken.Count - MostShown} more" : "")}
+          {string.Join("\n  ", broken.Take(MaxShown))}{(broken.Count > MaxShown ? $"\n  and {broken.Count - MaxShown} more" : "")}
         Programs and scripts that were written against that release rely on it: let it be as it was, and put what is new beside it.
         The list of a release is never changed; a new release gets its own: see "Releases" in docs/development/TESTING.md.
 

@@ -27,7 +27,7 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
     private async Task UpgradeAsync(string release, int count, string? spread = null)
     {
         string[] spaces = [.. Enumerable.Range(1, count).Select(number => $"s{number:d2}/")];
-        var older = (await ReleasedBuild.OfAsync(release, Repository.Root, CancellationToken.None)).Program;
+        var older = (await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None)).Program;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, program: older);
         await cluster.CreateSpacesAsync(spaces);
         if (spread is not null)
@@ -46,7 +46,7 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
             await Eventually.BecomesTrueAsync(
                 async () => (await cluster.Nodes[0].StatusAdviceAsync()).MayGoOn,
                 $"{node.Name} may stop",
-                pause: Eventually.BetweenPrograms);
+                pause: Eventually.ProgramPollInterval);
             await node.StopAsync();
             await cluster.AllBut(node)[0].WriteToAllAsync(spaces);
             node.Program = null;

@@ -16,24 +16,24 @@ public sealed class StoreLimitUpgradeTests(ITestOutputHelper output)
     public async Task An_older_member_answers_507_keeps_its_connection_and_has_the_same_state_after_evictions_and_snapshots()
     {
         string[] limits = ["store.max-bytes=4MiB", "store.evict-prefixes=bulk/"];
-        await using var cluster = new ClusterUnderTest(output, settings: Filling.ShortLog);
+        await using var cluster = new ClusterUnderTest(output, settings: FullStoreSteps.ShortLog);
         var (leader, away, older) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
-        older.Program = (await ReleasedBuild.OfAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        older.Program = (await ReleasedBuild.ForCommitAsync(Former, Repository.Root, CancellationToken.None)).Program;
         leader.Start(limits);
         away.Start(limits);
         older.Start();
         await cluster.WaitUntilReadyAsync();
-        await cluster.LetLeadAsync(leader);
+        await cluster.MakeLeaderAsync(leader);
         await Eventually.BecomesTrueAsync(
             async () => (await older.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("health").GetProperty("judged_by")
                 .ValueEquals(leader.Name),
             "the older member can read the leader's reports");
-        await BulkLoad.RunAsync([older.UserPort], connections: 8, count: 3000, Filling.ValueOf(4096));
+        await BulkLoad.RunAsync([older.UserPort], connections: 8, count: 3000, FullStoreSteps.ValueOf(4096));
         await away.StopAsync();
 
-        await Filling.UntilRefusedAsync([older], "data/", valueBytes: 4096);
+        await FullStoreSteps.UntilRefusedAsync([older], "data/", valueBytes: 4096);
 
-        var refused = await older.Client.SetAsync("more", Filling.ValueOf(65_536));
+        var refused = await older.Client.SetAsync("more", FullStoreSteps.ValueOf(65_536));
         Assert.Equal((HttpStatusCode.InsufficientStorage, "disk_full"), (refused.Status, refused.Code));
         await older.LockAsync("deploy");
         await leader.WaitUntilLogIsTrimmedPastAsync(away);
@@ -43,7 +43,7 @@ public sealed class StoreLimitUpgradeTests(ITestOutputHelper output)
 
         await older.StopAsync();
         Assert.True((await leader.DeletePrefixAsync("data/")).IsSuccess);
-        await BulkLoad.RunAsync([leader.UserPort], connections: 8, count: 3000, Filling.ValueOf(4096));
+        await BulkLoad.RunAsync([leader.UserPort], connections: 8, count: 3000, FullStoreSteps.ValueOf(4096));
         older.Start();
         await cluster.WaitForEqualStatesAsync();
 

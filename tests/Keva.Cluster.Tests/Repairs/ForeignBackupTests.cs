@@ -10,16 +10,16 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly string[] Keys = [.. Enumerable.Range(0, 10).Select(number => $"key-{number}")];
 
-    private readonly TemporaryDirectory place = new();
+    private readonly TemporaryDirectory directory = new();
 
-    private string Backup => place.Sub("ancestor.backup");
+    private string Backup => directory.Sub("ancestor.backup");
 
-    public void Dispose() => place.Dispose();
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_repair_prefers_the_replica_to_a_foreign_backup_and_a_later_restore_issues_higher_fences()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: ElectionTimeouts.Quick);
         var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);
 
         var said = await new[] { survivor }.RepairAsync(Backup);
@@ -41,7 +41,7 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_foreign_backup_replaces_a_replica_only_if_its_cluster_id_is_given_and_the_replica_is_saved()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: ElectionTimeouts.Quick);
         var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);
         await survivor.ChangeDirectoryAsync();
         survivor.Start();

@@ -11,7 +11,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     [InlineData(true)]
     public async Task A_survivor_with_a_later_layout_undoes_no_write_of_the_recovered_cluster(bool rebuildsFirst)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var (early, late) = (cluster.Nodes[0], cluster.Nodes[1]);
         await early.WriteToAllAsync(["a/", "b/"]);
         await early.DoAsync("spread", "a/", "--yes");
@@ -41,13 +41,13 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     [Fact]
     public async Task A_survivor_never_takes_its_replica_of_a_forgotten_space_for_a_replica_of_a_rebuilt_one()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         await cluster.CreateSpacesAsync("a/");
         var early = (await cluster.ReplicasOfAsync("a/"))[0];
         await early.WriteToAllAsync(["a/"]);
         await early.ReadWhenServedAsync("a/probe");
         var late = cluster.AllBut(early)[0];
-        await late.SeeKilledAsync(early);
+        await late.KillAndDetectAsync(early);
         await late.DoAsync("space", "create", "b/");
         await late.WriteToAllAsync(["b/"]);
         await late.ReadWhenServedAsync("b/probe");
@@ -66,7 +66,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     [Fact]
     public async Task A_repair_waits_for_a_survivor_that_runs_but_has_not_reached_the_recovered_cluster()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var (first, slow) = (cluster.Nodes[0], cluster.Nodes[1]);
         await cluster.CreateSpacesAsync("a/");
         await first.WriteToAllAsync(["a/"]);
@@ -91,15 +91,15 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     public async Task A_replica_that_has_missed_a_move_is_no_survivor_and_the_backup_brings_all_keys_back()
     {
         const int Keys = 5_000;
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var first = cluster.Nodes[0];
         await BulkLoad.RunAsync([first.UserPort], connections: 8, count: Keys, "value"u8.ToArray());
         await first.WriteToAllAsync(["a/"]);
         await first.DoAsync("spread", "a/", "--parts", "1", "--yes");
         var replicas = await cluster.ReplicasOfAsync("part:0");
-        var (early, witness, backup) = (replicas[0], cluster.AllBut(replicas)[0], Path.Combine(cluster.Place, "good.backup"));
+        var (early, witness, backup) = (replicas[0], cluster.AllBut(replicas)[0], Path.Combine(cluster.DirectoryPath, "good.backup"));
         await early.ReadWhenServedAsync("a/probe");
-        await witness.SeeKilledAsync(early);
+        await witness.KillAndDetectAsync(early);
         await witness.WriteToAllAsync(["a/"]);
         await witness.DoAsync("spread", "bulk/", "--parts", "1", "--yes");
         await witness.DoAsync("backup", backup);

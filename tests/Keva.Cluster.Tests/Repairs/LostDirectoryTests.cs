@@ -44,8 +44,8 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
     private async Task LoseAndRepairAsync(int seed)
     {
         var random = new Random(seed);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, Nodes, settings: Elections.Quick);
-        var (nodes, backup) = (cluster.Nodes.OrderBy(_ => random.Next()).ToArray(), Path.Combine(cluster.Place, "before.backup"));
+        await using var cluster = await ClusterUnderTest.StartAsync(output, Nodes, settings: ElectionTimeouts.Quick);
+        var (nodes, backup) = (cluster.Nodes.OrderBy(_ => random.Next()).ToArray(), Path.Combine(cluster.DirectoryPath, "before.backup"));
         var (lost, survivors) = (nodes[..3], nodes[3..]);
         await nodes[0].SpreadAsync(parts: Nodes);
         await nodes[0].WaitForEndOfMoveAsync();
@@ -57,7 +57,7 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
         await survivors[0].DoAsync("backup", backup);
         await WaitForRoundAsync();
         var kept = (await survivors[0].SpacesAsync())
-            .Where(part => ToldAdvice.TextsOf(part, "members").Count(name => survivors.Contains(cluster[name])) >= 2)
+            .Where(part => ReportedAdvice.TextsOf(part, "members").Count(name => survivors.Contains(cluster[name])) >= 2)
             .Select(part => part.GetProperty("prefix").GetString())
             .ToHashSet(StringComparer.Ordinal);
         await Task.WhenAll(lost.Concat(survivors.Where(_ => random.Next(3) == 0)).ToArray().Select(node => node.KillAsync()));

@@ -31,14 +31,14 @@ public sealed class CertCommandTests : IDisposable
             await Eventually.BecomesTrueAsync(
                 async () => (await RunAsync("kv", "set", "greeting", "hello", "--address", address, "--ca", "certs/ca.pem")).ExitCode == 0,
                 "a write is taken",
-                pause: Eventually.BetweenPrograms);
+                pause: Eventually.ProgramPollInterval);
 
             // Two nodes are enough for a write, so the third node may still be starting.
             await Eventually.BecomesTrueAsync(
                 async () => (await RunAsync("cluster", "status", "--address", address, "--ca", "certs/ca.pem")).Output
                     .Contains("3 of 3 voters serve", StringComparison.Ordinal),
                 "all nodes serve",
-                pause: Eventually.BetweenPrograms);
+                pause: Eventually.ProgramPollInterval);
             Assert.Equal(
                 "hello",
                 (await SucceedsAsync(
@@ -75,7 +75,7 @@ public sealed class CertCommandTests : IDisposable
         await Eventually.BecomesTrueAsync(
             async () => (await RunAsync("cluster", "show", "--address", $"http://127.0.0.1:{users}")).ExitCode == 0,
             "the node answers",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
 
         var result = await RunAsync("kv", "get", "a", "--address", $"https://127.0.0.1:{users}", "--ca", "certs/ca.pem");
 

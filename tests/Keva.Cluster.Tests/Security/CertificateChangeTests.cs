@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Security;
 /// <summary>Operators change the files for TLS while the nodes run.</summary>
 public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private readonly ClusterUnderTest cluster = new(output, settings: Elections.Quick);
+    private readonly ClusterUnderTest cluster = new(output, settings: ElectionTimeouts.Quick);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -53,7 +53,7 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
         await WaitForStatusAsync(status => MayStop(status).Length == 3, "any node may stop again");
     }
 
-    private static string[] MayStop(JsonElement status) => [.. ToldAdvice.TextsOf(status, "may_stop")];
+    private static string[] MayStop(JsonElement status) => [.. ReportedAdvice.TextsOf(status, "may_stop")];
 
     private async Task StartAsync()
     {
@@ -82,9 +82,9 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
 
     private HttpClient CreateEtcdClient(string certificate)
     {
-        var path = Path.Combine(cluster.Place, certificate);
+        var path = Path.Combine(cluster.DirectoryPath, certificate);
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.ImportFromPemFile(Path.Combine(cluster.Place, "both.pem"));
+        policy.CustomTrustStore.ImportFromPemFile(Path.Combine(cluster.DirectoryPath, "both.pem"));
         var own = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile($"{path}.pem", $"{path}.key"), [], offline: true);
         return new HttpClient(
             new SocketsHttpHandler { UseProxy = false, SslOptions = { CertificateChainPolicy = policy, ClientCertificateContext = own } });
@@ -93,7 +93,7 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
     private Task WaitForStatusAsync(Func<JsonElement, bool> condition, string what) => Eventually.BecomesTrueAsync(
         async () => condition(JsonElement.Parse(await RunAsync("keva cluster status --format json"))),
         what,
-        pause: Eventually.BetweenPrograms);
+        pause: Eventually.ProgramPollInterval);
 
     private async Task<string> RunAsync(string script)
     {
@@ -102,7 +102,7 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
             ["KEVA_ADDRESS"] = FormattableString.Invariant($"https://127.0.0.1:{cluster["host1"].UserPort}"),
             ["KEVA_CA"] = "both.pem",
         };
-        var result = await BashCommand.RunAsync("set -e\n" + script, cluster.Place, environment);
+        var result = await BashCommand.RunAsync("set -e\n" + script, cluster.DirectoryPath, environment);
         Assert.True(result.ExitCode == 0, result.Errors);
         return result.Output;
     }

@@ -31,7 +31,7 @@ public sealed class HealthWithCertificatesTests : IDisposable
         await Eventually.BecomesTrueAsync(
             async () => (await KevaProcess.RunAsync(["health"], environment: address)).ExitCode == 0,
             "the node is ready",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
         Assert.Equal(0, (await KevaProcess.RunAsync(["health", "--live"], environment: address)).ExitCode);
         await SucceedsAsync("health", new Dictionary<string, string> { ["KEVA_ADDRESS"] = $"https://localhost:{users}" });
 
@@ -57,7 +57,7 @@ public sealed class HealthWithCertificatesTests : IDisposable
         await Eventually.BecomesTrueAsync(
             async () => (await KevaProcess.RunAsync(["kv", "set", "greeting", "hello"], environment: inside)).ExitCode == 0,
             "a write is taken",
-            pause: Eventually.BetweenPrograms);
+            pause: Eventually.ProgramPollInterval);
 
         var outside = await KevaProcess.RunAsync(
             ["kv", "get", "greeting"], environment: new Dictionary<string, string> { ["KEVA_ADDRESS"] = inside["KEVA_ADDRESS"] });

@@ -15,7 +15,7 @@ public sealed class RevokedTokenTests(ITestOutputHelper output)
     {
         await using var cluster = await EtcdConnection.StartClusterAsync(output, size: 2);
         var node = cluster.Nodes[0];
-        var file = Path.Combine(cluster.Place, "root");
+        var file = Path.Combine(cluster.DirectoryPath, "root");
         await node.DoAsync(
             "token", "create", "root", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory, "--output", file);
         var secret = await node.DoAsync("token", "create", "leaver", "--allow", "admin", "--token-file", file);

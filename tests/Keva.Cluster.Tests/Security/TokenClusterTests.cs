@@ -13,7 +13,7 @@ public sealed class TokenClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task After_the_first_token_all_nodes_require_tokens_including_new_and_restarted_nodes()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         using var files = new TemporaryDirectory();
         Assert.True((await cluster.Nodes[0].Client.SetAsync("before", "1")).IsSuccess);
         var admin = await CreateAsync(

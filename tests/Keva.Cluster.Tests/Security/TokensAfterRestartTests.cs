@@ -42,7 +42,7 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
     [Fact]
     public async Task A_restarting_node_never_returns_401_while_anonymous_requests_have_rights()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var node = cluster.Nodes[0];
         Assert.True((await node.Client.SetAsync("a", "1")).IsSuccess);
         await SucceedsAsync(node.OperateAsync(
@@ -76,7 +76,7 @@ public sealed class TokensAfterRestartTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_restarted_without_a_quorum_accepts_its_stored_tokens_for_status_and_stale_reads()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var node = cluster.Nodes[0];
         var made = await node.OperateAsync(
             "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory);

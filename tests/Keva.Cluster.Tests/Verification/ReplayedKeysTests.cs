@@ -13,12 +13,12 @@ public sealed class ReplayedKeysTests
         keys.Add(ListAt(25, ("b", 20)));
         keys.Add(Set("b", 20) with { IsLastOfRevision = false });
         keys.Add(Set("a", 20) with { Kind = KevaChangeKind.Deleted });
-        Assert.Equal(0, keys.EqualLists);
+        Assert.Equal(0, keys.MatchingLists);
 
         keys.Add(Set("b", 30));
         keys.Add(ListAt(30, ("b", 30)));
 
-        Assert.Equal((2, null), (keys.EqualLists, keys.Contradiction));
+        Assert.Equal((2, null), (keys.MatchingLists, keys.Contradiction));
     }
 
     [Fact]

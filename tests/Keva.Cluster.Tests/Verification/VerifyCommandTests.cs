@@ -21,21 +21,21 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Verify_passes_when_the_leader_is_killed_and_deletes_its_keys()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         await AssertHoldsAsync(cluster, leader => leader.KillAsync(), leader => leader.Start());
     }
 
     [FactOnLinux]
     public async Task Verify_passes_when_the_leader_hangs()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         await AssertHoldsAsync(cluster, leader => Task.Run(leader.Pause), leader => leader.Resume());
     }
 
     [FactOnLinux]
     public async Task Verify_passes_when_the_leader_is_isolated()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true, settings: ElectionTimeouts.Quick);
         await AssertHoldsAsync(cluster, leader => Task.Run(() => cluster.Network.Isolate(leader)), _ => cluster.Network.Heal());
     }
 
@@ -45,7 +45,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var lies = 0;
         var first = new ConcurrentDictionary<string, Answer>(StringComparer.Ordinal);
-        await using var liar = new LyingServer(cluster.Nodes[0], async (request, forward) =>
+        await using var proxy = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
         {
             if (request is not { Method: "GET", IsAboutKey: true })
             {
@@ -63,7 +63,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             return old;
         });
 
-        var report = await ReportAsync(liar.Url, () => lies);
+        var report = await ReportAsync(proxy.Url, () => lies);
 
         Assert.Equal("broken", report.GetProperty("verdict").GetString());
         Assert.True(report.GetProperty("keys_with_wrong_answers").GetInt64() > 0);
@@ -81,7 +81,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var lies = 0;
-        await using var liar = new LyingServer(cluster.Nodes[0], (request, forward) =>
+        await using var proxy = new TamperingProxy(cluster.Nodes[0], (request, forward) =>
         {
             if (request is not { Method: "PUT", IsAboutKey: true })
             {
@@ -95,7 +95,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         // To tell a lost write from one node's wrong reads, the command needs reads on two nodes that miss a write. With several clients,
         // chance decides whether a short run has such reads, because overlapping writes explain most misses. The requests of a single
         // client never overlap, and follow a fixed seed.
-        var report = await ReportAsync(liar.Url, () => lies, "--clients", "1");
+        var report = await ReportAsync(proxy.Url, () => lies, "--clients", "1");
 
         Assert.True(report.GetProperty("keys_with_lost_writes").GetInt64() > 0);
         var lost = report.GetProperty("findings")
@@ -111,7 +111,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var lists = 0;
-        await using var liar = new LyingServer(cluster.Nodes[0], async (request, forward) =>
+        await using var proxy = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
         {
             var given = await forward();
             if (request.Method != "GET" || !request.Path.StartsWith("/v1/storage/keys", StringComparison.Ordinal) || !given.IsSuccess)
@@ -124,9 +124,9 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             return given with { Body = Encoding.UTF8.GetBytes(empty) };
         });
 
-        await using var run = KevaProcess.Start(["verify", "--address", liar.Url]);
+        await using var run = KevaProcess.Start(["verify", "--address", proxy.Url]);
         await Eventually.BecomesTrueAsync(() => lists >= 2, "the command lists its keys");
-        await SaysAsync(run, Enough);
+        await WaitForOutputAsync(run, Enough);
         run.Send(UnixSignal.Interrupt);
 
         var end = await run.WaitForEndAsync();
@@ -137,14 +137,14 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_verdict_is_uncertain_without_the_final_reads()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         await using var run = KevaProcess.Start(["verify", "--address", cluster.Nodes[0].Url]);
-        await SaysAsync(run, Enough);
+        await WaitForOutputAsync(run, Enough);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
-        await SaysAsync(run, "does not serve");
+        await WaitForOutputAsync(run, "does not serve");
 
         run.Send(UnixSignal.Interrupt);
-        await SaysAsync(run, "All keys are read once more");
+        await WaitForOutputAsync(run, "All keys are read once more");
         run.Send(UnixSignal.Interrupt);
 
         var end = await run.WaitForEndAsync();
@@ -163,7 +163,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             """{"cluster":"keva","node":"host1","term":0,"ready":false,"members":[]}"""u8.ToArray(),
             new Dictionary<string, string> { ["Keva-Node"] = "host1" });
         var (isLoading, lies) = (false, 0);
-        await using var liar = new LyingServer(cluster.Nodes[0], (request, forward) =>
+        await using var proxy = new TamperingProxy(cluster.Nodes[0], (request, forward) =>
         {
             if (!isLoading || request.Path != "/v1/cluster")
             {
@@ -173,8 +173,8 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             Interlocked.Increment(ref lies);
             return Task.FromResult(loading);
         });
-        await using var run = KevaProcess.Start(["verify", "--address", liar.Url]);
-        await SaysAsync(run, Enough);
+        await using var run = KevaProcess.Start(["verify", "--address", proxy.Url]);
+        await WaitForOutputAsync(run, Enough);
 
         isLoading = true;
         await Eventually.BecomesTrueAsync(() => lies >= 2, "the command has read an empty list of members");
@@ -190,17 +190,17 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var (isListed, isReady, questions, requests) = (false, false, 0, 0);
-        await using var joiner = new LyingServer(cluster.Nodes[0], async (request, forward) =>
+        await using var joiner = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
         {
             Interlocked.Increment(ref request.Path == "/v1/cluster" ? ref questions : ref requests);
             return request.Path == "/v1/cluster" ? Edited(await forward(), view => view["ready"] = isReady) : await forward();
         });
         var member = new { id = "2", name = "host2", role = "learner", status = "joining", http_address = new Uri(joiner.Url).Authority };
-        await using var first = new LyingServer(cluster.Nodes[0], async (request, forward) => isListed && request.Path == "/v1/cluster"
+        await using var first = new TamperingProxy(cluster.Nodes[0], async (request, forward) => isListed && request.Path == "/v1/cluster"
             ? Edited(await forward(), view => view["members"]!.AsArray().Add(JsonSerializer.SerializeToNode(member)))
             : await forward());
         await using var run = KevaProcess.Start(["verify", "--address", first.Url]);
-        await SaysAsync(run, Enough);
+        await WaitForOutputAsync(run, Enough);
 
         isListed = true;
         await Eventually.BecomesTrueAsync(() => questions >= 2 || requests > 0, "the command has asked the new node twice");
@@ -223,17 +223,17 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [InlineData(true, 0, "everything held")]
     public async Task A_missing_member_makes_the_verdict_uncertain_unless_it_is_removed(bool isRemoved, int exitCode, string verdict)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: Elections.Quick);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
         var missing = cluster.AllBut(leader).First();
         await using var run = KevaProcess.Start(["verify", "--address", leader.Url]);
-        await SaysAsync(run, Enough);
+        await WaitForOutputAsync(run, Enough);
         await missing.KillAsync();
 
         // On a busy machine, the missing node may have become the leader meanwhile.
-        await SaysAsync(run, $"{missing.Name} does not serve", $"{missing.Name}, the leader, does not serve");
+        await WaitForOutputAsync(run, $"{missing.Name} does not serve", $"{missing.Name}, the leader, does not serve");
         run.Send(UnixSignal.Interrupt);
-        await SaysAsync(run, "All keys are read once more");
+        await WaitForOutputAsync(run, "All keys are read once more");
         if (isRemoved)
         {
             Assert.Equal(0, (await leader.OperateAsync("cluster", "down", missing.Name, "--yes")).ExitCode);
@@ -303,7 +303,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
 
         // A node that acknowledges writes to the space, and drops them.
         var lies = 0;
-        await using var liar = new LyingServer(node, (request, forward) =>
+        await using var proxy = new TamperingProxy(node, (request, forward) =>
         {
             if (request.Method != "PUT" || !request.Path.StartsWith("/v1/storage/key/cache", StringComparison.Ordinal))
             {
@@ -313,7 +313,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             Interlocked.Increment(ref lies);
             return Task.FromResult(Acknowledgement);
         });
-        var report = await ReportAsync(liar.Url, () => lies, "--clients", "1", "--all-spaces");
+        var report = await ReportAsync(proxy.Url, () => lies, "--clients", "1", "--all-spaces");
         Assert.All(
             report.GetProperty("findings").EnumerateArray(),
             finding => Assert.StartsWith("cache/keva-verify/", finding.GetProperty("key").GetString(), StringComparison.Ordinal));
@@ -336,17 +336,17 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         Assert.Contains(problem, Assert.Single(result.ErrorLines), StringComparison.Ordinal);
     }
 
-    private async Task AssertHoldsAsync(ClusterUnderTest cluster, Func<NodeUnderTest, Task> fail, Action<NodeUnderTest> mend)
+    private async Task AssertHoldsAsync(ClusterUnderTest cluster, Func<NodeUnderTest, Task> fail, Action<NodeUnderTest> repair)
     {
         await using var run = KevaProcess.Start(["verify", "--address", cluster.Nodes[0].Url, "--rate", "500"]);
-        await SaysAsync(run, Enough);
+        await WaitForOutputAsync(run, Enough);
         await cluster.Nodes[0].Client.SetAsync("other", "1");
         var leader = await cluster.LeaderAsync();
 
         await fail(leader);
-        await SaysAsync(run, $"{leader.Name}, the leader, does not serve");
-        mend(leader);
-        await SaysAsync(run, $"{leader.Name} serves again");
+        await WaitForOutputAsync(run, $"{leader.Name}, the leader, does not serve");
+        repair(leader);
+        await WaitForOutputAsync(run, $"{leader.Name} serves again");
         run.Send(UnixSignal.Interrupt);
 
         var end = await run.WaitForEndAsync();
@@ -359,14 +359,14 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     private async Task<ProgramResult> RunUntilEnoughAsync(NodeUnderTest node, params string[] options)
     {
         await using var run = KevaProcess.Start(["verify", "--address", node.Url, "--rate", "500", .. options]);
-        await SaysAsync(run, Enough);
+        await WaitForOutputAsync(run, Enough);
         run.Send(UnixSignal.Interrupt);
         var end = await run.WaitForEndAsync(2 * Eventually.Deadline);
         output.WriteLine(end.Output);
         return end;
     }
 
-    private static Task SaysAsync(KevaProcess run, params string[] anyOf) => Eventually.BecomesTrueAsync(
+    private static Task WaitForOutputAsync(KevaProcess run, params string[] anyOf) => Eventually.BecomesTrueAsync(
         () =>
             anyOf.Any(text => run.Output.Contains(text, StringComparison.Ordinal))
             || (run.HasExited ? throw new InvalidOperationException($"it has ended: {run.Output}{run.Errors}") : false),

@@ -39,7 +39,7 @@ public sealed class VerifyReportTests
         {
             [DoubtKind.TooFewAnswers] = new([Enough with { Reads = 6, Writes = 6 }]),
             [DoubtKind.MostRequestsFailed] = new([Enough with { Failed = 1000 }]),
-            [DoubtKind.SpaceRefused] = new([Enough]) { Skipped = [new SkippedSpace("cache/", "forbidden", WasAskedFor: true)] },
+            [DoubtKind.SpaceRefused] = new([Enough]) { Skipped = [new SkippedSpace("cache/", "forbidden", WasRequested: true)] },
             [DoubtKind.KeysUnread] = new([Enough]) { UnreadKeys = 1 },
             [DoubtKind.MembersUnread] = new([Enough]) { UnreadMembers = ["host3"] },
             [DoubtKind.CheckerGaveUp] = new([Enough]) { UndecidedKeys = 1 },
@@ -90,7 +90,7 @@ public sealed class VerifyReportTests
     {
         var report = ReportOf(new RunEvidence([Enough])
         {
-            Skipped = [.. Enumerable.Range(0, 100).Select(number => new SkippedSpace($"s{number}/", "why", WasAskedFor: false))],
+            Skipped = [.. Enumerable.Range(0, 100).Select(number => new SkippedSpace($"s{number}/", "why", WasRequested: false))],
         });
 
         Assert.Equal(0, report.ExitCode);
@@ -111,7 +111,7 @@ public sealed class VerifyReportTests
         }
 
         return new VerifyReport(
-            tally, evidence, new FailureLog(ticksPerSecond: 1000), TimeSpan.Zero, [], new RunTime(TimeProvider.System, isLocal: false));
+            tally, evidence, new OutageLog(ticksPerSecond: 1000), TimeSpan.Zero, [], new RunClock(TimeProvider.System, isLocal: false));
     }
 
     private static string LineOf(VerifyReport report, string label) =>

@@ -13,7 +13,7 @@ internal static class JobRunner
     {
         var loops = ConnectionsOf(job).Index()
             .GroupBy(connection => connection.Index % job.Threads, connection => connection.Item)
-            .Select(group => new LoadLoop([.. group], job.IsSingly))
+            .Select(group => new LoadLoop([.. group], job.IsUnbatched))
             .ToArray();
         try
         {
@@ -92,7 +92,7 @@ internal static class JobRunner
             Writes = total.Writes,
             Errors = total.Errors,
             FirstError = total.FirstError,
-            Seconds = job.Kind == LoadKind.Measure ? window.Seconds : Stopwatch.GetElapsedTime(begin.Moment, end.Moment).TotalSeconds,
+            Seconds = job.Kind == LoadKind.Measure ? window.Seconds : Stopwatch.GetElapsedTime(begin.Timestamp, end.Timestamp).TotalSeconds,
             P50 = Microseconds(50),
             P99 = Microseconds(99),
             P999 = Microseconds(99.9),
@@ -106,7 +106,7 @@ internal static class JobRunner
         double Microseconds(double percent) => total.Latencies.Percentile(percent) / 1000.0;
     }
 
-    private readonly record struct Usage(long Moment, ProcessUsage Servers, long? DiskBytes, double GeneratorProcessorSeconds)
+    private readonly record struct Usage(long Timestamp, ProcessUsage Servers, long? DiskBytes, double GeneratorProcessorSeconds)
     {
         public static Usage Now(LoadJob job) => new(
             Stopwatch.GetTimestamp(),

@@ -46,7 +46,7 @@ internal sealed record LoadJob
     public int Threads { get; init; } = 1;
 
     /// <summary>Whether a thread serves one connection at a time, and not all connections whose answers have arrived.</summary>
-    public bool IsSingly { get; init; }
+    public bool IsUnbatched { get; init; }
 
     /// <summary>How many seconds of load pass before requests count.</summary>
     public double WarmUpSeconds { get; init; }

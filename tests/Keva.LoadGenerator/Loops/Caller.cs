@@ -19,14 +19,14 @@ internal sealed class Caller
 
     private static readonly long AnswerDeadline = 10 * Stopwatch.Frequency;
     private static readonly long UnansweredAtEnd = Stopwatch.Frequency;
-    private static readonly long PauseAfterError = Stopwatch.Frequency / 100;
+    private static readonly long ErrorBackoff = Stopwatch.Frequency / 100;
 
     private readonly LoadJob job;
     private readonly IDialect dialect;
     private readonly FillCursor? fill;
     private readonly RequestTemplate[] reads;
     private readonly RequestTemplate[] writes;
-    private KeyDice dice;
+    private KeyRandom random;
     private LoadCounts counts = null!;
     private MeasuringWindow window;
     private long startedAt;
@@ -35,7 +35,7 @@ internal sealed class Caller
     private bool isAnswered = true;
 
     // A fill measures nothing, so a node that slows it down makes no error.
-    private bool isToldToWait;
+    private bool isThrottled;
 
     /// <param name="dialects">One dialect for each prefix that the caller uses.</param>
     public Caller(LoadJob job, IDialect[] dialects, FillCursor? fill, int port, int number)
@@ -46,7 +46,7 @@ internal sealed class Caller
         dialect = dialects[0];
         reads = [.. dialects.Select(one => one.Read(port))];
         writes = [.. dialects.Select(one => fill is null ? one.Write(port) : one.Fill(port))];
-        dice = new KeyDice(job.Seed, number);
+        random = new KeyRandom(job.Seed, number);
         Request = reads[0];
     }
 
@@ -71,9 +71,9 @@ internal sealed class Caller
     {
         if (fill is null)
         {
-            isWrite = dice.NextShare() < job.WriteShare;
-            Request = (isWrite ? writes : reads)[dice.Next(reads.Length)];
-            Request.SetKey(0, dice.Next(job.Keys));
+            isWrite = random.NextShare() < job.WriteShare;
+            Request = (isWrite ? writes : reads)[random.Next(reads.Length)];
+            Request.SetKey(0, random.Next(job.Keys));
         }
         else if (isAnswered)
         {
@@ -92,7 +92,7 @@ internal sealed class Caller
     {
         if (!(isWrite ? dialect.IsAcknowledgement(status, body) : dialect.IsValue(status, body)))
         {
-            isToldToWait = fill is not null && status == Busy;
+            isThrottled = fill is not null && status == Busy;
             return false;
         }
 
@@ -110,15 +110,15 @@ internal sealed class Caller
     public void Fail(string what)
     {
         var now = Stopwatch.GetTimestamp();
-        if (window.Contains(now) && !isToldToWait)
+        if (window.Contains(now) && !isThrottled)
         {
             counts.Error(what);
         }
 
-        isToldToWait = false;
+        isThrottled = false;
         IsDone |= fill is not null && counts.Errors > MaxFillErrors;
         IsWaiting = false;
-        pausedUntil = now + PauseAfterError;
+        pausedUntil = now + ErrorBackoff;
     }
 
     public void End(long now)

@@ -31,11 +31,11 @@ internal sealed class Epoll : IDisposable
     public void Change(int socket, int data, uint interest) => Control(Modify, socket, data, interest);
 
     /// <summary>
-    /// Waits until a socket is ready or the time is over. Returns how many sockets are ready, but never more than <paramref name="most"/>.
+    /// Waits until a socket is ready or the time is over. Returns how many sockets are ready, but never more than <paramref name="max"/>.
     /// </summary>
-    public int Wait(int most, int milliseconds)
+    public int Wait(int max, int milliseconds)
     {
-        var count = Wait(descriptor, events, most, milliseconds);
+        var count = Wait(descriptor, events, max, milliseconds);
         return count < 0 && Marshal.GetLastPInvokeError() == InterruptedCall ? 0 : Checked(count);
     }
 

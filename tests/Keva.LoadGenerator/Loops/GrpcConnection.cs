@@ -31,10 +31,10 @@ internal sealed class GrpcConnection(IEnumerable<Caller> callers) : ILoadConnect
     public void Begin(MeasuringWindow window, LoadCounts counts, long now)
     {
         Array.ForEach(calls, call => call.Caller.Begin(window, counts));
-        Revive(now);
+        CheckTimeouts(now);
     }
 
-    public void Proceed()
+    public void OnSocketReady()
     {
         if (!socket.IsOpen)
         {
@@ -50,7 +50,7 @@ internal sealed class GrpcConnection(IEnumerable<Caller> callers) : ILoadConnect
         FailAllIf(failure ?? Send());
     }
 
-    public void Revive(long now)
+    public void CheckTimeouts(long now)
     {
         if (Array.Exists(calls, call => call.Caller.IsOverdue(now)))
         {

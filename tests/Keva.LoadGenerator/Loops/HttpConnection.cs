@@ -8,7 +8,7 @@ namespace Keva.LoadGenerator.Loops;
 internal sealed class HttpConnection(Caller caller) : ILoadConnection
 {
     private const int InitialReceiveBytes = 16 * 1024;
-    private const int ShownErrorBytes = 300;
+    private const int MaxExcerptBytes = 300;
 
     private byte[] received = new byte[InitialReceiveBytes];
     private int receivedBytes;
@@ -32,7 +32,7 @@ internal sealed class HttpConnection(Caller caller) : ILoadConnection
         StartRequest(now);
     }
 
-    public void Proceed()
+    public void OnSocketReady()
     {
         if (caller.IsWaiting && !Unsent.IsEmpty)
         {
@@ -45,7 +45,7 @@ internal sealed class HttpConnection(Caller caller) : ILoadConnection
         }
     }
 
-    public void Revive(long now)
+    public void CheckTimeouts(long now)
     {
         if (caller.IsOverdue(now))
         {
@@ -111,7 +111,7 @@ internal sealed class HttpConnection(Caller caller) : ILoadConnection
                 Fail("an answer came before its request was sent");
                 break;
             case HttpResponseState.Malformed:
-                Fail($"not an HTTP response: {Shown(received.AsSpan(0, receivedBytes))}");
+                Fail($"not an HTTP response: {Excerpt(received.AsSpan(0, receivedBytes))}");
                 break;
             default:
                 break;
@@ -124,7 +124,7 @@ internal sealed class HttpConnection(Caller caller) : ILoadConnection
         var body = received.AsSpan(response.BodyStart, response.BodyLength);
         if (!caller.TryAccept(response.Status, body, now))
         {
-            Fail($"status {response.Status}: {Shown(body)}");
+            Fail($"status {response.Status}: {Excerpt(body)}");
         }
         else if (response.IsKeptAlive)
         {
@@ -143,5 +143,5 @@ internal sealed class HttpConnection(Caller caller) : ILoadConnection
         socket.Close();
     }
 
-    private static string Shown(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, ShownErrorBytes)]);
+    private static string Excerpt(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, MaxExcerptBytes)]);
 }

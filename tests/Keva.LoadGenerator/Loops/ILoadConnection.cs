@@ -13,10 +13,10 @@ internal interface ILoadConnection : IDisposable
     void Begin(MeasuringWindow window, LoadCounts counts, long now);
 
     /// <summary>Sends and receives as much as possible, after the socket has become ready.</summary>
-    void Proceed();
+    void OnSocketReady();
 
     /// <summary>Gives up requests whose answers are too late, and ends pauses whose time is over.</summary>
-    void Revive(long now);
+    void CheckTimeouts(long now);
 
     /// <summary>Counts requests that waited during the whole measurement. Without this, they would appear in no figure.</summary>
     void End(long now);

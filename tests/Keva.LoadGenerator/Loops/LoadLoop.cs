@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Keva.LoadGenerator.Loops;
 
 /// <summary>A thread that serves its connections. Each caller always has exactly one open request.</summary>
-internal sealed class LoadLoop(ILoadConnection[] connections, bool isSingly) : IDisposable
+internal sealed class LoadLoop(ILoadConnection[] connections, bool isUnbatched) : IDisposable
 {
     private const int WaitMilliseconds = 20;
 
@@ -28,14 +28,14 @@ internal sealed class LoadLoop(ILoadConnection[] connections, bool isSingly) : I
         }
 
         // A thread that hears of many answers at a time sends as many requests at once. Separate clients do not.
-        var most = isSingly ? 1 : Epoll.MaxEvents;
-        var lookAgain = 0L;
+        var max = isUnbatched ? 1 : Epoll.MaxEvents;
+        var pollAgain = 0L;
         while (true)
         {
-            var ready = epoll.Wait(most, WaitMilliseconds);
+            var ready = epoll.Wait(max, WaitMilliseconds);
             for (var i = 0; i < ready; i++)
             {
-                connections[epoll.DataOf(i)].Proceed();
+                connections[epoll.DataOf(i)].OnSocketReady();
             }
 
             var now = Stopwatch.GetTimestamp();
@@ -45,10 +45,10 @@ internal sealed class LoadLoop(ILoadConnection[] connections, bool isSingly) : I
                 return;
             }
 
-            if (now >= lookAgain)
+            if (now >= pollAgain)
             {
-                lookAgain = now + (Stopwatch.Frequency / 50);
-                if (!Revive(now))
+                pollAgain = now + (Stopwatch.Frequency / 50);
+                if (!CheckTimeouts(now))
                 {
                     return;
                 }
@@ -67,12 +67,12 @@ internal sealed class LoadLoop(ILoadConnection[] connections, bool isSingly) : I
     }
 
     /// <summary>Checks the connections that are silent. Returns false if all connections have finished their work.</summary>
-    private bool Revive(long now)
+    private bool CheckTimeouts(long now)
     {
         var isAnyBusy = false;
         foreach (var connection in connections)
         {
-            connection.Revive(now);
+            connection.CheckTimeouts(now);
             isAnyBusy |= !connection.IsDone;
         }
 

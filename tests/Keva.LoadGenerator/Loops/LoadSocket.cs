@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Keva.LoadGenerator.Loops;
 
 /// <summary>A socket to a server on the loopback interface. It never blocks, and it tells epoll what it waits for.</summary>
-internal sealed class LoadSocket(int port, Epoll epoll, int place) : IDisposable
+internal sealed class LoadSocket(int port, Epoll epoll, int index) : IDisposable
 {
     private Socket? socket;
     private bool isWaitingToSend;
@@ -18,7 +18,7 @@ internal sealed class LoadSocket(int port, Epoll epoll, int place) : IDisposable
         socket.Connect(IPAddress.Loopback, port);
         socket.Blocking = false;
         isWaitingToSend = false;
-        epoll.Register((int)socket.Handle, place, Epoll.In);
+        epoll.Register((int)socket.Handle, index, Epoll.In);
     }
 
     /// <summary>Opens the socket. Returns a description of the failure, or null.</summary>
@@ -48,7 +48,7 @@ internal sealed class LoadSocket(int port, Epoll epoll, int place) : IDisposable
         if (isRest != isWaitingToSend)
         {
             isWaitingToSend = isRest;
-            epoll.Change((int)socket.Handle, place, isRest ? Epoll.In | Epoll.Out : Epoll.In);
+            epoll.Change((int)socket.Handle, index, isRest ? Epoll.In | Epoll.Out : Epoll.In);
         }
 
         return null;

@@ -18,10 +18,10 @@ namespace Keva.Simulator.Actors;
 public sealed class DeterministicDispatcher
 {
     // Akka draws the uids of actors from this source. These decide the actors' hash codes, and so the order in tables of actors.
-    private static readonly ThreadLocal<Random> AkkasDice =
+    private static readonly ThreadLocal<Random> AkkaRandom =
         (ThreadLocal<Random>)typeof(ThreadLocalRandom).GetField("_rng", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(obj: null)!;
 
-    private readonly SplitMix64 dice;
+    private readonly SplitMix64 random;
     private readonly List<ReadyTurn> ready = [];
     private readonly TimerQueue waiting = new();
     private readonly List<DeterministicHost> hosts = [];
@@ -29,14 +29,14 @@ public sealed class DeterministicDispatcher
     private readonly Dictionary<Type, ulong> typeHashes = [];
     private int runningThread;
     private long stepsThisInstant;
-    private volatile bool wasReachedInto;
+    private volatile bool wasUsedByOtherThread;
 
     public DeterministicDispatcher(ulong seed)
     {
         Seed = seed;
-        dice = new SplitMix64(seed);
+        random = new SplitMix64(seed);
         tasks = new TurnScheduler(this);
-        AkkasDice.Value = new Random((int)seed);
+        AkkaRandom.Value = new Random((int)seed);
     }
 
     public ulong Seed { get; }
@@ -205,7 +205,7 @@ public sealed class DeterministicDispatcher
 
     private void TakeTurn()
     {
-        var index = dice.Next(ready.Count);
+        var index = random.Next(ready.Count);
         var chosen = ready[index];
         ready[index] = ready[^1];
         ready.RemoveAt(ready.Count - 1);
@@ -331,9 +331,9 @@ public sealed class DeterministicDispatcher
     /// </summary>
     private void CheckThread()
     {
-        if (wasReachedInto || (runningThread != 0 && runningThread != Environment.CurrentManagedThreadId))
+        if (wasUsedByOtherThread || (runningThread != 0 && runningThread != Environment.CurrentManagedThreadId))
         {
-            wasReachedInto = true;
+            wasUsedByOtherThread = true;
             throw new InvalidOperationException(
                 "Another thread has reached into a deterministic run; what awaits must be started inside of it");
         }

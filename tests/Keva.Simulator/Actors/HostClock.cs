@@ -71,7 +71,7 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
             }
 
             Cancel();
-            waiting = dueTime == Timeout.InfiniteTimeSpan ? null : host.ScheduleAt(host.Elapsed + dueTime, () => Ring(period));
+            waiting = dueTime == Timeout.InfiniteTimeSpan ? null : host.ScheduleAt(host.Elapsed + dueTime, () => Fire(period));
             return true;
         }
 
@@ -95,7 +95,7 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
             }
         }
 
-        private void Ring(TimeSpan period)
+        private void Fire(TimeSpan period)
         {
             if (period > TimeSpan.Zero)
             {

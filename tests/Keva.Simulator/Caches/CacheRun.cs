@@ -14,7 +14,7 @@ namespace Keva.Simulator.Caches;
 /// Writes five times the limit to a spread cache, beside long-lived keys that may be evicted, too. Meanwhile clients count, and their
 /// counters move. Then a node gets a lower limit, and finally keys expire in an outage.
 /// </summary>
-internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice dice)
+internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, SeededRandom random)
 {
     public const string Cache = "cache/";
     public const string Logins = "login/";
@@ -23,12 +23,12 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
     private const int LoginCount = 25;
 
     // Nodes report their use to the leaders, and count their keys, only a few times a second.
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(5);
 
     private readonly OperatorTerminal terminal = new(cluster);
-    private readonly RetryingClient client = new(cluster, dice.Fork());
+    private readonly RetryingClient client = new(cluster, random.Fork());
 
-    private SingleNodeFaults Faults => new(cluster, terminal, dice);
+    private SingleNodeFaults Faults => new(cluster, terminal, random);
 
     private double HighestUse =>
         cluster.Running.Max(process => (double)process.Memory.Capacity.UsedBytes / process.Memory.Capacity.MaxBytes);
@@ -36,7 +36,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
     public void Run()
     {
         Prepare();
-        var counters = new CounterClients(client, dice.Fork());
+        var counters = new CounterClients(client, random.Fork());
         cluster.World.Execute(counters.Start);
         FillCache();
         terminal.Await("all increments are answered", () => counters.AreDone);
@@ -92,7 +92,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
             }
 
             MoveCounters(isSpread: round % 2 == 0);
-            cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(2), Settling));
+            cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(2), SettleTime));
         }
 
         void WriteNext()
@@ -102,7 +102,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
                 client.Send(Set(Cache, begun++, TimeSpan.FromHours(1)), _ =>
                 {
                     done++;
-                    cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), WriteNext);
+                    cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), WriteNext);
                 });
             }
         }
@@ -118,7 +118,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
 
         // The plan's estimate does not know that the cache makes room.
         terminal.Change(Faults.AnyNode, "unspread the counters", async services =>
-            (await services.Layouts.UnspreadAsync(CounterClients.Prefix, isDryRun: false, ignoresRoom: true)).Failure);
+            (await services.Layouts.UnspreadAsync(CounterClients.Prefix, isDryRun: false, ignoresCapacity: true)).Failure);
     }
 
     private bool Spread(string prefix) => terminal.Change(Faults.AnyNode, $"spread {prefix}", async services =>
@@ -130,7 +130,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
 
     private void CheckUse(string when)
     {
-        cluster.World.AdvanceBy(Settling);
+        cluster.World.AdvanceBy(SettleTime);
         var percent = Math.Round(100 * HighestUse);
         Require(HighestUse <= 0.95, "a cache makes room", $"{when}, the fullest node uses {percent} %");
         Require(HighestUse >= 0.85, "a cache evicts no more than it must", $"{when}, the fullest node uses {percent} %");
@@ -149,14 +149,14 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, Dice di
         Array.ForEach(keys, key => Call(Count(key, 100)));
 
         // A survivor lets requests wait for the election, so that they are the first that the new leader gets.
-        cluster.World.Execute(() => cluster.Machines.Skip(dice.Chance(0.8) ? 1 : 0).ToList().ForEach(cluster.Crash));
+        cluster.World.Execute(() => cluster.Machines.Skip(random.Chance(0.8) ? 1 : 0).ToList().ForEach(cluster.Crash));
         cluster.World.AdvanceBy(2 * timeToLive);
         cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Start));
 
         var values = new List<long>();
         foreach (var key in keys)
         {
-            var request = dice.Chance(0.5) ? Count(key, 1) : Transaction.Of(TransactionStep.Get(key));
+            var request = random.Chance(0.5) ? Count(key, 1) : Transaction.Of(TransactionStep.Get(key));
             cluster.World.Execute(() => client.Send(request, result => values.Add(CounterClients.ValueOf(result.Steps[0]))));
         }
 

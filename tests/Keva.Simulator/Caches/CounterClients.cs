@@ -8,7 +8,7 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Caches;
 
 /// <summary>Clients that add 1 to a few counters. Each sum must be given out exactly once, and in the order of the requests.</summary>
-internal sealed class CounterClients(RetryingClient client, Dice dice)
+internal sealed class CounterClients(RetryingClient client, SeededRandom random)
 {
     public const string Prefix = "count/";
 
@@ -52,7 +52,7 @@ internal sealed class CounterClients(RetryingClient client, Dice dice)
             return;
         }
 
-        var counter = dice.Below(Counters);
+        var counter = random.Below(Counters);
         var (increment, known) = (client.Once(TransactionStep.Increment(KeyOf(counter), 1)), sums[counter].Max);
         client.Send(increment, result =>
         {
@@ -60,8 +60,8 @@ internal sealed class CounterClients(RetryingClient client, Dice dice)
             Require(sum > known && sums[counter].Add(sum), CountsOnce, $"counter {counter} was at least {known}, and answers {sum}");
 
             // Some answers get lost on their way to the client. The retry may come after the counter has moved.
-            var pause = dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1));
-            client.After(pause, dice.Chance(0.2) ? () => Repeat(increment, sum) : OnAnswered);
+            var pause = random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1));
+            client.After(pause, random.Chance(0.2) ? () => Repeat(increment, sum) : OnAnswered);
         });
     }
 

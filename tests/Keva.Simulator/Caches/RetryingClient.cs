@@ -7,10 +7,10 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Caches;
 
 /// <summary>Sends a transaction to one node after the other until it succeeds, as the .NET client does.</summary>
-internal sealed class RetryingClient(SimulatedCluster cluster, Dice dice)
+internal sealed class RetryingClient(SimulatedCluster cluster, SeededRandom random)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(100);
 
     private long lastNumber;
 
@@ -22,7 +22,7 @@ internal sealed class RetryingClient(SimulatedCluster cluster, Dice dice)
     public void Send(Transaction transaction, Action<TransactionResult> onSuccess)
     {
         var isOver = false;
-        var isSent = dice.Pick(cluster.Machines).Process is { Host.IsPaused: false } process
+        var isSent = random.Pick(cluster.Machines).Process is { Host.IsPaused: false } process
             && process.TryCall(store => store.TransactAsync(transaction), outcome => cluster.After(TimeSpan.Zero, () => End(outcome)));
         cluster.After(isSent ? Timeout : TimeSpan.Zero, () => End(null));
 
@@ -44,7 +44,7 @@ internal sealed class RetryingClient(SimulatedCluster cluster, Dice dice)
             }
             else
             {
-                cluster.After(dice.Between(TimeSpan.FromMilliseconds(1), LongestPause), () => Send(transaction, onSuccess));
+                cluster.After(random.Between(TimeSpan.FromMilliseconds(1), MaxBackoff), () => Send(transaction, onSuccess));
             }
         }
     }

@@ -64,7 +64,7 @@ internal static class SimulatorCommand
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
-                return Awakening.Run(names, chosen, result.GetValue(threads));
+                return BugActivator.Run(names, chosen, result.GetValue(threads));
             }
 
             return result.GetValue(seed) is { } one
@@ -111,8 +111,9 @@ internal static class SimulatorCommand
         });
 
         // Seeds of one kind leave out the situations of the other kinds.
-        var isOneKind = seeds.All(MovePlan.IsOf) || seeds.All(LossPlan.IsOf) || seeds.All(CachePlan.IsOf) || seeds.All(RangePlan.IsOf)
-            || seeds.All(OrderPlan.IsOf);
+        var isOneKind = seeds.All(MovePlan.OwnsSeed) || seeds.All(LossPlan.OwnsSeed) || seeds.All(CachePlan.OwnsSeed)
+            || seeds.All(RangePlan.OwnsSeed)
+            || seeds.All(OrderPlan.OwnsSeed);
         var missing = isOneKind ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)
             .Concat(situations || missing.Count > 0 ? Report.Situations(totals) : [])

@@ -5,7 +5,7 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Faults;
 
 /// <summary>Injects one fault after the other until the cluster is healed. The cluster must survive all of them.</summary>
-internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
+internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random)
 {
     private FaultPlan Plan => cluster.Plan.Faults;
 
@@ -34,8 +34,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
     /// <summary>Picks a machine for a fault. The plan says how often that is the leader.</summary>
     public SimulatedMachine DrawVictim()
     {
-        var any = dice.Pick(cluster.Machines);
-        return dice.Chance(Plan.LeaderRate)
+        var any = random.Pick(cluster.Machines);
+        return random.Chance(Plan.LeaderRate)
             ? cluster.Machines.FirstOrDefault(machine => machine.Process is { IsLeader: true }) ?? any
             : any;
     }
@@ -51,13 +51,13 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
         });
 
     private TimeSpan DrawInterval() =>
-        dice.Chance(Plan.BurstRate)
-            ? dice.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1))
-            : Plan.MeanInterval * dice.Between(0.1, 1.9);
+        random.Chance(Plan.BurstRate)
+            ? random.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1))
+            : Plan.MeanInterval * random.Between(0.1, 1.9);
 
     private void InjectOne()
     {
-        var drawn = dice.Weighted(Plan.Weights);
+        var drawn = random.Weighted(Plan.Weights);
         if (drawn >= 0)
         {
             Inject((FaultKind)drawn, DrawVictim());
@@ -79,7 +79,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
                 Pause(victim);
                 break;
             case FaultKind.PauseMany:
-                foreach (var machine in cluster.Machines.Where(_ => dice.Chance(0.5)))
+                foreach (var machine in cluster.Machines.Where(_ => random.Chance(0.5)))
                 {
                     Pause(machine);
                 }
@@ -89,13 +89,13 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
                 StopAndRestart(victim);
                 break;
             case FaultKind.JumpClock when victim.Process is { } process:
-                var jump = dice.Between(TimeSpan.FromHours(-2), TimeSpan.FromHours(2));
-                cluster.Note($"the clock of {process} jumps by {jump}");
+                var jump = random.Between(TimeSpan.FromHours(-2), TimeSpan.FromHours(2));
+                cluster.Log($"the clock of {process} jumps by {jump}");
                 process.Host.ClockOffset += jump;
                 break;
             case FaultKind.DriftClock when victim.Process is { } process:
-                var drift = dice.Between(-Plan.MaximumDriftPartsPerMillion, Plan.MaximumDriftPartsPerMillion);
-                cluster.Note($"the clock of {process} drifts by {drift} parts per million");
+                var drift = random.Between(-Plan.MaximumDriftPartsPerMillion, Plan.MaximumDriftPartsPerMillion);
+                cluster.Log($"the clock of {process} drifts by {drift} parts per million");
                 process.Host.ClockDriftPartsPerMillion = drift;
                 break;
         }
@@ -103,7 +103,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
 
     private void CrashMany(bool all)
     {
-        var victims = cluster.Machines.Where(machine => machine.IsRunning && (all || dice.Chance(0.5))).ToArray();
+        var victims = cluster.Machines.Where(machine => machine.IsRunning && (all || random.Chance(0.5))).ToArray();
         if (victims.Length > cluster.Machines.Count / 2)
         {
             cluster.Situations.Count(Situation.MajorityCrashedAtOnce);
@@ -118,7 +118,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
     private void CrashAndRestart(SimulatedMachine machine)
     {
         cluster.Crash(machine);
-        StartLater(machine, dice.Chance(0.3) ? TimeSpan.FromMilliseconds(1) : Plan.LongestDowntime);
+        StartLater(machine, random.Chance(0.3) ? TimeSpan.FromMilliseconds(1) : Plan.MaxDowntime);
     }
 
     private void StopAndRestart(SimulatedMachine machine)
@@ -128,7 +128,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
             return;
         }
 
-        cluster.WhenEnded(process, () => StartLater(machine, Plan.LongestDowntime));
+        cluster.WhenEnded(process, () => StartLater(machine, Plan.MaxDowntime));
         cluster.Stop(machine);
 
         // An operator does not wait for ever until a node stops.
@@ -142,7 +142,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
     }
 
     private void StartLater(SimulatedMachine machine, TimeSpan atMost) =>
-        cluster.After(dice.Between(TimeSpan.Zero, atMost), () => cluster.Start(machine));
+        cluster.After(random.Between(TimeSpan.Zero, atMost), () => cluster.Start(machine));
 
     private void Pause(SimulatedMachine machine)
     {
@@ -151,8 +151,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
             return;
         }
 
-        var duration = dice.Between(TimeSpan.FromMilliseconds(10), Plan.LongestPause);
-        cluster.Note($"{process} stands still for {duration}");
+        var duration = random.Between(TimeSpan.FromMilliseconds(10), Plan.MaxPause);
+        cluster.Log($"{process} stands still for {duration}");
         cluster.Counts.Pauses++;
         cluster.OnPaused(process);
         process.Host.Pause();
@@ -173,24 +173,24 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
                 CutWhere($"{victim.Name} is isolated", (from, to) => from == victim || to == victim);
                 break;
             case FaultKind.Split:
-                var sides = dice.Below(1 << (cluster.Machines.Count + 1));
+                var sides = random.Below(1 << (cluster.Machines.Count + 1));
                 CutWhere($"split {sides:b}", (from, to) => ((sides >> from.Number) & 1) != ((sides >> to.Number) & 1));
                 break;
             case FaultKind.CutOneWay:
-                var other = dice.Pick(cluster.Machines);
+                var other = random.Pick(cluster.Machines);
                 CutWhere($"nothing comes from {victim.Name} to {other.Name}", (from, to) => from == victim && to == other);
                 break;
             case FaultKind.HealNetwork:
-                cluster.Note("the network heals");
+                cluster.Log("the network heals");
                 cluster.Network.Restore();
                 break;
             default:
-                cluster.Note($"connections of {victim.Name} break");
+                cluster.Log($"connections of {victim.Name} break");
                 foreach (var connection in cluster.Network.Connections
                     .Where(connection => connection.From.Machine == victim || connection.To == victim)
                     .ToArray())
                 {
-                    if (dice.Chance(0.6))
+                    if (random.Chance(0.6))
                     {
                         connection.Break();
                     }
@@ -202,7 +202,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
 
     private void CutWhere(string what, Func<SimulatedMachine, SimulatedMachine, bool> isCut)
     {
-        cluster.Note(what);
+        cluster.Log(what);
         cluster.Counts.Partitions++;
         foreach (var from in cluster.Machines)
         {
@@ -212,26 +212,26 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
             }
         }
 
-        cluster.After(dice.Between(TimeSpan.FromMilliseconds(50), Plan.LongestPartition), cluster.Network.Restore);
+        cluster.After(random.Between(TimeSpan.FromMilliseconds(50), Plan.MaxPartition), cluster.Network.Restore);
     }
 
     private void InjectIntoDisk(FaultKind kind, SimulatedMachine victim)
     {
         cluster.Counts.DiskFaults++;
-        cluster.Note($"{victim.Name}: {kind}");
+        cluster.Log($"{victim.Name}: {kind}");
         switch (kind)
         {
             case FaultKind.SlowDisk:
-                victim.Journal.MaximumLatency = dice.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
-                victim.Checkpoint.MaximumLatency = dice.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
+                victim.Journal.MaximumLatency = random.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
+                victim.Checkpoint.MaximumLatency = random.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
                 break;
             case FaultKind.FillDisk:
-                victim.Journal.IsFull = dice.Chance(0.8);
-                victim.Checkpoint.IsFull = dice.Chance(0.8);
+                victim.Journal.IsFull = random.Chance(0.8);
+                victim.Checkpoint.IsFull = random.Chance(0.8);
                 break;
             default:
                 victim.HasFailedDisk = true;
-                victim.Journal.IsFailing = dice.Chance(0.7);
+                victim.Journal.IsFailing = random.Chance(0.7);
                 victim.Checkpoint.IsFailing = !victim.Journal.IsFailing;
                 if (victim.Process is { } process)
                 {
@@ -241,12 +241,12 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
                 break;
         }
 
-        cluster.After(dice.Between(TimeSpan.FromMilliseconds(100), Plan.LongestDowntime), () =>
+        cluster.After(random.Between(TimeSpan.FromMilliseconds(100), Plan.MaxDowntime), () =>
         {
             // A failed disk can be replaced only while the node is stopped.
             if (!victim.HasFailedDisk)
             {
-                victim.MendDisk();
+                victim.RepairDisk();
             }
             else if (!victim.IsRunning)
             {
@@ -257,8 +257,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
 
     private void RepairAndStart(SimulatedMachine machine)
     {
-        machine.MendDisk();
-        StartLater(machine, Plan.LongestDowntime);
+        machine.RepairDisk();
+        StartLater(machine, Plan.MaxDowntime);
     }
 
     /// <summary>
@@ -267,12 +267,12 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
     /// </summary>
     private void Lose(FaultKind kind, SimulatedMachine victim)
     {
-        if (!victim.HasData || cluster.Counts.Losses >= Plan.MostLosses || !cluster.Electorate.MayLose(victim))
+        if (!victim.HasData || cluster.Counts.Losses >= Plan.MaxLosses || !cluster.QuorumGuard.MayLose(victim))
         {
             return;
         }
 
-        cluster.Note($"{victim.Name}: {kind}");
+        cluster.Log($"{victim.Name}: {kind}");
         CrashAndRestart(victim);
         if (kind != FaultKind.Wipe && victim.Journal.RowCount == 0)
         {
@@ -299,13 +299,13 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Dice dice)
         }
 
         victim.Damage = kind;
-        cluster.After(dice.Between(TimeSpan.Zero, Plan.LongestDowntime * 3), () =>
+        cluster.After(random.Between(TimeSpan.Zero, Plan.MaxDowntime * 3), () =>
         {
             if (victim.Damage is not null && !victim.IsRunning)
             {
-                cluster.Note($"the directory of {victim.Name} is emptied");
+                cluster.Log($"the directory of {victim.Name} is emptied");
                 victim.Wipe();
-                StartLater(victim, Plan.LongestDowntime);
+                StartLater(victim, Plan.MaxDowntime);
             }
         });
     }

@@ -13,14 +13,14 @@ namespace Keva.Simulator.Faults;
 /// Asks any node to spread the <see cref="MovingKeys"/>, to move them into a space, or to bring them back. The operator does not wait
 /// until the last move has ended.
 /// </summary>
-internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice dice)
+internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, SeededRandom random)
 {
-    private const int MostParts = 4;
+    private const int MaxParts = 4;
 
     // The keys of the other clients stay in group 0, where their own rules check them.
     private const string OtherKeys = "k";
 
-    public void Start() => cluster.After(dice.Between(TimeSpan.Zero, plan.LongestRest), () =>
+    public void Start() => cluster.After(random.Between(TimeSpan.Zero, plan.MaxInterval), () =>
     {
         if (!cluster.IsHealed)
         {
@@ -34,7 +34,7 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
     /// <param name="answered">Called when the node has answered or ended, or at once if the node is down.</param>
     public void Ask(Action? answered)
     {
-        if (dice.Pick(cluster.Machines).Process is not { } process)
+        if (random.Pick(cluster.Machines).Process is not { } process)
         {
             answered?.Invoke();
             return;
@@ -47,10 +47,10 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
 
         var (what, request) = Draw();
         var isInMidMove = cluster.Rules.Spaces.Table.StoredLayout is { IsSettled: false };
-        cluster.Note($"{process} is asked to {what}");
+        cluster.Log($"{process} is asked to {what}");
         process.TryChangeLayout(request, failure =>
         {
-            cluster.Note($"{process} was asked to {what}: {failure?.Message ?? "done"}");
+            cluster.Log($"{process} was asked to {what}: {failure?.Message ?? "done"}");
             if (failure is null && isInMidMove)
             {
                 cluster.Situations.Count(Situation.PlanChangedInMidMove);
@@ -62,8 +62,8 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
 
     private (string What, Func<LayoutOperations, Task<KevaFailure?>> Request) Draw()
     {
-        var prefix = dice.Pick(["", MovingKeys.Apps, MovingKeys.Orders, MovingKeys.Orders, MovingKeys.Users]);
-        switch (dice.Below(10))
+        var prefix = random.Pick(["", MovingKeys.Apps, MovingKeys.Orders, MovingKeys.Orders, MovingKeys.Users]);
+        switch (random.Below(10))
         {
             case < 3:
                 return ($"unspread '{prefix}'", async layouts => (await layouts.UnspreadAsync(prefix, isDryRun: false)).Failure);
@@ -80,13 +80,13 @@ internal sealed class MoveOperator(SimulatedCluster cluster, MovePlan plan, Dice
     private SpreadRequest DrawSpread(string prefix) => new()
     {
         Prefix = prefix,
-        Parts = dice.Between(1, MostParts),
-        Replicas = dice.Chance(0.1) ? Space.ManyReplicas : null,
-        Together = prefix == MovingKeys.Orders && (plan.KeepsOrdersTogether || dice.Chance(0.5)) ? "/" : "",
+        Parts = random.Between(1, MaxParts),
+        Replicas = random.Chance(0.1) ? Space.ManyReplicas : null,
+        Together = prefix == MovingKeys.Orders && (plan.KeepsOrdersTogether || random.Chance(0.5)) ? "/" : "",
         Keep = prefix switch
         {
             "" => plan.KeepsOrdersTogether ? [OtherKeys, MovingKeys.Orders] : [OtherKeys],
-            MovingKeys.Orders when dice.Chance(0.2) => [dice.Pick(MovingKeys.Stems)],
+            MovingKeys.Orders when random.Chance(0.2) => [random.Pick(MovingKeys.Stems)],
             _ => [],
         },
     };

@@ -13,10 +13,10 @@ namespace Keva.Simulator.Faults;
 /// Operators who change the cluster while it works: they remove nodes or let them leave, move nodes, and transfer the leadership. They
 /// never remove so many nodes that this alone would end the main Raft group. They leave it to the nodes to protect the spaces.
 /// </summary>
-internal sealed class Operators(SimulatedCluster cluster, Dice dice)
+internal sealed class Operators(SimulatedCluster cluster, SeededRandom random)
 {
     // After the operator has given up, a request may still wait in the queue of a paused node for this long.
-    private static readonly TimeSpan RequestsLast = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan RequestLifetime = TimeSpan.FromSeconds(25);
 
     // How often an operator adds --yes.
     private const double ForceRate = 0.85;
@@ -29,7 +29,7 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     public bool AreBusy => open > 0;
 
     public void Start() =>
-        cluster.After(Plan.MeanInterval * dice.Between(0.1, 1.9), () =>
+        cluster.After(Plan.MeanInterval * random.Between(0.1, 1.9), () =>
         {
             if (!cluster.IsHealed)
             {
@@ -43,25 +43,25 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     {
         machine.MustJoin = true;
         cluster.Crash(machine);
-        cluster.After(cluster.IsHealed ? TimeSpan.Zero : dice.Between(TimeSpan.Zero, Plan.LongestAbsence), () => BringBack(machine));
+        cluster.After(cluster.IsHealed ? TimeSpan.Zero : random.Between(TimeSpan.Zero, Plan.MaxAbsence), () => BringBack(machine));
     }
 
     /// <summary>
     /// Does what the nodes ask for in their status. Nodes that know that they were removed are told to join again. Nodes that have lost
     /// contact to the others get the present addresses. Lost members of a destroyed space are removed by force.
     /// </summary>
-    public void HelpThoseWaiting()
+    public void HelpWaitingNodes()
     {
         foreach (var machine in cluster.Machines.Where(machine =>
-            machine is { HasData: true, MustJoin: false, Process.Driver: not null } && IsOut(machine) && !IsNamed(machine.Process)))
+            machine is { HasData: true, MustJoin: false, Process.Driver: not null } && IsNonMember(machine) && !IsNamed(machine.Process)))
         {
-            cluster.Note($"{machine.Name} is told to join again");
+            cluster.Log($"{machine.Name} is told to join again");
             machine.MustJoin = true;
             cluster.Crash(machine);
             cluster.Start(machine);
         }
 
-        HelpThoseLost();
+        HelpLostNodes();
         AbandonDestroyedSpaces();
     }
 
@@ -89,9 +89,9 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
             return;
         }
 
-        if (leader.Core.Configuration.Members.FirstOrDefault(member => !cluster.Electorate.HasData(member.Id)) is { } lost)
+        if (leader.Core.Configuration.Members.FirstOrDefault(member => !cluster.QuorumGuard.HasData(member.Id)) is { } lost)
         {
-            cluster.Note($"{leader} is asked to have {lost.Name} removed by force");
+            cluster.Log($"{leader} is asked to have {lost.Name} removed by force");
             leader.Remove(
                 new RemoveMember(lost.Name, OnlyIfFailed: true, Force: true) { AbandonsSpaces = true },
                 _ => cluster.After(TimeSpan.FromSeconds(1), AbandonDestroyedSpaces));
@@ -101,7 +101,7 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     private static bool IsNamed(SimulatedProcess process) => process.Core.Configuration.Find(process.Id) is not null;
 
     // If all nodes moved while one was cut off, and that node moved, too, it knows only old addresses, and no other node knows its new one.
-    private void HelpThoseLost()
+    private void HelpLostNodes()
     {
         if (cluster.Machines.All(machine => machine.Port == SimulatedMachine.FirstPort))
         {
@@ -110,7 +110,7 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
         foreach (var machine in cluster.Machines.Where(machine => machine.Process is { Views.Current.IsReady: false }))
         {
-            cluster.Note($"{machine.Name} is started anew with the addresses of now");
+            cluster.Log($"{machine.Name} is started anew with the addresses of now");
 
             // If a node has founded the cluster alone, its configuration file names no other node.
             machine.MustJoin |= cluster.Plan.Membership.Founders == 1;
@@ -119,7 +119,7 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
         }
     }
 
-    private bool IsOut(SimulatedMachine machine) => cluster.Rules.Raft.Configurations.Committed?.Find(machine.Node) is null;
+    private bool IsNonMember(SimulatedMachine machine) => cluster.Rules.Raft.Configurations.Committed?.Find(machine.Node) is null;
 
     private void BringBack(SimulatedMachine machine)
     {
@@ -128,9 +128,9 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
             return;
         }
 
-        if (dice.Chance(Plan.EmptyDirectoryRate) && machine.HasData && cluster.Electorate.MayLose(machine))
+        if (random.Chance(Plan.EmptyDirectoryRate) && machine.HasData && cluster.QuorumGuard.MayLose(machine))
         {
-            cluster.Note($"the directory of {machine.Name} is emptied");
+            cluster.Log($"the directory of {machine.Name} is emptied");
             machine.Wipe();
         }
 
@@ -139,8 +139,8 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
     private void Ask()
     {
-        var drawn = dice.Weighted(Plan.Weights);
-        var machine = dice.Pick(cluster.Machines);
+        var drawn = random.Weighted(Plan.Weights);
+        var machine = random.Pick(cluster.Machines);
         if (drawn < 0 || machine.Process is not { Driver: not null, IsStopping: false } process)
         {
             return;
@@ -148,12 +148,12 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
         switch ((OperatorRequest)drawn)
         {
-            case OperatorRequest.Leave when !process.IsLeaving && cluster.Electorate.MayRemove(machine.Node):
+            case OperatorRequest.Leave when !process.IsLeaving && cluster.QuorumGuard.MayRemove(machine.Node):
                 Leave(process);
                 break;
             case OperatorRequest.Remove:
-                var victim = dice.Pick(cluster.Machines);
-                if (cluster.Electorate.MayRemove(victim.Node) && process.Core.Configuration.Find(victim.Node) is not null)
+                var victim = random.Pick(cluster.Machines);
+                if (cluster.QuorumGuard.MayRemove(victim.Node) && process.Core.Configuration.Find(victim.Node) is not null)
                 {
                     Remove(process, victim);
                 }
@@ -170,22 +170,22 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
     private void Leave(SimulatedProcess process)
     {
-        cluster.Note($"{process} is asked to leave");
+        cluster.Log($"{process} is asked to leave");
         var hasLed = process.IsLeader;
         process.IsLeaving = true;
         BeginRemoval(process.Id, process, out var end);
-        process.Remove(new RemoveMember(Name: null, OnlyIfFailed: false, Force: dice.Chance(ForceRate)), ended =>
+        process.Remove(new RemoveMember(Name: null, OnlyIfFailed: false, Force: random.Chance(ForceRate)), ended =>
         {
             if (ended.Failure is { } failure)
             {
                 process.IsLeaving = false;
-                cluster.Note($"{process} has not left: {failure.Message}");
+                cluster.Log($"{process} has not left: {failure.Message}");
                 CountRefusal(failure);
                 end();
                 return;
             }
 
-            cluster.Note($"{process} has left");
+            cluster.Log($"{process} has left");
             cluster.Situations.Count(hasLed ? Situation.LeaderLeft : Situation.NodeLeft);
             process.Machine.MustJoin = true;
             cluster.WhenEnded(process, () => OnRemoved(process.Machine));
@@ -196,19 +196,19 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
 
     private void Remove(SimulatedProcess process, SimulatedMachine victim)
     {
-        cluster.Note($"{process} is asked to have {victim.Name} removed");
+        cluster.Log($"{process} is asked to have {victim.Name} removed");
         var node = victim.Node;
         BeginRemoval(node, process, out var end);
-        process.Remove(new RemoveMember(victim.Name, OnlyIfFailed: !victim.IsRunning, Force: dice.Chance(ForceRate)), ended =>
+        process.Remove(new RemoveMember(victim.Name, OnlyIfFailed: !victim.IsRunning, Force: random.Chance(ForceRate)), ended =>
         {
-            cluster.Note($"{victim.Name} is removed: {ended.Failure?.Message}");
+            cluster.Log($"{victim.Name} is removed: {ended.Failure?.Message}");
             CountRefusal(ended.Failure);
             if (ended.Failure is null && victim.Node == node)
             {
-                cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)), () =>
+                cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)), () =>
                 {
                     // The node may have noticed its removal itself, and may be a member again by now.
-                    if (IsOut(victim))
+                    if (IsNonMember(victim))
                     {
                         OnRemoved(victim);
                     }
@@ -230,7 +230,7 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     private void BeginRemoval(NodeId node, SimulatedProcess process, out Action end)
     {
         open++;
-        cluster.Electorate.OnRemovalAsked(node);
+        cluster.QuorumGuard.OnRemovalAsked(node);
         var isEnded = false;
         end = () =>
         {
@@ -238,7 +238,7 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
             {
                 isEnded = true;
                 open--;
-                cluster.After(RequestsLast, () => cluster.Electorate.OnRemovalEnded(node));
+                cluster.After(RequestLifetime, () => cluster.QuorumGuard.OnRemovalEnded(node));
             }
         };
         cluster.WhenEnded(process, end);
@@ -247,8 +247,8 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     private void Transfer(SimulatedProcess process)
     {
         var voters = process.Core.Configuration.Voters;
-        var target = voters.IsEmpty || dice.Chance(0.4) ? NodeId.None : dice.Pick(voters);
-        cluster.Note($"{process} is asked to have {target} lead");
+        var target = voters.IsEmpty || random.Chance(0.4) ? NodeId.None : random.Pick(voters);
+        cluster.Log($"{process} is asked to have {target} lead");
         process.Ask<RaftActor>(new TransferLeadership(target), _ => { });
     }
 
@@ -256,17 +256,17 @@ internal sealed class Operators(SimulatedCluster cluster, Dice dice)
     private void Move(SimulatedProcess process)
     {
         var machine = process.Machine;
-        cluster.Note($"{machine.Name} is to move");
+        cluster.Log($"{machine.Name} is to move");
         cluster.WhenEnded(process, () =>
         {
             if (!machine.IsRunning)
             {
                 machine.Move();
                 cluster.Situations.Count(Situation.NodeMoved);
-                cluster.After(dice.Between(TimeSpan.Zero, Plan.LongestAbsence), () => cluster.Start(machine));
+                cluster.After(random.Between(TimeSpan.Zero, Plan.MaxAbsence), () => cluster.Start(machine));
             }
         });
-        if (dice.Chance(0.5))
+        if (random.Chance(0.5))
         {
             cluster.Crash(machine);
         }

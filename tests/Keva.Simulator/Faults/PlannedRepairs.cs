@@ -11,9 +11,9 @@ namespace Keva.Simulator.Faults;
 /// only until each new node is ready. Or two nodes of a space fail, and the operator tries to remove both.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
-/// <param name="dice">The dice.</param>
+/// <param name="random">The dice.</param>
 /// <param name="awaitMembership">Waits until all nodes are members again.</param>
-internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action awaitMembership)
+internal sealed class PlannedRepairs(SimulatedCluster cluster, SeededRandom random, Action awaitMembership)
 {
     private const string Repairs = "planned repairs end";
 
@@ -32,14 +32,14 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
         }
 
         Await("the spaces are whole", AreSpacesWhole);
-        new ForwardingDrills(cluster, dice).Run(() =>
+        new ForwardingScenarios(cluster, random).Run(() =>
         {
             awaitMembership();
             Await("the spaces are whole after the drill", AreSpacesWhole);
         });
 
         var pair = VotersOfSpaces.First().Take(2).Select(node => cluster.Machines.Single(machine => machine.Node == node)).ToArray();
-        if (voters.Count(voter => pair.All(machine => machine.Node != voter)) > voters.Length / 2 && dice.Chance(0.5))
+        if (voters.Count(voter => pair.All(machine => machine.Node != voter)) > voters.Length / 2 && random.Chance(0.5))
         {
             TryToRemove(pair);
         }
@@ -55,7 +55,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
     private bool AreSpacesWhole() => cluster.Machines.All(machine => machine.Process is { IsReady: true })
         && cluster.Spaces.All(space => space.IsInOrder) && VotersOfSpaces.All(IsWhole);
 
-    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.Electorate.HasData) >= Keva.Store.Space.DefaultReplicas;
+    private bool IsWhole(NodeId[] voters) => voters.Count(cluster.QuorumGuard.HasData) >= Keva.Store.Space.DefaultReplicas;
 
     // The rule "no removal takes a space's majority" judges the outcome. The healing restarts a node that ends, so pause the nodes instead.
     private void TryToRemove(SimulatedMachine[] pair)
@@ -63,13 +63,13 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
         var asked = cluster.Running.First(process => !pair.Contains(process.Machine));
         var paused = pair.Select(machine => machine.Process!).ToList();
         cluster.World.Execute(() => paused.ForEach(process => process.Host.Pause()));
-        cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15)));
+        cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15)));
         foreach (var machine in pair)
         {
             RemovalEnded? answer = null;
             cluster.World.Execute(() => asked.Remove(new RemoveMember(machine.Name, OnlyIfFailed: true, Force: true), end => answer = end));
             Await($"an answer to the removal of {machine.Name}", () => answer is not null || asked.IsEnded);
-            cluster.Note($"{machine.Name} is removed: {answer?.Failure?.Message}");
+            cluster.Log($"{machine.Name} is removed: {answer?.Failure?.Message}");
         }
 
         cluster.World.Execute(() => paused.ForEach(process => process.Resume()));
@@ -81,7 +81,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, Dice dice, Action
         awaitMembership();
         cluster.World.Execute(() =>
         {
-            cluster.Note($"{machine.Name} is replaced");
+            cluster.Log($"{machine.Name} is replaced");
             cluster.Crash(machine);
             machine.Wipe();
             machine.MustJoin = true;

@@ -10,9 +10,9 @@ namespace Keva.Simulator.Faults;
 /// An operator restarts one node after the other, as for an upgrade. Meanwhile, one client for each node writes without pause. If a node
 /// refuses a write, its client tries the next node at once. No write may take long, and none may end with an unknown outcome.
 /// </summary>
-internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
+internal sealed class PlannedRestarts(SimulatedCluster cluster, SeededRandom random)
 {
-    private const string Unnoticed = "clients do not notice a planned restart";
+    private const string RuleName = "clients do not notice a planned restart";
     private const int Syncs = 8;
     private const int LostMessages = 3;
     private const int EntryBytes = 150;
@@ -21,7 +21,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromMinutes(5);
 
     private readonly SimulatedClient client = new(
-        0, cluster, cluster.Plan.Workload with { MaxWait = TimeSpan.FromSeconds(20), MaximumValueBytes = 100 }, dice.Fork());
+        0, cluster, cluster.Plan.Workload with { MaxWait = TimeSpan.FromSeconds(20), MaximumValueBytes = 100 }, random.Fork());
 
     // For each client that waits for an answer, the time at which its write began. The key is the number of the client's node.
     private readonly SortedDictionary<int, TimeSpan> unanswered = [];
@@ -47,9 +47,9 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
             Write(machine, machine, cluster.World.Now);
         }
 
-        foreach (var machine in cluster.Machines.OrderBy(_ => dice.Fraction()).ToArray())
+        foreach (var machine in cluster.Machines.OrderBy(_ => random.Fraction()).ToArray())
         {
-            cluster.World.AdvanceBy(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)));
+            cluster.World.AdvanceBy(random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)));
             if (OthersCanServe(machine.Node))
             {
                 Restart(machine);
@@ -67,7 +67,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     private void Restart(SimulatedMachine machine)
     {
         var process = machine.Process!;
-        var (began, pieces) = (cluster.World.Now, process.SnapshotPieces);
+        var (began, chunks) = (cluster.World.Now, process.SnapshotChunks);
 
         // If a space has lost its majority, the space's leader finds no successor. The leader's node then stops only after a timeout.
         var mayWait = cluster.Spaces.Any(space => !space.HasMajority);
@@ -75,8 +75,8 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
         Await($"{process} ends", () => process.IsEnded);
 
         // A node stops only after it has answered its writes. While the node receives a snapshot, a write may wait until it times out.
-        var limit = (2 * MaxWait) + (process.SnapshotPieces == pieces ? TimeSpan.Zero : cluster.Plan.Settings.Http.RequestTimeout);
-        Require(mayWait || cluster.World.Now - began <= limit, Unnoticed, $"{process} took {cluster.World.Now - began} to stop");
+        var limit = (2 * MaxWait) + (process.SnapshotChunks == chunks ? TimeSpan.Zero : cluster.Plan.Settings.Http.RequestTimeout);
+        Require(mayWait || cluster.World.Now - began <= limit, RuleName, $"{process} took {cluster.World.Now - began} to stop");
         AwaitReadiness();
 
         // The limit for a write allows for the delays of one restart. So do not let a delayed write run into the next restart, too.
@@ -88,12 +88,12 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     private void AwaitReadiness()
     {
         bool AreReady() => cluster.Machines.All(machine => machine.Process is { Views.Current.IsReady: true });
-        int Chunks() => cluster.Running.Sum(process => process.SnapshotPieces);
+        int Chunks() => cluster.Running.Sum(process => process.SnapshotChunks);
 
         var before = Chunks();
         Require(
             cluster.World.RunUntil(AreReady, StepTimeout) || (Chunks() > before && cluster.World.RunUntil(AreReady, SnapshotTimeout)),
-            Unnoticed,
+            RuleName,
             $"every node is ready within {StepTimeout.TotalSeconds} s, or after its snapshot");
     }
 
@@ -101,11 +101,11 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     {
         unanswered[home.Number] = began;
         var process = machine.Process;
-        var pieces = process?.SnapshotPieces;
+        var chunks = process?.SnapshotChunks;
         client.WriteOnce(
             machine,
             cluster.History.Key(home.Number),
-            answer => OnAnswer(home, machine, began, answer, lagsFarBehind: process?.SnapshotPieces != pieces));
+            answer => OnAnswer(home, machine, began, answer, lagsFarBehind: process?.SnapshotChunks != chunks));
     }
 
     // With very short logs, a node may need a snapshot while it has a write under way. Then nobody can tell whether the snapshot contains
@@ -118,10 +118,10 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
         var hasTimedOut = waited >= cluster.Plan.Settings.Http.RequestTimeout;
         Require(
             lagsFarBehind || hasTimedOut || answer != Answer.None,
-            Unnoticed,
+            RuleName,
             $"the outcome of a write through {machine.Name} is unknown after {waited}");
         Require(
-            lagsFarBehind || waited <= MaxWait, Unnoticed, $"a write took {waited}, the last attempt through {machine.Name}: {answer}");
+            lagsFarBehind || waited <= MaxWait, RuleName, $"a write took {waited}, the last attempt through {machine.Name}: {answer}");
         if (answer == Answer.Refused)
         {
             cluster.After(
@@ -136,7 +136,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
         }
         else
         {
-            cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(20)), () => Write(home, home, cluster.World.Now));
+            cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(20)), () => Write(home, home, cluster.World.Now));
         }
     }
 
@@ -147,5 +147,5 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, Dice dice)
     }
 
     private void Await(string what, Func<bool> condition) =>
-        Require(cluster.World.RunUntil(condition, StepTimeout), Unnoticed, $"{what} within {StepTimeout.TotalSeconds} s");
+        Require(cluster.World.RunUntil(condition, StepTimeout), RuleName, $"{what} within {StepTimeout.TotalSeconds} s");
 }

@@ -4,23 +4,23 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Faults;
 
 /// <summary>For runs on healthy machines: starts the cluster, and disturbs one node at a time.</summary>
-internal sealed class SingleNodeFaults(SimulatedCluster cluster, OperatorTerminal terminal, Dice dice)
+internal sealed class SingleNodeFaults(SimulatedCluster cluster, OperatorTerminal terminal, SeededRandom random)
 {
-    public SimulatedProcess AnyNode => dice.Pick(cluster.Running.Where(process => process.IsReady && !process.Host.IsPaused).ToArray());
+    public SimulatedProcess AnyNode => random.Pick(cluster.Running.Where(process => process.IsReady && !process.Host.IsPaused).ToArray());
 
     public bool AreAllReady() => cluster.Machines.All(machine => machine.Process is { IsReady: true });
 
     public void StartAll()
     {
         // The order in time is checked on the plan's own network, whose delays are shorter than those of a calmed one.
-        if (cluster.Plan.Order is not { HasWildCounters: false })
+        if (cluster.Plan.Order is not { HasErraticCounters: false })
         {
-            cluster.Network.Calm();
+            cluster.Network.MakeReliable();
         }
 
         foreach (var machine in cluster.Machines)
         {
-            machine.MendDisk();
+            machine.RepairDisk();
             cluster.World.Execute(() => cluster.Start(machine));
         }
     }
@@ -29,7 +29,7 @@ internal sealed class SingleNodeFaults(SimulatedCluster cluster, OperatorTermina
     public void DisturbOneNode()
     {
         var process = AnyNode;
-        var disturb = dice.Pick<Action>([() => cluster.Crash(process.Machine), () => cluster.Stop(process.Machine), process.Host.Pause]);
+        var disturb = random.Pick<Action>([() => cluster.Crash(process.Machine), () => cluster.Stop(process.Machine), process.Host.Pause]);
         cluster.World.Execute(disturb);
         cluster.World.AdvanceBy(DrawDuration());
         terminal.Await($"{process} has stopped", () => process.IsEnded || !process.IsStopping);
@@ -52,5 +52,5 @@ internal sealed class SingleNodeFaults(SimulatedCluster cluster, OperatorTermina
         terminal.Await("all nodes are ready", AreAllReady);
     }
 
-    private TimeSpan DrawDuration() => dice.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(5));
+    private TimeSpan DrawDuration() => random.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(5));
 }

@@ -12,7 +12,9 @@ using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Losses;
 
-/// <summary>A run in which a cluster gets a history, suffers a <see cref="Mishap"/>, and must then show its keys to the judge.</summary>
+/// <summary>
+/// A run in which a cluster gets a history, suffers a <see cref="LossScenario"/>, and must then show its keys to the judge.
+/// </summary>
 internal sealed class LossRun
 {
     private const int KeysWithPrefix = 10;
@@ -22,34 +24,34 @@ internal sealed class LossRun
 
     private readonly SimulatedCluster cluster;
     private readonly LossPlan plan;
-    private readonly Dice dice;
+    private readonly SeededRandom random;
     private readonly OperatorTerminal terminal;
     private readonly KeyLedger[] keys;
-    private readonly LossJudge judge;
+    private readonly LossChecker checker;
     private readonly LedgerClient client;
     private byte[]? backup;
 
-    public LossRun(SimulatedCluster cluster, LossPlan plan, Dice dice)
+    public LossRun(SimulatedCluster cluster, LossPlan plan, SeededRandom random)
     {
-        (this.cluster, this.plan, this.dice) = (cluster, plan, dice);
+        (this.cluster, this.plan, this.random) = (cluster, plan, random);
         string[] prefixes = [.. Moving, "main/", SpacePrefix];
         var names = prefixes.SelectMany(prefix => Enumerable.Range(0, KeysWithPrefix).Select(number => $"{prefix}{number}"));
         keys = [.. names.Select((name, number) => new KeyLedger(name, number))];
         terminal = new OperatorTerminal(cluster);
-        judge = new LossJudge(keys);
-        client = new LedgerClient(cluster, judge, dice.Fork()) { Keys = keys };
+        checker = new LossChecker(keys);
+        client = new LedgerClient(cluster, checker, random.Fork()) { Keys = keys };
     }
 
-    private SimulatedProcess AnyNode => dice.Pick(cluster.Running.ToArray());
+    private SimulatedProcess AnyNode => random.Pick(cluster.Running.ToArray());
 
     // Without the rules, only the nodes know what is committed.
-    private SpaceTable Table => cluster.IsRuled
+    private SpaceTable Table => cluster.ChecksRules
         ? cluster.Rules.Spaces.Table
         : cluster.Running.MaxBy(process => process.State?.AppliedIndex)!.Spaces.Table;
 
     public void Run()
     {
-        cluster.Network.Calm();
+        cluster.Network.MakeReliable();
         Found();
         cluster.World.Execute(client.Start);
         if (plan.Backup != BackupOrigin.Own)
@@ -58,17 +60,17 @@ internal sealed class LossRun
         }
 
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(3));
-        Suffer();
+        RunScenario();
         client.Stop();
         terminal.Await("the last writes end", () => client.IsIdle);
         foreach (var key in keys)
         {
-            judge.Check(key, Read(key));
+            checker.Check(key, Read(key));
         }
 
         if (backup is not null)
         {
-            judge.CheckRestore(terminal.Run("reading the backup", FindRestoredRevisionAsync));
+            checker.CheckRestore(terminal.Run("reading the backup", FindRestoredRevisionAsync));
         }
     }
 
@@ -76,7 +78,7 @@ internal sealed class LossRun
     {
         foreach (var machine in cluster.Machines)
         {
-            machine.MendDisk();
+            machine.RepairDisk();
             cluster.World.Execute(() => cluster.Start(machine));
         }
 
@@ -95,13 +97,13 @@ internal sealed class LossRun
         client.Keys = plan.Backup == BackupOrigin.Ancestor
             ? keys
             : [.. keys.Select((key, number) => new KeyLedger($"{key.Key}-other", keys.Length + number))];
-        Spread(Moving[0], parts: dice.Between(1, 2));
+        Spread(Moving[0], parts: random.Between(1, 2));
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(30));
         client.Keys = [];
         terminal.Await("the old cluster is idle", () => client.IsIdle && Table.StoredLayout is null or { IsSettled: true });
         BackUp();
         Require(backup is not null, "procedures end", $"an idle cluster sends no backup");
-        cluster.IsRuled = false;
+        cluster.ChecksRules = false;
         foreach (var machine in cluster.Machines)
         {
             cluster.World.Execute(() => cluster.Crash(machine));
@@ -131,16 +133,16 @@ internal sealed class LossRun
         return new ClusterRestore(file, await file.BeginAsync(CancellationToken.None), node).Revision;
     }
 
-    private void Suffer()
+    private void RunScenario()
     {
-        var drills = new RemovalDrills(cluster, terminal, dice.Fork());
-        switch (plan.Mishap)
+        var scenarios = new RemovalScenarios(cluster, terminal, random.Fork());
+        switch (plan.LossScenario)
         {
-            case Mishap.RemovalsBesideFounding:
-                drills.RemoveBesideFounding();
+            case LossScenario.RemovalsBesideFounding:
+                scenarios.RemoveBesideFounding();
                 break;
-            case Mishap.RemovalWithoutMajority:
-                drills.RemoveWithoutMajority();
+            case LossScenario.RemovalWithoutMajority:
+                scenarios.RemoveWithoutMajority();
                 break;
             default:
                 MakeHistory();
@@ -155,41 +157,41 @@ internal sealed class LossRun
     /// <summary>Keys move, a backup is taken, and a node stops early, in any order.</summary>
     private void MakeHistory()
     {
-        var parts = dice.Between(1, plan.Nodes);
+        var parts = random.Between(1, plan.Nodes);
         List<Action> events = plan.BeginsWithStaleNode
             ? [() => Spread(Moving[0], parts), StopOneNode, () => Spread(Moving[1], parts)]
             : [.. Enumerable.Repeat(() => Move(parts), plan.Moves)];
-        if (plan.Backup == BackupOrigin.Own && dice.Chance(0.7))
+        if (plan.Backup == BackupOrigin.Own && random.Chance(0.7))
         {
-            events.Insert(dice.Between(0, events.Count), BackUp);
+            events.Insert(random.Between(0, events.Count), BackUp);
         }
 
-        if (!plan.BeginsWithStaleNode && dice.Chance(0.7))
+        if (!plan.BeginsWithStaleNode && random.Chance(0.7))
         {
-            events.Insert(dice.Between(events.Count / 2, events.Count), StopOneNode);
+            events.Insert(random.Between(events.Count / 2, events.Count), StopOneNode);
         }
 
         foreach (var next in events)
         {
-            cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(8)));
+            cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(8)));
             next();
         }
 
-        if (dice.Chance(0.5)
+        if (random.Chance(0.5)
             && cluster.World.RunUntil(() => Table.StoredLayout?.Slice is not null, TimeSpan.FromSeconds(5)))
         {
             cluster.Situations.Count(Situation.LossInMidMove);
-            cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)));
+            cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)));
             return;
         }
 
-        cluster.World.AdvanceBy(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
+        cluster.World.AdvanceBy(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
     }
 
     private void Move(int parts)
     {
-        var prefix = dice.Pick(Moving);
-        switch (dice.Below(10))
+        var prefix = random.Pick(Moving);
+        switch (random.Below(10))
         {
             case < 2:
                 terminal.Change(AnyNode, $"unspread {prefix}", async services =>
@@ -212,10 +214,10 @@ internal sealed class LossRun
 
     private void BackUp()
     {
-        var onSuccess = judge.BeginBackup();
+        var onSuccess = checker.BeginBackup();
         var node = AnyNode;
         backup = terminal.Ask(node, "a backup", services => services.BackUpAsync(node.Host.TimeProvider));
-        cluster.Note(backup is null ? "the backup fails" : "a backup is taken");
+        cluster.Log(backup is null ? "the backup fails" : "a backup is taken");
         if (backup is not null)
         {
             onSuccess();
@@ -226,15 +228,15 @@ internal sealed class LossRun
     private SimulatedMachine[] Lose()
     {
         // The operator thinks of the first survivor. Often that is the node which has stopped early.
-        var (lead, fewest) = plan.BeginsWithStaleNode ? (1, 2) : (0.3, backup is not null && dice.Chance(0.3) ? 0 : 1);
-        var machines = cluster.Machines.OrderBy(machine => dice.Fraction() + (machine.IsRunning ? lead : 0)).ToArray();
-        var survivors = machines[..dice.Between(fewest, machines.Length - 1)];
+        var (lead, minimum) = plan.BeginsWithStaleNode ? (1, 2) : (0.3, backup is not null && random.Chance(0.3) ? 0 : 1);
+        var machines = cluster.Machines.OrderBy(machine => random.Fraction() + (machine.IsRunning ? lead : 0)).ToArray();
+        var survivors = machines[..random.Between(minimum, machines.Length - 1)];
         var table = Table;
         client.Keys = [];
         cluster.World.Execute(() => Array.ForEach(machines, cluster.Crash));
-        cluster.IsRuled = false;
-        cluster.Note($"the survivors are {string.Join(' ', survivors.Select(one => one.Name))}");
-        cluster.World.AdvanceBy(dice.Between(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1)));
+        cluster.ChecksRules = false;
+        cluster.Log($"the survivors are {string.Join(' ', survivors.Select(one => one.Name))}");
+        cluster.World.AdvanceBy(random.Between(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1)));
         Array.ForEach(machines[survivors.Length..], machine => machine.Wipe());
         var replicas = new List<(string, string, StateMachine)>();
         foreach (var machine in survivors)
@@ -243,25 +245,25 @@ internal sealed class LossRun
             replicas.AddRange(node.States.Select(replica => (machine.Name, replica.Name, replica.State)));
         }
 
-        judge.OnLoss(table, replicas);
+        checker.OnLoss(table, replicas);
         return survivors;
     }
 
     private void Repair(SimulatedMachine[] survivors)
     {
-        List<SimulatedMachine> forgotten = [.. survivors.Skip(1).Where(_ => plan.BeginsWithStaleNode || dice.Chance(plan.ForgetRate))];
-        var repair = new RepairOperator(cluster, terminal, judge, backup, dice.Fork())
+        List<SimulatedMachine> forgotten = [.. survivors.Skip(1).Where(_ => plan.BeginsWithStaleNode || random.Chance(plan.ForgetRate))];
+        var repair = new RepairOperator(cluster, terminal, checker, backup, random.Fork())
         {
             Forgotten = forgotten,
             OnRound = () =>
             {
-                if (TryResumeWrites() && dice.Chance(0.5))
+                if (TryResumeWrites() && random.Chance(0.5))
                 {
                     Remember(forgotten);
                 }
             },
         };
-        foreach (var machine in survivors.Except(forgotten).Where(_ => dice.Chance(0.5)))
+        foreach (var machine in survivors.Except(forgotten).Where(_ => random.Chance(0.5)))
         {
             cluster.World.Execute(() => cluster.Start(machine));
         }
@@ -271,7 +273,7 @@ internal sealed class LossRun
         {
             repair.Run();
             TryResumeWrites();
-            judge.CheckNumbers(Leader().Spaces.Table);
+            checker.CheckNumbers(Leader().Spaces.Table);
         }
         while (Remember(forgotten));
     }
@@ -297,7 +299,7 @@ internal sealed class LossRun
             return false;
         }
 
-        cluster.Note($"{late.Name} turns up");
+        cluster.Log($"{late.Name} turns up");
         cluster.Situations.Count(Situation.SurvivorTurnedUpLate);
         return forgotten.Remove(late);
     }

@@ -43,14 +43,14 @@ internal sealed class OperatorTerminal(SimulatedCluster cluster)
     public bool Change(SimulatedProcess node, string what, Func<OperatorServices, Task<KevaFailure?>> call)
     {
         var failure = Ask(node, what, call);
-        cluster.Note($"{node} was asked to {what}: {failure?.Message ?? "done"}");
+        cluster.Log($"{node} was asked to {what}: {failure?.Message ?? "done"}");
         return failure is null;
     }
 
     public KevaFailure? Remove(SimulatedProcess node, RemoveMember request)
     {
         var failure = Await<RemovalEnded>($"the removal of {request.Name}", done => node.Remove(request, done)).Failure;
-        cluster.Note($"{node} was asked to remove {request.Name}: {failure?.Message ?? "done"}");
+        cluster.Log($"{node} was asked to remove {request.Name}: {failure?.Message ?? "done"}");
         return failure;
     }
 
@@ -68,5 +68,5 @@ internal sealed class OperatorTerminal(SimulatedCluster cluster)
     private string Describe() => string.Join("; ", cluster.Running.Select(process =>
         $"{process}: {process.Views.Current.NotReadyReason ?? "ready"}, leader {process.Views.Current.LeaderMember?.Name}, "
         + $"layout {process.Spaces.Table.StoredLayout}, "
-        + string.Join(", ", process.Views.Current.JudgeSpaces().Select(space => $"{space.Prefix} {space.Replicas}"))));
+        + string.Join(", ", process.Views.Current.EvaluateSpaces().Select(space => $"{space.Prefix} {space.Replicas}"))));
 }

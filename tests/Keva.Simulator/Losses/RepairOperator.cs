@@ -18,12 +18,13 @@ namespace Keva.Simulator.Losses;
 /// Repeats <c>keva cluster repair</c>, and does what it says, until nothing needs a repair. Each step is the product's own code.
 /// </summary>
 /// <param name="backup">Null if there is no backup.</param>
-internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal terminal, LossJudge judge, byte[]? backup, Dice dice)
+internal sealed class RepairOperator(
+    SimulatedCluster cluster, OperatorTerminal terminal, LossChecker checker, byte[]? backup, SeededRandom random)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestStep = TimeSpan.FromMilliseconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxStep = TimeSpan.FromMilliseconds(60);
 
     private ClusterId recovered;
     private SurvivingNode[] survivors = [];
@@ -43,10 +44,10 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
             Require(cluster.World.Now - began < MaxWait, "a repair ends", $"the plan is still: {steps}");
             if (!next.Plan.Steps.Any(step => step is RepairStep.Wait) || cluster.World.Now - acted > SettleTimeout)
             {
-                cluster.Note($"the operator takes the steps: {steps}");
-                cluster.Note(string.Join(", ", next.Plan.Sources.Select(source => $"'{source.Group}' from {source.Kind} {source.Node}")
+                cluster.Log($"the operator takes the steps: {steps}");
+                cluster.Log(string.Join(", ", next.Plan.Sources.Select(source => $"'{source.Group}' from {source.Kind} {source.Node}")
                     .Concat(next.Plan.Losses.Select(loss => $"{loss.Kind} '{loss.Group}' on {loss.Node}"))));
-                judge.OnPlan(next.Plan);
+                checker.OnPlan(next.Plan);
                 CheckForeignBackup(next.Plan);
                 if (next.Plan.Steps.All(step => Take(step, next.Leader)))
                 {
@@ -56,7 +57,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
                 acted = cluster.World.Now;
             }
 
-            cluster.World.AdvanceBy(BetweenLooks);
+            cluster.World.AdvanceBy(PollInterval);
         }
     }
 
@@ -65,7 +66,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         RepairStep.Recover recover => $"recover {recover.Node.Name}",
         RepairStep.Adopt adopt => $"adopt {adopt.Node.Name}",
         RepairStep.Start start => $"start {start.Node.Name}",
-        RepairStep.RepairThere there => $"stop {there.Node.Name}",
+        RepairStep.RepairOnNode there => $"stop {there.Node.Name}",
         RepairStep.RemoveLost lost => $"remove {string.Join(' ', lost.Members)}",
         _ => step.ToString(),
     };
@@ -90,10 +91,10 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         using var file = OpenBackup();
         var evidence = backup is null
             ? null
-            : terminal.Run("reading the backup", () => BackupEvidence.ReadAsync(file, planner, CancellationToken.None)) with
+            : terminal.Run("reading the backup", () => BackupInventory.ReadAsync(file, planner, CancellationToken.None)) with
             {
                 // Without a leader, the option leads to a new cluster, in which no node sets a replica aside.
-                IsPreferred = cluster.Plan.Loss!.PrefersBackup && (planner.Leader is not null || dice.Chance(0.1)),
+                IsPreferred = cluster.Plan.Loss!.PrefersBackup && (planner.Leader is not null || random.Chance(0.1)),
             };
         return (planner.Plan(evidence), planner.Leader is { } leader ? MachineOf(leader).Process : null);
     }
@@ -122,7 +123,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         switch (step)
         {
             case RepairStep.Recover { Node: var node }:
-                recovered = new ClusterId((ulong)dice.NextId());
+                recovered = new ClusterId((ulong)random.NextId());
                 return ChangeDirectory(MachineOf(node), Situation.ClusterRecovered, async directory =>
                 {
                     using var stopped = await StoppedNode.OpenAsync(directory);
@@ -134,14 +135,14 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
             case RepairStep.Start { Node: var node, Seed: var seed }:
                 Start(MachineOf(node), seed is null ? null : MachineOf(seed));
                 return true;
-            case RepairStep.RepairThere { Node: var node }:
+            case RepairStep.RepairOnNode { Node: var node }:
                 cluster.World.Execute(() => cluster.Crash(MachineOf(node)));
                 return true;
             case RepairStep.RestoreCluster:
                 RestoreCluster();
                 return true;
             default:
-                return step is RepairStep.Wait || (TakeInCluster(step, leader!) && !dice.Chance(cluster.Plan.Loss!.InterruptionRate));
+                return step is RepairStep.Wait || (TakeInCluster(step, leader!) && !random.Chance(cluster.Plan.Loss!.InterruptionRate));
         }
     }
 
@@ -160,7 +161,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
                 return Restore(leader, group, force);
             default:
                 var (lost, hasLayout) = (RepairStep.GiveUp)step;
-                judge.OnGivenUp(lost);
+                checker.OnGivenUp(lost);
                 return hasLayout
                     ? Rebuild(leader, lost, mayBeEmpty: true)
                     : terminal.Change(leader, $"delete {lost}", services => services.Spaces.DeleteLostAsync(Encoding.UTF8.GetBytes(lost)));
@@ -193,7 +194,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         var name = ReplacedReplica.FileNameOf(held.Group);
         Require(cluster.World.RunUntil(() => machine.Files.ContainsKey(name), SettleTimeout), Rule, $"{machine.Name} lacks {name}");
         using var file = new BackupReader(new MemoryStream(machine.Files[name]), name);
-        terminal.Run("reading a replaced replica", () => BackupEvidence.ReadAsync(file, new RepairPlanner([]), CancellationToken.None));
+        terminal.Run("reading a replaced replica", () => BackupInventory.ReadAsync(file, new RepairPlanner([]), CancellationToken.None));
         Require(file.Keys == held.Replica!.Keys, Rule, $"{name} on {machine.Name} has {file.Keys} of {held.Replica.Keys} keys");
         cluster.Situations.Count(Situation.ReplicaSetAside);
     }
@@ -206,8 +207,8 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
     private bool ChangeDirectory(SimulatedMachine machine, Situation situation, Func<SimulatedDirectory, Task> change)
     {
         using var directory = new SimulatedDirectory(cluster, machine);
-        var isInterrupted = dice.Chance(cluster.Plan.Loss!.InterruptionRate);
-        var isDone = terminal.TryRun(() => change(directory), isInterrupted ? dice.Between(TimeSpan.Zero, LongestStep) : MaxWait);
+        var isInterrupted = random.Chance(cluster.Plan.Loss!.InterruptionRate);
+        var isDone = terminal.TryRun(() => change(directory), isInterrupted ? random.Between(TimeSpan.Zero, MaxStep) : MaxWait);
         cluster.World.Execute(directory.Crash);
         cluster.Situations.Count(isDone ? situation : Situation.RepairInterrupted);
         return isDone;
@@ -223,7 +224,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
     private void RestoreCluster()
     {
         cluster.Situations.Count(Situation.ClusterRestored);
-        Forgotten.ForEach(machine => judge.OnNeverFound(machine.Name));
+        Forgotten.ForEach(machine => checker.OnNeverFound(machine.Name));
         Forgotten.Clear();
         foreach (var machine in cluster.Machines)
         {
@@ -231,8 +232,8 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
             machine.Wipe();
         }
 
-        var first = dice.Pick(cluster.Machines);
-        var self = new RestoredNode(first.Name, first.Node, new ClusterId((ulong)dice.NextId()), terminal.Clock.GetUtcNow());
+        var first = random.Pick(cluster.Machines);
+        var self = new RestoredNode(first.Name, first.Node, new ClusterId((ulong)random.NextId()), terminal.Clock.GetUtcNow());
         first.Identity.Current = terminal.Run("the restore", async () =>
         {
             using var file = OpenBackup();
@@ -240,7 +241,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
             var restore = new ClusterRestore(file, await file.BeginAsync(CancellationToken.None), self);
             return await restore.WriteAsync(directory, progress: null, CancellationToken.None);
         });
-        cluster.World.AdvanceBy(BetweenLooks);
+        cluster.World.AdvanceBy(PollInterval);
         Start(first, seed: null);
     }
 

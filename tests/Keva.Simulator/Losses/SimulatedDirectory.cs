@@ -20,7 +20,7 @@ internal sealed class SimulatedDirectory(SimulatedCluster cluster, SimulatedMach
 
     public StoppedJournal OpenJournal() => new(Path, (_, events) =>
     {
-        var journal = new SimulatedJournal(machine.Journal, events, cluster.After, cluster.Dice.ForkRandom(), () => cluster.World.Now);
+        var journal = new SimulatedJournal(machine.Journal, events, cluster.After, cluster.Random.ForkRandom(), () => cluster.World.Now);
         crashes.Add(journal.Crash);
         return journal;
     });
@@ -28,17 +28,17 @@ internal sealed class SimulatedDirectory(SimulatedCluster cluster, SimulatedMach
     public ICheckpointStore OpenCheckpoints(GroupId group)
     {
         var disk = group == GroupId.Zero ? machine.Checkpoint : machine.CheckpointOf(group);
-        var checkpoints = new SimulatedCheckpointStore(disk, cluster.After, cluster.Dice.ForkRandom());
+        var checkpoints = new SimulatedCheckpointStore(disk, cluster.After, cluster.Random.ForkRandom());
         crashes.Add(checkpoints.Crash);
         return checkpoints;
     }
 
     public bool HasCheckpoint(GroupId group) => group == GroupId.Zero || machine.HasCheckpointOf(group);
 
-    public void FoundAnew(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) =>
-        machine.Identity.Current = Identity.Founding(cluster, firstConfiguration);
+    public void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) =>
+        machine.Identity.Current = Identity.AsFounderOf(cluster, firstConfiguration);
 
-    public void JoinAnew(ulong cluster) => machine.Identity.Current = Identity.Joining(cluster);
+    public void JoinNewCluster(ulong cluster) => machine.Identity.Current = Identity.AsJoinerOf(cluster);
 
     public void SetAdmitted(bool isAdmitted) => machine.Identity.Current = Identity with { IsAdmitted = isAdmitted };
 

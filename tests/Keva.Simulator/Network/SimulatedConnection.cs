@@ -16,7 +16,7 @@ internal sealed class SimulatedConnection(
     SimulatedMachine to,
     int port,
     PeerLane lane,
-    PeerHello greeting,
+    PeerHello handshake,
     IPeerConnectionEvents events)
     : IPeerConnection
 {
@@ -28,8 +28,8 @@ internal sealed class SimulatedConnection(
     private bool isOpen;
     private bool hasSent;
     private bool isEnded;
-    private bool isHeldUp;
-    private int holdUps;
+    private bool isStalled;
+    private int stalls;
 
     public SimulatedProcess From => from;
 
@@ -44,8 +44,8 @@ internal sealed class SimulatedConnection(
 
     public void Dial()
     {
-        var givenUpAt = Cluster.World.Now + Limits.ConnectTimeout;
-        Cluster.After(network.DrawDelay(), () => Knock(givenUpAt));
+        var deadline = Cluster.World.Now + Limits.ConnectTimeout;
+        Cluster.After(network.DrawDelay(), () => AttemptConnect(deadline));
     }
 
     public bool TrySend(GroupId group, RaftMessage message)
@@ -59,7 +59,7 @@ internal sealed class SimulatedConnection(
         {
             Cluster.OnSent(from, AcceptedBy!.Id, message);
         }
-        else if (Cluster.IsRuled && from.ReplicaOf(group) is { } replica)
+        else if (Cluster.ChecksRules && from.ReplicaOf(group) is { } replica)
         {
             Cluster.Guard(() => replica.OnSent(AcceptedBy!.Id, message));
         }
@@ -67,7 +67,7 @@ internal sealed class SimulatedConnection(
         var plan = network.Plan;
         var isFirst = !hasSent;
         hasSent = true;
-        if (network.Dice.Chance(isFirst ? plan.FirstLossRate : plan.DropRate))
+        if (network.Random.Chance(isFirst ? plan.FirstLossRate : plan.DropRate))
         {
             return true;
         }
@@ -79,19 +79,20 @@ internal sealed class SimulatedConnection(
         }
 
         unsentBytes += frame.Length;
-        if (network.Dice.Chance(plan.CorruptionRate))
+        if (network.Random.Chance(plan.CorruptionRate))
         {
-            frame[network.Dice.Below(frame.Length)] ^= (byte)(1 << network.Dice.Below(8));
+            frame[network.Random.Below(frame.Length)] ^= (byte)(1 << network.Random.Below(8));
         }
 
         // A connection delivers each message at most once. Of all messages, only those about forwarding rely on that, so the others may be
         // duplicated.
-        if (message is not (ForwardProposals or ForwardRefused or ClientRequest or ClientAnswer) && network.Dice.Chance(plan.DuplicateRate))
+        if (message is not (ForwardProposals or ForwardRefused or ClientRequest or ClientAnswer)
+            && network.Random.Chance(plan.DuplicateRate))
         {
             ArriveOutOfOrder(frame);
         }
 
-        if (network.Dice.Chance(plan.ReorderRate))
+        if (network.Random.Chance(plan.ReorderRate))
         {
             unsentBytes -= frame.Length;
             ArriveOutOfOrder(frame);
@@ -129,7 +130,7 @@ internal sealed class SimulatedConnection(
     }
 
     /// <summary>The network works again in all directions.</summary>
-    public void OnWayOpened()
+    public void OnLinkRestored()
     {
         if (AcceptedBy is { IsEnded: true })
         {
@@ -138,9 +139,9 @@ internal sealed class SimulatedConnection(
             return;
         }
 
-        if (isHeldUp)
+        if (isStalled)
         {
-            isHeldUp = false;
+            isStalled = false;
             for (var i = inOrder.Count; i > 0; i--)
             {
                 ScheduleArrival();
@@ -150,7 +151,7 @@ internal sealed class SimulatedConnection(
 
     public override string ToString() => $"{from}->{to.Name} {lane}";
 
-    private void Knock(TimeSpan givenUpAt)
+    private void AttemptConnect(TimeSpan deadline)
     {
         if (isEnded)
         {
@@ -161,20 +162,20 @@ internal sealed class SimulatedConnection(
         if (isUnreachable || to.Process is { Host.IsPaused: true })
         {
             // No answer. Try again until the timeout.
-            if (Cluster.World.Now >= givenUpAt)
+            if (Cluster.World.Now >= deadline)
             {
                 End($"{to.PeerAddress} did not answer in time", TimeSpan.Zero);
             }
             else
             {
-                Cluster.After(PausedPeerRetry, () => Knock(givenUpAt));
+                Cluster.After(PausedPeerRetry, () => AttemptConnect(deadline));
             }
         }
         else if (to.Process is not { } process || to.Port != port)
         {
             End($"connection to {to.PeerAddress} failed: refused", network.DrawDelay());
         }
-        else if (process.Inbound.Accept(greeting, out var answer) is { } refusal)
+        else if (process.Inbound.Accept(handshake, out var answer) is { } refusal)
         {
             process.Inbound.OnRejected(from.Name, refusal);
             End($"refused by {to.PeerAddress}: {refusal}", network.DrawDelay());
@@ -198,7 +199,7 @@ internal sealed class SimulatedConnection(
     private void ArriveInOrder(byte[] frame)
     {
         inOrder.Enqueue(frame);
-        if (!isHeldUp)
+        if (!isStalled)
         {
             ScheduleArrival();
         }
@@ -212,14 +213,14 @@ internal sealed class SimulatedConnection(
 
     private void Arrive()
     {
-        if (isHeldUp || inOrder.Count == 0)
+        if (isStalled || inOrder.Count == 0)
         {
             return;
         }
 
         if (network.IsCut(from.Machine, to))
         {
-            HoldUp();
+            Stall();
             return;
         }
 
@@ -228,13 +229,13 @@ internal sealed class SimulatedConnection(
         Deliver(frame);
     }
 
-    private void HoldUp()
+    private void Stall()
     {
-        isHeldUp = true;
-        var holdUp = ++holdUps;
+        isStalled = true;
+        var stall = ++stalls;
         Cluster.After(Limits.DeadPeerTimeout, () =>
         {
-            if (isHeldUp && holdUp == holdUps)
+            if (isStalled && stall == stalls)
             {
                 End("the peer is silent", TimeSpan.Zero);
             }
@@ -286,7 +287,7 @@ internal sealed class SimulatedConnection(
     // When a connection ends, some of the messages on their way still arrive, perhaps late. All messages after them are lost.
     private void LoseTail()
     {
-        var arriving = network.Dice.Chance(network.Plan.StragglerRate) ? network.Dice.Below(inOrder.Count + 1) : 0;
+        var arriving = network.Random.Chance(network.Plan.StragglerRate) ? network.Random.Below(inOrder.Count + 1) : 0;
         var at = TimeSpan.Zero;
         foreach (var frame in inOrder.Take(arriving))
         {

@@ -27,22 +27,22 @@ internal sealed class SimulatedGossip(SimulatedNetwork network, SimulatedProcess
 
     private SimulatedCluster Cluster => network.Cluster;
 
-    private Dice Dice => network.GossipDice;
+    private SeededRandom Random => network.GossipRandom;
 
     public void Open(IInboundGossip inboundGossip) => inbound = inboundGossip;
 
     public void Send(IPEndPoint to, ReadOnlyMemory<byte> datagram)
     {
         Cluster.Counts.Datagrams++;
-        for (var copies = Dice.Chance(network.Plan.GossipDuplicateRate) ? 2 : 1; copies > 0; copies--)
+        for (var copies = Random.Chance(network.Plan.GossipDuplicateRate) ? 2 : 1; copies > 0; copies--)
         {
-            if (Dice.Chance(network.Plan.GossipLossRate))
+            if (Random.Chance(network.Plan.GossipLossRate))
             {
                 continue;
             }
 
             var bytes = datagram.ToArray();
-            if (Dice.Chance(network.Plan.CorruptionRate * 10))
+            if (Random.Chance(network.Plan.CorruptionRate * 10))
             {
                 if (bytes[0] != WithChecksum)
                 {
@@ -51,7 +51,7 @@ internal sealed class SimulatedGossip(SimulatedNetwork network, SimulatedProcess
                     continue;
                 }
 
-                bytes[Dice.Below(bytes.Length)] ^= (byte)(1 << Dice.Below(8));
+                bytes[Random.Below(bytes.Length)] ^= (byte)(1 << Random.Below(8));
                 Cluster.OnDatagramCorrupted();
             }
 

@@ -25,7 +25,7 @@ internal sealed class SimulatedGossipStream(SimulatedNetwork network, SimulatedG
     public void Dial(IPEndPoint to)
     {
         owner.Add(this);
-        Cluster.After(network.DrawGossipDelay(), () => Knock(to));
+        Cluster.After(network.DrawGossipDelay(), () => AttemptConnect(to));
     }
 
     public void Write(ReadOnlyMemory<byte> bytes)
@@ -35,7 +35,7 @@ internal sealed class SimulatedGossipStream(SimulatedNetwork network, SimulatedG
             return;
         }
 
-        if (network.GossipDice.Chance(network.Plan.GossipBreakRate))
+        if (network.GossipRandom.Chance(network.Plan.GossipBreakRate))
         {
             Break();
             return;
@@ -68,7 +68,7 @@ internal sealed class SimulatedGossipStream(SimulatedNetwork network, SimulatedG
         other?.End();
     }
 
-    private void Knock(IPEndPoint to)
+    private void AttemptConnect(IPEndPoint to)
     {
         if (isEnded)
         {

@@ -6,15 +6,15 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Network;
 
 /// <summary>The network between the machines. It knows which directions are cut, how long messages take, and all connections.</summary>
-internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan plan, Dice dice)
+internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan plan, SeededRandom random)
 {
     private readonly List<SimulatedConnection> connections = [];
     private readonly bool[,] isCut = new bool[cluster.Plan.Nodes + 1, cluster.Plan.Nodes + 1];
 
-    public Dice Dice => dice;
+    public SeededRandom Random => random;
 
     /// <summary>Separate dice for gossip, so that its random numbers do not change those of connections.</summary>
-    public Dice GossipDice { get; } = dice.Fork();
+    public SeededRandom GossipRandom { get; } = random.Fork();
 
     public SimulatedCluster Cluster => cluster;
 
@@ -50,12 +50,12 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
         Array.Clear(isCut);
         foreach (var connection in connections.ToArray())
         {
-            connection.OnWayOpened();
+            connection.OnLinkRestored();
         }
     }
 
     /// <summary>From now on, the network is as reliable as a quiet local network.</summary>
-    public void Calm() =>
+    public void MakeReliable() =>
         Plan = Plan with
         {
             MaximumDelay = TimeSpan.FromMilliseconds(2),
@@ -71,12 +71,12 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
 
     public void LoseNoFirstMessage() => Plan = Plan with { FirstLossRate = 0 };
 
-    public TimeSpan DrawDelay() => DrawDelay(dice);
+    public TimeSpan DrawDelay() => DrawDelay(random);
 
-    public TimeSpan DrawGossipDelay() => DrawDelay(GossipDice);
+    public TimeSpan DrawGossipDelay() => DrawDelay(GossipRandom);
 
-    private TimeSpan DrawDelay(Dice dice) =>
-        dice.Chance(Plan.SpikeRate)
-            ? dice.Between(Plan.MaximumDelay, Plan.MaximumDelay + Plan.MaximumSpike)
-            : dice.Between(Plan.MinimumDelay, Plan.MaximumDelay);
+    private TimeSpan DrawDelay(SeededRandom random) =>
+        random.Chance(Plan.SpikeRate)
+            ? random.Between(Plan.MaximumDelay, Plan.MaximumDelay + Plan.MaximumSpike)
+            : random.Between(Plan.MinimumDelay, Plan.MaximumDelay);
 }

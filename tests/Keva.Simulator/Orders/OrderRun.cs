@@ -17,18 +17,18 @@ namespace Keva.Simulator.Orders;
 /// Spreads keys and brings them back, while nodes crash, stop and pause. Meanwhile clients write pairs of keys, list them, back them up and
 /// watch them. In the end every watcher must have all changes, and the idle cluster must commit nothing.
 /// </summary>
-internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, Dice dice)
+internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, SeededRandom random)
 {
-    private static readonly TimeSpan Calming = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(25);
 
     private readonly OperatorTerminal terminal = new(cluster);
-    private readonly ServiceCaller caller = new(cluster, dice.Fork());
+    private readonly ServiceCaller caller = new(cluster, random.Fork());
     private readonly InlineContext context = new(cluster.World);
     private int running;
 
     private OrderRules Rules => cluster.Rules.Order!;
 
-    private SingleNodeFaults Faults => new(cluster, terminal, dice);
+    private SingleNodeFaults Faults => new(cluster, terminal, random);
 
     private long Commits => cluster.Rules.Spaces.States.Append(cluster.Rules.Store.State).Sum(state => state.AppliedIndex);
 
@@ -40,9 +40,9 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, Dice di
 
         // The watches begin in a cluster with one group.
         string[] prefixes = ["", "", PairClients.Prefix, PairClients.Prefix + "a/"];
-        var watchers = prefixes.Select(prefix => new OrderWatcher(cluster, Rules, dice.Fork(), prefix) { MustContinue = true }).ToList();
+        var watchers = prefixes.Select(prefix => new OrderWatcher(cluster, Rules, random.Fork(), prefix) { MustContinue = true }).ToList();
         watchers.ForEach(watcher => watcher.Start());
-        var clients = new PairClients(cluster, caller, dice.Fork()) { ChecksRealTime = !plan.HasWildCounters };
+        var clients = new PairClients(cluster, caller, random.Fork()) { ChecksRealTime = !plan.HasErraticCounters };
         Enumerable.Range(0, 3).ToList().ForEach(_ => Start(clients.WriteAsync));
         Start(clients.ReadAsync);
         Start(clients.BackUpAsync);
@@ -50,8 +50,8 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, Dice di
         Require(Spread(), "procedures end", $"the keys cannot be spread");
         for (var step = 0; step < plan.Steps; step++)
         {
-            cluster.World.AdvanceBy(dice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3)));
-            dice.Pick<Action>([Faults.DisturbOneNode, Faults.DisturbOneNode, Move])();
+            cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3)));
+            random.Pick<Action>([Faults.DisturbOneNode, Faults.DisturbOneNode, Move])();
         }
 
         caller.IsOver = true;
@@ -71,19 +71,19 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, Dice di
         // A reading passes the leader: two idle heartbeats of 175 ms at 1 % drift, and two messages. Without readings, 250 ms would add up.
         var readings = cluster.Running.Select(process => process.Spaces.Revisions.Now).ToArray();
         var apart = (readings.Max() - readings.Min()) / RevisionClock.PerMillisecond;
-        Require(plan.HasWildCounters || apart < 10, "one order: idle counters stay together", $"they are {apart} ms apart");
+        Require(plan.HasErraticCounters || apart < 10, "one order: idle counters stay together", $"they are {apart} ms apart");
 
         bool IsIdle()
         {
             lastCommit = Commits == lastCommit.Count ? lastCommit : (Commits, cluster.World.Now);
-            return cluster.World.Now - lastCommit.At > Calming;
+            return cluster.World.Now - lastCommit.At > SettleTime;
         }
     }
 
     private bool Spread() => terminal.Change(Faults.AnyNode, "spread", async services => (await services.Layouts.SpreadAsync(
-        new SpreadRequest { Prefix = PairClients.Prefix, Parts = dice.Between(1, 4), Together = dice.Pick(["", "", "/"]) })).Failure);
+        new SpreadRequest { Prefix = PairClients.Prefix, Parts = random.Between(1, 4), Together = random.Pick(["", "", "/"]) })).Failure);
 
-    private void Move() => dice.Pick<Func<bool>>(
+    private void Move() => random.Pick<Func<bool>>(
     [
         Spread,
         Spread,

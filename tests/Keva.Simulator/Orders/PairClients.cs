@@ -10,7 +10,7 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Orders;
 
 /// <summary>Writes one key and at once another, through different nodes. Other clients take snapshots of these keys.</summary>
-internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller, Dice dice)
+internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller, SeededRandom random)
 {
     public const string Prefix = "pair/";
 
@@ -34,8 +34,8 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
     {
         while (!caller.IsOver)
         {
-            Pairs += await WriteAsync(dice.Pick(Keys)) && await WriteAsync(dice.Pick(Keys)) ? 1 : 0;
-            await caller.PauseAsync(dice.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2)));
+            Pairs += await WriteAsync(random.Pick(Keys)) && await WriteAsync(random.Pick(Keys)) ? 1 : 0;
+            await caller.PauseAsync(random.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2)));
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
     {
         while (!caller.IsOver)
         {
-            await (dice.Chance(0.5) ? ListAsync() : ReadSeveralAsync());
+            await (random.Chance(0.5) ? ListAsync() : ReadSeveralAsync());
             await caller.PauseAsync(TimeSpan.FromMilliseconds(300));
         }
     }
@@ -78,7 +78,7 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
     private async Task<bool> WriteAsync(string key)
     {
         var before = highest;
-        var isDeletion = dice.Chance(0.2);
+        var isDeletion = random.Chance(0.2);
         await caller.TravelAsync();
         var outcome = await caller.CallAsync(
             services => isDeletion ? services.Keys.DeleteAsync(Bytes(key)) : services.Keys.SetAsync(Bytes(key), new byte[20]),
@@ -101,7 +101,8 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
     private async Task ListAsync()
     {
         var before = written.ToDictionary(StringComparer.Ordinal);
-        var range = new KeyRange { Prefix = Bytes(dice.Pick(["", Prefix])), Limit = dice.Pick([3, 100]), WithCount = dice.Chance(0.3) };
+        var range =
+            new KeyRange { Prefix = Bytes(random.Pick(["", Prefix])), Limit = random.Pick([3, 100]), WithCount = random.Chance(0.3) };
         var found = new Dictionary<string, long>(StringComparer.Ordinal);
         while (await caller.CallAsync(services => services.Keys.ListAsync(range), new() { Error = NoAnswer }) is { Error: null } page)
         {
@@ -121,7 +122,7 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
     private async Task ReadSeveralAsync()
     {
         var before = written.ToDictionary(StringComparer.Ordinal);
-        string[] keys = [.. Keys.Where(_ => dice.Chance(0.2)).DefaultIfEmpty(Keys[0])];
+        string[] keys = [.. Keys.Where(_ => random.Chance(0.2)).DefaultIfEmpty(Keys[0])];
         var reads = new Transaction([], [.. keys.Select(key => TransactionStep.Get(Bytes(key)))], []);
         var outcome = await caller.CallAsync(services => services.Keys.TransactAsync(reads), new WriteOutcome(NoAnswer, 0, false, default));
         if (outcome.Transaction is { Steps: var records })

@@ -19,15 +19,15 @@ internal sealed record CachePlan
     public required bool HasFaults { get; init; }
 
     /// <summary>Every twelfth seed has such a plan. The lowest seeds do not, because they are known to catch many planted bugs.</summary>
-    public static bool IsOf(int seed) => seed % 12 == 3 && seed > 20;
+    public static bool OwnsSeed(int seed) => seed % 12 == 3 && seed > 20;
 
-    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(IsOf);
+    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(OwnsSeed);
 
-    public static CachePlan Draw(Dice dice) => new()
+    public static CachePlan Draw(SeededRandom random) => new()
     {
-        Nodes = dice.Pick([3, 3, 4, 5]),
-        Parts = dice.Between(2, 6),
-        HasSpace = dice.Chance(0.6),
-        HasFaults = dice.Chance(0.6),
+        Nodes = random.Pick([3, 3, 4, 5]),
+        Parts = random.Between(2, 6),
+        HasSpace = random.Chance(0.6),
+        HasFaults = random.Chance(0.6),
     };
 }

@@ -15,27 +15,27 @@ internal sealed record CapacityPlan(MemoryBudgets Budgets, int LimitStep)
     /// <summary>Groups with one order of revisions need some history, whatever the settings say.</summary>
     public static MemoryBudgets Healed { get; } = MemoryBudgets.Unlimited with { OrderedHistoryBytes = 100_000 };
 
-    public static CapacityPlan Draw(Dice dice, WorkloadPlan workload, NodeSettings settings)
+    public static CapacityPlan Draw(SeededRandom random, WorkloadPlan workload, NodeSettings settings)
     {
         var budgets = MemoryBudgets.Unlimited;
-        budgets = dice.Chance(0.3) ? budgets with { MaxRevisionBytes = dice.Between(0, 300) } : budgets;
-        budgets = dice.Chance(0.15) ? budgets with { MaxLogBytes = 2 * settings.Journal.CheckpointMaxLogBytes } : budgets;
-        if (!dice.Chance(0.25))
+        budgets = random.Chance(0.3) ? budgets with { MaxRevisionBytes = random.Between(0, 300) } : budgets;
+        budgets = random.Chance(0.15) ? budgets with { MaxLogBytes = 2 * settings.Journal.CheckpointMaxLogBytes } : budgets;
+        if (!random.Chance(0.25))
         {
             return new CapacityPlan(budgets, 0);
         }
 
         var allKeys = workload.Keys * (ChargePerKey + (workload.MaximumValueBytes / 2));
-        var limit = (int)(allKeys * dice.Between(0.3, 1.5)) + dice.Between(500, 3000);
-        string[] evicted = dice.Pick<string[]>([[], [], ["many/"], ["k", "many/"]]);
+        var limit = (int)(allKeys * random.Between(0.3, 1.5)) + random.Between(500, 3000);
+        string[] evicted = random.Pick<string[]>([[], [], ["many/"], ["k", "many/"]]);
         return new CapacityPlan(
             budgets with
             {
                 MaxDataBytes = limit,
-                BookkeepingBytes = dice.Between(1000, 20_000),
+                BookkeepingBytes = random.Between(1000, 20_000),
                 EvictPrefixes = [.. evicted.Select(Encoding.UTF8.GetBytes)],
             },
-            dice.Chance(0.5) ? 0 : dice.Between(1, limit / 2));
+            random.Chance(0.5) ? 0 : random.Between(1, limit / 2));
     }
 
     /// <param name="number">The node's position among the machines.</param>

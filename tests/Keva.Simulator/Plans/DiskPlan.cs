@@ -12,12 +12,12 @@ internal sealed record DiskPlan
     /// <summary>The longest duration of one step in the checkpoint file.</summary>
     public required TimeSpan MaximumCheckpointStep { get; init; }
 
-    public static DiskPlan Draw(Dice dice) => new()
+    public static DiskPlan Draw(SeededRandom random) => new()
     {
-        MinimumSync = TimeSpan.FromMicroseconds(dice.Between(50, 300)),
-        MaximumSync = dice.Chance(0.7)
-            ? TimeSpan.FromMilliseconds(dice.Between(1, 4))
-            : TimeSpan.FromMilliseconds(dice.Between(5, 100)),
-        MaximumCheckpointStep = TimeSpan.FromMilliseconds(dice.Chance(0.7) ? dice.Between(1, 10) : dice.Between(10, 200)),
+        MinimumSync = TimeSpan.FromMicroseconds(random.Between(50, 300)),
+        MaximumSync = random.Chance(0.7)
+            ? TimeSpan.FromMilliseconds(random.Between(1, 4))
+            : TimeSpan.FromMilliseconds(random.Between(5, 100)),
+        MaximumCheckpointStep = TimeSpan.FromMilliseconds(random.Chance(0.7) ? random.Between(1, 10) : random.Between(10, 200)),
     };
 }

@@ -27,7 +27,7 @@ internal enum FaultKind
 }
 
 /// <summary>Moments at which a fault is most dangerous, because something is only half done and only some nodes know of it.</summary>
-internal enum Moment
+internal enum RaftFaultPoint
 {
     ElectionBegun,
     TransferBegun,
@@ -53,58 +53,58 @@ internal sealed record FaultPlan
     /// <summary>How often a fault follows closely after another one.</summary>
     public required double BurstRate { get; init; }
 
-    /// <summary>How often a fault is injected at each <see cref="Moment"/>.</summary>
-    public required IReadOnlyList<double> AmbushRates { get; init; }
+    /// <summary>How often a fault is injected at each <see cref="RaftFaultPoint"/>.</summary>
+    public required IReadOnlyList<double> TargetedRates { get; init; }
 
     /// <summary>How often a fault hits the leader and not a random node.</summary>
     public required double LeaderRate { get; init; }
 
-    public required TimeSpan LongestDowntime { get; init; }
+    public required TimeSpan MaxDowntime { get; init; }
 
-    public required TimeSpan LongestPartition { get; init; }
+    public required TimeSpan MaxPartition { get; init; }
 
-    public required TimeSpan LongestPause { get; init; }
+    public required TimeSpan MaxPause { get; init; }
 
     public required int MaximumDriftPartsPerMillion { get; init; }
 
     /// <summary>The most times that nodes may lose their data. A majority always keeps its data.</summary>
-    public required int MostLosses { get; init; }
+    public required int MaxLosses { get; init; }
 
     /// <summary>Whether the clocks are as exact as leases require (§6.4.1). Only then do clients use lease reads.</summary>
     public required bool KeepsLeasePromise { get; init; }
 
-    public static FaultPlan Draw(Dice dice, int nodes)
+    public static FaultPlan Draw(SeededRandom random, int nodes)
     {
         var weights = new int[Enum.GetValues<FaultKind>().Length];
-        if (!dice.Chance(0.05))
+        if (!random.Chance(0.05))
         {
             for (var kind = 0; kind < weights.Length; kind++)
             {
-                weights[kind] = dice.Chance(0.45) ? 0 : dice.Between(1, 10);
+                weights[kind] = random.Chance(0.45) ? 0 : random.Between(1, 10);
             }
 
             foreach (var kind in Losses)
             {
-                weights[(int)kind] = dice.Chance(0.25) ? 1 : 0;
+                weights[(int)kind] = random.Chance(0.25) ? 1 : 0;
             }
 
             weights[(int)FaultKind.CrashAll] = Math.Min(weights[(int)FaultKind.CrashAll], 2);
             weights[(int)FaultKind.FailDisk] = Math.Min(weights[(int)FaultKind.FailDisk], 2);
         }
 
-        var keepsLeasePromise = dice.Chance(0.6);
+        var keepsLeasePromise = random.Chance(0.6);
         return new FaultPlan
         {
             Weights = weights,
-            MeanInterval = dice.Spread(TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(6)),
-            BurstRate = dice.Chance(0.5) ? 0 : dice.Between(0, 0.5),
-            AmbushRates = DrawAmbushes(dice),
-            LeaderRate = dice.Between(0, 0.8),
-            LongestDowntime = dice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(12)),
-            LongestPartition = dice.Spread(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(12)),
-            LongestPause = dice.Spread(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(6)),
+            MeanInterval = random.Spread(TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(6)),
+            BurstRate = random.Chance(0.5) ? 0 : random.Between(0, 0.5),
+            TargetedRates = DrawTargetedRates(random),
+            LeaderRate = random.Between(0, 0.8),
+            MaxDowntime = random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(12)),
+            MaxPartition = random.Spread(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(12)),
+            MaxPause = random.Spread(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(6)),
             MaximumDriftPartsPerMillion = keepsLeasePromise ? 80_000 : 400_000,
-            MostLosses = dice.Between(1, nodes + 1),
+            MaxLosses = random.Between(1, nodes + 1),
             KeepsLeasePromise = keepsLeasePromise,
         };
     }
@@ -112,22 +112,22 @@ internal sealed record FaultPlan
     /// <summary>Returns the same plan, but nodes may be away for longer.</summary>
     public FaultPlan WithLongAbsences() => this with
     {
-        LongestDowntime = LongestDowntime + TimeSpan.FromSeconds(3),
-        LongestPartition = LongestPartition + TimeSpan.FromSeconds(3),
+        MaxDowntime = MaxDowntime + TimeSpan.FromSeconds(3),
+        MaxPartition = MaxPartition + TimeSpan.FromSeconds(3),
     };
 
-    private static double[] DrawAmbushes(Dice dice)
+    private static double[] DrawTargetedRates(SeededRandom random)
     {
-        var rates = new double[Enum.GetValues<Moment>().Length];
-        if (dice.Chance(0.5))
+        var rates = new double[Enum.GetValues<RaftFaultPoint>().Length];
+        if (random.Chance(0.5))
         {
             for (var moment = 0; moment < rates.Length; moment++)
             {
-                rates[moment] = dice.Chance(0.4) ? dice.Between(0.02, 0.5) : 0;
+                rates[moment] = random.Chance(0.4) ? random.Between(0.02, 0.5) : 0;
             }
 
             // Reads are much more frequent than the other moments.
-            rates[(int)Moment.ReadAsked] /= 50;
+            rates[(int)RaftFaultPoint.ReadAsked] /= 50;
         }
 
         return rates;

@@ -3,7 +3,7 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Plans;
 
 /// <summary>What hits a healthy cluster in a run that tests the operators' procedures.</summary>
-internal enum Mishap
+internal enum LossScenario
 {
     /// <summary>Nodes lose their directories, and an operator repairs the cluster.</summary>
     Loss,
@@ -29,7 +29,7 @@ internal enum BackupOrigin
 /// <summary>The plan of a run that tests the operators' procedures. Such a run has no random faults.</summary>
 internal sealed record LossPlan
 {
-    public required Mishap Mishap { get; init; }
+    public required LossScenario LossScenario { get; init; }
 
     public required int Nodes { get; init; }
 
@@ -57,25 +57,25 @@ internal sealed record LossPlan
     public required int MaxAppendBytes { get; init; }
 
     /// <summary>Every sixth seed has such a plan. The lowest seeds do not, because they are known to catch many planted bugs.</summary>
-    public static bool IsOf(int seed) => seed % 6 == 2 && seed > 20;
+    public static bool OwnsSeed(int seed) => seed % 6 == 2 && seed > 20;
 
-    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(IsOf);
+    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(OwnsSeed);
 
-    public static LossPlan Draw(Dice dice)
+    public static LossPlan Draw(SeededRandom random)
     {
-        var mishap = (Mishap)dice.Weighted([80, 12, 8]);
+        var scenario = (LossScenario)random.Weighted([80, 12, 8]);
         return new LossPlan
         {
-            Mishap = mishap,
-            Nodes = mishap == Mishap.Loss ? dice.Pick([3, 3, 3, 4, 5, 6]) : dice.Between(5, 6),
-            HasSpace = mishap != Mishap.RemovalsBesideFounding && dice.Chance(0.4),
-            Moves = mishap == Mishap.Loss ? dice.Pick([0, 1, 2, 2, 3, 4]) : 0,
-            ForgetRate = dice.Pick([0, 0.5, 0.8]),
-            InterruptionRate = dice.Pick([0, 0, 0.4]),
-            MaxAppendBytes = dice.Chance(0.6) ? dice.Between(100, 300) : int.MaxValue,
-            BeginsWithStaleNode = dice.Chance(0.15),
-            Backup = mishap == Mishap.Loss ? (BackupOrigin)dice.Weighted([70, 15, 15]) : BackupOrigin.Own,
-            PrefersBackup = dice.Chance(0.4),
+            LossScenario = scenario,
+            Nodes = scenario == LossScenario.Loss ? random.Pick([3, 3, 3, 4, 5, 6]) : random.Between(5, 6),
+            HasSpace = scenario != LossScenario.RemovalsBesideFounding && random.Chance(0.4),
+            Moves = scenario == LossScenario.Loss ? random.Pick([0, 1, 2, 2, 3, 4]) : 0,
+            ForgetRate = random.Pick([0, 0.5, 0.8]),
+            InterruptionRate = random.Pick([0, 0, 0.4]),
+            MaxAppendBytes = random.Chance(0.6) ? random.Between(100, 300) : int.MaxValue,
+            BeginsWithStaleNode = random.Chance(0.15),
+            Backup = scenario == LossScenario.Loss ? (BackupOrigin)random.Weighted([70, 15, 15]) : BackupOrigin.Own,
+            PrefersBackup = random.Chance(0.4),
         };
     }
 }

@@ -32,22 +32,22 @@ internal sealed record MembershipPlan
     /// <summary>How often a removed node comes back with an empty directory.</summary>
     public required double EmptyDirectoryRate { get; init; }
 
-    public required TimeSpan LongestAbsence { get; init; }
+    public required TimeSpan MaxAbsence { get; init; }
 
-    public static MembershipPlan Draw(Dice dice, int nodes)
+    public static MembershipPlan Draw(SeededRandom random, int nodes)
     {
-        var founders = dice.Weighted([70, 24, 6]) switch
+        var founders = random.Weighted([70, 24, 6]) switch
         {
             0 => nodes,
-            1 => dice.Between(1, nodes),
+            1 => random.Between(1, nodes),
             _ => 0,
         };
         var weights = new int[Enum.GetValues<OperatorRequest>().Length];
-        if (dice.Chance(0.5))
+        if (random.Chance(0.5))
         {
             for (var kind = 0; kind < weights.Length; kind++)
             {
-                weights[kind] = dice.Chance(0.4) ? 0 : dice.Between(1, 5);
+                weights[kind] = random.Chance(0.4) ? 0 : random.Between(1, 5);
             }
         }
 
@@ -55,9 +55,9 @@ internal sealed record MembershipPlan
         {
             Founders = founders,
             Weights = weights,
-            MeanInterval = dice.Spread(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12)),
-            EmptyDirectoryRate = dice.Chance(0.3) ? 0 : dice.Between(0.2, 1),
-            LongestAbsence = dice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10)),
+            MeanInterval = random.Spread(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12)),
+            EmptyDirectoryRate = random.Chance(0.3) ? 0 : random.Between(0.2, 1),
+            MaxAbsence = random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10)),
         };
     }
 }

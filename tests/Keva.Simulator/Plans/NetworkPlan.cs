@@ -60,26 +60,26 @@ internal sealed record NetworkPlan
         GossipBreakRate = 0,
     };
 
-    public static NetworkPlan Draw(Dice dice)
+    public static NetworkPlan Draw(SeededRandom random)
     {
-        var isWorseThanTcp = dice.Chance(0.3);
+        var isWorseThanTcp = random.Chance(0.3);
         return new NetworkPlan
         {
-            MinimumDelay = TimeSpan.FromMicroseconds(dice.Between(50, 500)),
-            MaximumDelay = dice.Chance(0.7)
-                ? TimeSpan.FromMilliseconds(dice.Between(1, 5))
-                : TimeSpan.FromMilliseconds(dice.Between(5, 80)),
-            SpikeRate = dice.Chance(0.5) ? 0 : dice.Between(0, 0.01),
-            MaximumSpike = TimeSpan.FromMilliseconds(dice.Between(50, 1500)),
-            StragglerRate = dice.Chance(0.5) ? dice.Fraction() : 0,
-            FirstLossRate = dice.Chance(0.5) ? dice.Fraction() : 0,
-            CorruptionRate = dice.Chance(0.7) ? 0 : dice.Between(0, 0.002),
-            DropRate = isWorseThanTcp && dice.Chance(0.6) ? dice.Between(0, 0.1) : 0,
-            DuplicateRate = isWorseThanTcp && dice.Chance(0.6) ? dice.Between(0, 0.2) : 0,
-            ReorderRate = isWorseThanTcp && dice.Chance(0.6) ? dice.Between(0, 0.3) : 0,
-            GossipLossRate = dice.Chance(0.3) ? 0 : dice.Between(0, dice.Chance(0.2) ? 0.5 : 0.1),
-            GossipDuplicateRate = dice.Chance(0.6) ? 0 : dice.Between(0, 0.2),
-            GossipBreakRate = dice.Chance(0.6) ? 0 : dice.Between(0, 0.2),
+            MinimumDelay = TimeSpan.FromMicroseconds(random.Between(50, 500)),
+            MaximumDelay = random.Chance(0.7)
+                ? TimeSpan.FromMilliseconds(random.Between(1, 5))
+                : TimeSpan.FromMilliseconds(random.Between(5, 80)),
+            SpikeRate = random.Chance(0.5) ? 0 : random.Between(0, 0.01),
+            MaximumSpike = TimeSpan.FromMilliseconds(random.Between(50, 1500)),
+            StragglerRate = random.Chance(0.5) ? random.Fraction() : 0,
+            FirstLossRate = random.Chance(0.5) ? random.Fraction() : 0,
+            CorruptionRate = random.Chance(0.7) ? 0 : random.Between(0, 0.002),
+            DropRate = isWorseThanTcp && random.Chance(0.6) ? random.Between(0, 0.1) : 0,
+            DuplicateRate = isWorseThanTcp && random.Chance(0.6) ? random.Between(0, 0.2) : 0,
+            ReorderRate = isWorseThanTcp && random.Chance(0.6) ? random.Between(0, 0.3) : 0,
+            GossipLossRate = random.Chance(0.3) ? 0 : random.Between(0, random.Chance(0.2) ? 0.5 : 0.1),
+            GossipDuplicateRate = random.Chance(0.6) ? 0 : random.Between(0, 0.2),
+            GossipBreakRate = random.Chance(0.6) ? 0 : random.Between(0, 0.2),
         };
     }
 }

@@ -7,9 +7,9 @@ namespace Keva.Simulator.Plans;
 internal sealed record RangePlan(int Nodes, int Faults)
 {
     /// <summary>One seed in 24 has such a plan. The lowest seeds do not, because they are known to catch many planted bugs.</summary>
-    public static bool IsOf(int seed) => seed % 24 == 19 && seed > 20;
+    public static bool OwnsSeed(int seed) => seed % 24 == 19 && seed > 20;
 
-    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(IsOf);
+    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(OwnsSeed);
 
-    public static RangePlan Draw(Dice dice) => new(dice.Pick([3, 3, 5]), dice.Between(4, 10));
+    public static RangePlan Draw(SeededRandom random) => new(random.Pick([3, 3, 5]), random.Between(4, 10));
 }

@@ -56,64 +56,64 @@ internal sealed record SimulationPlan
     public OrderPlan? Order { get; private init; }
 
     /// <summary>Whether the nodes' counters of revisions jump and stand still.</summary>
-    public bool HasWildCounters { get; private init; }
+    public bool HasErraticCounters { get; private init; }
 
     public CapacityPlan Capacity { get; private init; } = new(MemoryBudgets.Unlimited, 0);
 
     /// <summary>How much longer the first node waits for a leader than the others.</summary>
-    public required TimeSpan WaitOfTheFirst { get; init; }
+    public required TimeSpan FirstNodeDelay { get; init; }
 
-    public TimeSpan LongestElectionTimeout => Settings.Raft.ElectionTimeout + WaitOfTheFirst;
+    public TimeSpan MaxElectionTimeout => Settings.Raft.ElectionTimeout + FirstNodeDelay;
 
-    /// <param name="dice">The dice for the parts that the plan has always had.</param>
-    /// <param name="laterDice">The dice for later additions. With separate dice, known seeds still give the same runs.</param>
-    public static SimulationPlan Draw(Dice dice, Dice laterDice)
+    /// <param name="random">The dice for the parts that the plan has always had.</param>
+    /// <param name="laterRandom">The dice for later additions. With separate dice, known seeds still give the same runs.</param>
+    public static SimulationPlan Draw(SeededRandom random, SeededRandom laterRandom)
     {
-        var nodes = dice.Pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);
-        var faults = FaultPlan.Draw(dice, nodes);
-        var settings = DrawSettings(dice);
-        if (dice.Chance(0.2))
+        var nodes = random.Pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);
+        var faults = FaultPlan.Draw(random, nodes);
+        var settings = DrawSettings(random);
+        if (random.Chance(0.2))
         {
-            (faults, settings) = (faults.WithLongAbsences(), WithShortLogs(dice, settings));
+            (faults, settings) = (faults.WithLongAbsences(), WithShortLogs(random, settings));
         }
 
-        var timeout = laterDice.Chance(0.7) ? TimeSpan.Zero : laterDice.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(4));
-        var membership = MembershipPlan.Draw(dice, nodes);
-        var expected = laterDice.Chance(0.5) ? nodes : laterDice.Between((nodes / 2) + 1, nodes);
+        var timeout = laterRandom.Chance(0.7) ? TimeSpan.Zero : laterRandom.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(4));
+        var membership = MembershipPlan.Draw(random, nodes);
+        var expected = laterRandom.Chance(0.5) ? nodes : laterRandom.Between((nodes / 2) + 1, nodes);
         settings = settings with
         {
             Membership = settings.Membership with
             {
-                Voters = dice.Chance(0.25) ? dice.Between(1, 4) : settings.Membership.Voters,
+                Voters = random.Chance(0.25) ? random.Between(1, 4) : settings.Membership.Voters,
                 BootstrapExpect = membership.Founders == 0 ? expected : 0,
             },
         };
 
         // An application's node does not start if its election timeout is above a tenth of the time after which other nodes give it up. So
         // in such a cluster, no node waits longer for a leader than the others.
-        var actors = laterDice.Chance(0.7) ? ActorsPlan.None
-            : timeout == TimeSpan.Zero && laterDice.Chance(0.7) ? ActorsPlan.Application
+        var actors = laterRandom.Chance(0.7) ? ActorsPlan.None
+            : timeout == TimeSpan.Zero && laterRandom.Chance(0.7) ? ActorsPlan.Application
             : ActorsPlan.Nodes;
-        settings =
-            settings with { Store = settings.Store with { HistoryBytes = laterDice.Chance(0.5) ? 0 : laterDice.Between(1_000, 100_000) } };
+        var historyBytes = laterRandom.Chance(0.5) ? 0 : laterRandom.Between(1_000, 100_000);
+        settings = settings with { Store = settings.Store with { HistoryBytes = historyBytes } };
         var plan = new SimulationPlan
         {
             Actors = actors,
             Membership = membership,
             Nodes = nodes,
-            Duration = dice.Between(TimeSpan.FromSeconds(25), TimeSpan.FromSeconds(75)),
-            Network = NetworkPlan.Draw(dice),
-            Disk = DiskPlan.Draw(dice),
+            Duration = random.Between(TimeSpan.FromSeconds(25), TimeSpan.FromSeconds(75)),
+            Network = NetworkPlan.Draw(random),
+            Disk = DiskPlan.Draw(random),
             Faults = faults,
-            Workload = WorkloadPlan.Draw(dice, leases: faults.KeepsLeasePromise).WithMore(laterDice),
+            Workload = WorkloadPlan.Draw(random, leases: faults.KeepsLeasePromise).WithMore(laterRandom),
             Settings = actors == ActorsPlan.None
                 ? settings
                 : settings with { Clustering = new ClusteringSettings { DownAfter = TimeSpan.FromSeconds(5) } },
-            ChunkBytesStep = dice.Chance(0.5) ? 0 : dice.Between(10, 500),
-            WaitOfTheFirst = timeout,
-            HasSpace = laterDice.Chance(0.5),
+            ChunkBytesStep = random.Chance(0.5) ? 0 : random.Between(10, 500),
+            FirstNodeDelay = timeout,
+            HasSpace = laterRandom.Chance(0.5),
         };
-        return plan with { Capacity = CapacityPlan.Draw(laterDice, plan.Workload, settings) };
+        return plan with { Capacity = CapacityPlan.Draw(laterRandom, plan.Workload, settings) };
     }
 
     /// <summary>Returns the same plan with moving keys. They replace the spaces and most other clients, to keep the run short.</summary>
@@ -131,7 +131,7 @@ internal sealed record SimulationPlan
             HasResidentReaders = false,
             Keys = Math.Min(Workload.Keys, 3),
             MaximumValueBytes = Math.Min(Workload.MaximumValueBytes, 200),
-            LongestThinkTime = TimeSpan.FromMilliseconds(500),
+            MaxThinkTime = TimeSpan.FromMilliseconds(500),
             BulkClients = 0,
         },
     };
@@ -144,17 +144,17 @@ internal sealed record SimulationPlan
     public SimulationPlan With(OrderPlan order) => WithHealthy(order.Nodes, maxAppendBytes: 300) with
     {
         Order = order,
-        HasWildCounters = order.HasWildCounters,
+        HasErraticCounters = order.HasErraticCounters,
         Network = NetworkPlan.Lan,
     };
 
-    public SimulationPlan WithOrderDetails(Dice dice)
+    public SimulationPlan WithOrderDetails(SeededRandom random)
     {
-        var lifetime = TimeSpan.FromSeconds(dice.Pick([0, 3, 12]));
-        var history = dice.Pick([2_000, 20_000, 1_000_000]);
+        var lifetime = TimeSpan.FromSeconds(random.Pick([0, 3, 12]));
+        var history = random.Pick([2_000, 20_000, 1_000_000]);
         return this with
         {
-            HasWildCounters = dice.Chance(0.3),
+            HasErraticCounters = random.Chance(0.3),
             Settings = Settings with { Store = Settings.Store with { EmptyGroupLifetime = lifetime } },
             Capacity = Capacity with { Budgets = Capacity.Budgets with { OrderedHistoryBytes = history } },
         };
@@ -179,7 +179,7 @@ internal sealed record SimulationPlan
         Membership = Membership with { Founders = nodes },
         Actors = ActorsPlan.None,
         HasSpace = false,
-        WaitOfTheFirst = TimeSpan.Zero,
+        FirstNodeDelay = TimeSpan.Zero,
         Capacity = new CapacityPlan(MemoryBudgets.Unlimited, 0),
         Disk = Disk with { MaximumSync = TimeSpan.FromMilliseconds(3), MaximumCheckpointStep = TimeSpan.FromMilliseconds(10) },
         Settings = DefaultSettings.Value with
@@ -196,69 +196,69 @@ internal sealed record SimulationPlan
     };
 
     // With short logs, a node that was away needs a snapshot.
-    private static NodeSettings WithShortLogs(Dice dice, NodeSettings settings) => settings with
+    private static NodeSettings WithShortLogs(SeededRandom random, NodeSettings settings) => settings with
     {
-        Raft = settings.Raft with { RetainedLogEntries = dice.Between(0, 5), RetainedLogBytes = 0 },
+        Raft = settings.Raft with { RetainedLogEntries = random.Between(0, 5), RetainedLogBytes = 0 },
         Journal =
-            settings.Journal with { CheckpointInterval = dice.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(500)) },
+            settings.Journal with { CheckpointInterval = random.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(500)) },
     };
 
     // Uses small limits, so that windows fill, logs are trimmed, and snapshots have many chunks.
-    private static NodeSettings DrawSettings(Dice dice)
+    private static NodeSettings DrawSettings(SeededRandom random)
     {
         var settings = DefaultSettings.Value;
-        var requestTimeout = dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5));
+        var requestTimeout = random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5));
         return settings with
         {
             Raft = settings.Raft with
             {
-                HeartbeatInterval = TimeSpan.FromMilliseconds(25 * dice.Between(2, 6)),
-                MaxAppendBytes = dice.Chance(0.5) ? dice.Between(100, 2000) : 256 * 1024,
-                MaxInflightAppends = dice.Chance(0.5) ? dice.Between(1, 4) : 64,
-                MaxInflightBytes = dice.Chance(0.5) ? dice.Between(200, 10_000) : 4 * 1024 * 1024,
-                MaxUncommittedBytes = dice.Chance(0.3) ? dice.Between(500, 20_000) : 64 * 1024 * 1024,
-                MaxUnappliedBytes = dice.Chance(0.3) ? dice.Between(200, 5_000) : 16 * 1024 * 1024,
-                SnapshotChunkBytes = dice.Between(100, 4_000),
-                SnapshotRetryInterval = dice.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1)),
-                SnapshotTransferTimeout = dice.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10)),
-                RetainedLogEntries = dice.Chance(0.7) ? dice.Between(0, 40) : 20_000,
-                RetainedLogBytes = dice.Chance(0.5) ? dice.Between(0, 4_000) : 16 * 1024 * 1024,
+                HeartbeatInterval = TimeSpan.FromMilliseconds(25 * random.Between(2, 6)),
+                MaxAppendBytes = random.Chance(0.5) ? random.Between(100, 2000) : 256 * 1024,
+                MaxInflightAppends = random.Chance(0.5) ? random.Between(1, 4) : 64,
+                MaxInflightBytes = random.Chance(0.5) ? random.Between(200, 10_000) : 4 * 1024 * 1024,
+                MaxUncommittedBytes = random.Chance(0.3) ? random.Between(500, 20_000) : 64 * 1024 * 1024,
+                MaxUnappliedBytes = random.Chance(0.3) ? random.Between(200, 5_000) : 16 * 1024 * 1024,
+                SnapshotChunkBytes = random.Between(100, 4_000),
+                SnapshotRetryInterval = random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1)),
+                SnapshotTransferTimeout = random.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10)),
+                RetainedLogEntries = random.Chance(0.7) ? random.Between(0, 40) : 20_000,
+                RetainedLogBytes = random.Chance(0.5) ? random.Between(0, 4_000) : 16 * 1024 * 1024,
             },
             Journal = settings.Journal with
             {
-                CheckpointInterval = dice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(8)),
-                CheckpointMaxLogBytes = dice.Chance(0.5) ? dice.Between(200, 20_000) : 16 * 1024 * 1024,
+                CheckpointInterval = random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(8)),
+                CheckpointMaxLogBytes = random.Chance(0.5) ? random.Between(200, 20_000) : 16 * 1024 * 1024,
             },
             Http = settings.Http with
             {
                 RequestTimeout = requestTimeout,
-                LeaderWait = requestTimeout * dice.Between(0.3, 1),
-                MaxQueuedBytes = dice.Chance(0.2) ? dice.Between(1_000, 20_000) : settings.Http.MaxQueuedBytes,
+                LeaderWait = requestTimeout * random.Between(0.3, 1),
+                MaxQueuedBytes = random.Chance(0.2) ? random.Between(1_000, 20_000) : settings.Http.MaxQueuedBytes,
             },
             Transport = settings.Transport with
             {
-                ConnectTimeout = dice.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(3)),
-                DeadPeerTimeout = dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(6)),
+                ConnectTimeout = random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(3)),
+                DeadPeerTimeout = random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(6)),
             },
-            Gossip = DrawGossip(dice, settings.Gossip),
+            Gossip = DrawGossip(random, settings.Gossip),
         };
     }
 
     // Gossip is slower than by default, because in quiet times its probes would be most of the simulation's work.
-    private static GossipSettings DrawGossip(Dice dice, GossipSettings settings)
+    private static GossipSettings DrawGossip(SeededRandom random, GossipSettings settings)
     {
-        var probeInterval = dice.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(2));
+        var probeInterval = random.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(2));
         return settings with
         {
             ProbeInterval = probeInterval,
-            ProbeTimeout = probeInterval * dice.Between(0.2, 0.6),
-            SuspicionMultiplier = dice.Between(1, 5),
-            GossipInterval = dice.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromMilliseconds(500)),
-            GossipNodes = dice.Between(1, 4),
-            PushPullInterval = dice.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30)),
-            ReconnectInterval = dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)),
-            DeadNodeReclaimTime = dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)),
-            Compression = dice.Chance(0.2),
+            ProbeTimeout = probeInterval * random.Between(0.2, 0.6),
+            SuspicionMultiplier = random.Between(1, 5),
+            GossipInterval = random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromMilliseconds(500)),
+            GossipNodes = random.Between(1, 4),
+            PushPullInterval = random.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(30)),
+            ReconnectInterval = random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)),
+            DeadNodeReclaimTime = random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)),
+            Compression = random.Chance(0.2),
         };
     }
 }

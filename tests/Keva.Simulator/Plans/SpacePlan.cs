@@ -3,7 +3,7 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Plans;
 
 /// <summary>The steps in which a space is founded, moved and deleted. After each step, only some nodes know of it.</summary>
-internal enum SpaceMoment
+internal enum SpaceFaultPoint
 {
     /// <summary>Group 0 commits the entry that creates the space.</summary>
     SpaceIsCreated,
@@ -58,11 +58,11 @@ internal sealed record SpacePlan
 {
     private static readonly SpacePlan Plain = new();
 
-    /// <summary>How often a node crashes at a <see cref="SpaceMoment"/>.</summary>
+    /// <summary>How often a node crashes at a <see cref="SpaceFaultPoint"/>.</summary>
     public double CrashRate { get; private init; }
 
     /// <summary>A factor for the time between the requests of operators.</summary>
-    public double Pace { get; private init; } = 1;
+    public double IntervalFactor { get; private init; } = 1;
 
     /// <summary>The chance that operators ever delete the space.</summary>
     public double DeleteRate { get; private init; } = 0.5;
@@ -73,12 +73,12 @@ internal sealed record SpacePlan
     /// <summary>Whether the space gets a burst of writes before it is deleted, and keys expire while it ends.</summary>
     public bool HasBurst { get; private init; }
 
-    public static SpacePlan Draw(Dice dice) => dice.Chance(0.4) ? Plain : new SpacePlan
+    public static SpacePlan Draw(SeededRandom random) => random.Chance(0.4) ? Plain : new SpacePlan
     {
-        CrashRate = dice.Between(0.1, 0.6),
-        Pace = dice.Between(0.4, 1),
+        CrashRate = random.Between(0.1, 0.6),
+        IntervalFactor = random.Between(0.4, 1),
         DeleteRate = 0.7,
-        HasStrayKey = dice.Chance(0.4),
-        HasBurst = dice.Chance(0.6),
+        HasStrayKey = random.Chance(0.4),
+        HasBurst = random.Chance(0.6),
     };
 }

@@ -38,7 +38,7 @@ internal sealed record WorkloadPlan
     /// <summary>How often a client uses the same node again and not a random one.</summary>
     public required double StickyRate { get; init; }
 
-    public required TimeSpan LongestThinkTime { get; init; }
+    public required TimeSpan MaxThinkTime { get; init; }
 
     /// <summary>How long a client waits for an answer before it continues without one.</summary>
     public required TimeSpan MaxWait { get; init; }
@@ -50,7 +50,7 @@ internal sealed record WorkloadPlan
     public required double ConditionalRate { get; init; }
 
     /// <summary>The fraction of values that expire.</summary>
-    public double EndingRate { get; init; }
+    public double ExpiryRate { get; init; }
 
     /// <summary>The fraction of writes that are sent again, to any node, until there is an answer.</summary>
     public double RepeatedRate { get; init; }
@@ -65,13 +65,13 @@ internal sealed record WorkloadPlan
     public int BulkClients { get; init; }
 
     /// <summary>Returns the same plan with requests other than reads, sets and deletes.</summary>
-    public WorkloadPlan WithMore(Dice dice) => this with
+    public WorkloadPlan WithMore(SeededRandom random) => this with
     {
-        EndingRate = dice.Chance(0.5) ? 0 : dice.Between(0, 0.5),
-        RepeatedRate = dice.Chance(0.5) ? 0 : dice.Between(0, 0.5),
-        Watchers = dice.Chance(0.5) ? 0 : dice.Between(1, 3),
-        Lockers = dice.Chance(0.6) ? 0 : dice.Between(2, 4),
-        BulkClients = dice.Chance(0.6) ? 0 : dice.Between(1, 2),
+        ExpiryRate = random.Chance(0.5) ? 0 : random.Between(0, 0.5),
+        RepeatedRate = random.Chance(0.5) ? 0 : random.Between(0, 0.5),
+        Watchers = random.Chance(0.5) ? 0 : random.Between(1, 3),
+        Lockers = random.Chance(0.6) ? 0 : random.Between(2, 4),
+        BulkClients = random.Chance(0.6) ? 0 : random.Between(1, 2),
     };
 
     /// <summary>Returns the load of a client that only reads, and gives up soon.</summary>
@@ -79,33 +79,33 @@ internal sealed record WorkloadPlan
     {
         ReadRate = 1,
         StickyRate = 1,
-        LongestThinkTime = LongestThinkTime / 2,
+        MaxThinkTime = MaxThinkTime / 2,
         MaxWait = TimeSpan.FromMilliseconds(400),
     };
 
-    public static WorkloadPlan Draw(Dice dice, bool leases)
+    public static WorkloadPlan Draw(SeededRandom random, bool leases)
     {
-        var shape = dice.Below(4);
+        var shape = random.Below(4);
         var manyKeys = shape == 1;
         var largeValues = shape == 2;
         return new WorkloadPlan
         {
-            Clients = dice.Between(2, 14),
-            HasResidentReaders = dice.Chance(0.4),
-            Keys = manyKeys ? dice.Between(50, 400) : dice.Between(1, 8),
-            HotKeyRate = dice.Chance(0.4) ? dice.Fraction() * 0.8 : 0,
-            MaximumValueBytes = largeValues ? dice.Between(1_000, 30_000) : dice.Between(8, 200),
-            EmptyValueRate = dice.Chance(0.3) ? dice.Between(0, 0.05) : 0,
-            ReadRate = dice.Between(0.1, 0.7),
-            DeleteRate = dice.Chance(0.3) ? 0 : dice.Between(0, 0.4),
-            LeaseReadRate = leases ? dice.Between(0, 0.6) : 0,
-            StaleReadRate = dice.Chance(0.5) ? 0 : dice.Between(0, 0.3),
-            LeaderOnlyRate = dice.Chance(0.5) ? 0 : dice.Between(0, 0.5),
-            StickyRate = dice.Chance(0.5) ? 0 : dice.Fraction(),
-            LongestThinkTime = dice.Spread(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(800)),
-            MaxWait = dice.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(7)),
-            RetryRate = dice.Fraction(),
-            ConditionalRate = dice.Chance(0.4) ? 0 : dice.Between(0, 0.6),
+            Clients = random.Between(2, 14),
+            HasResidentReaders = random.Chance(0.4),
+            Keys = manyKeys ? random.Between(50, 400) : random.Between(1, 8),
+            HotKeyRate = random.Chance(0.4) ? random.Fraction() * 0.8 : 0,
+            MaximumValueBytes = largeValues ? random.Between(1_000, 30_000) : random.Between(8, 200),
+            EmptyValueRate = random.Chance(0.3) ? random.Between(0, 0.05) : 0,
+            ReadRate = random.Between(0.1, 0.7),
+            DeleteRate = random.Chance(0.3) ? 0 : random.Between(0, 0.4),
+            LeaseReadRate = leases ? random.Between(0, 0.6) : 0,
+            StaleReadRate = random.Chance(0.5) ? 0 : random.Between(0, 0.3),
+            LeaderOnlyRate = random.Chance(0.5) ? 0 : random.Between(0, 0.5),
+            StickyRate = random.Chance(0.5) ? 0 : random.Fraction(),
+            MaxThinkTime = random.Spread(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(800)),
+            MaxWait = random.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(7)),
+            RetryRate = random.Fraction(),
+            ConditionalRate = random.Chance(0.4) ? 0 : random.Between(0, 0.6),
         };
     }
 }

@@ -81,21 +81,21 @@ internal static partial class BugFileReader
     private static BugEdit ReadEdit(int line, string text, string member, Func<string, PlantingException> refusal)
     {
         if (Form().Match(text) is not { Success: true } match
-            || !Enum.TryParse<PlaceKind>(match.Groups["kind"].Value, ignoreCase: true, out var kind))
+            || !Enum.TryParse<BugSiteKind>(match.Groups["kind"].Value, ignoreCase: true, out var kind))
         {
-            var kinds = string.Join(", ", Enum.GetNames<PlaceKind>()).ToLowerInvariant();
+            var kinds = string.Join(", ", Enum.GetNames<BugSiteKind>()).ToLowerInvariant();
             throw refusal($"'{text}' is not understood; a change is 'KIND NAME: CODE', and the kinds are {kinds}");
         }
 
         var edit = new BugEdit(line, member, kind, Group("name"), Group("with"), match.Groups["code"].Value.Trim());
-        if (edit.Name is null != kind is PlaceKind.Result or PlaceKind.Begin)
+        if (edit.Name is null != kind is BugSiteKind.Result or BugSiteKind.Begin)
         {
             throw refusal($"'{edit}' {(edit.Name is null ? "needs a name" : "takes no name")}");
         }
 
-        if (kind == PlaceKind.Skip != (edit.Code.Length == 0))
+        if (kind == BugSiteKind.Skip != (edit.Code.Length == 0))
         {
-            throw refusal(kind == PlaceKind.Skip ? $"'{edit}' takes no code" : $"'{edit}' needs code behind a colon");
+            throw refusal(kind == BugSiteKind.Skip ? $"'{edit}' takes no code" : $"'{edit}' needs code behind a colon");
         }
 
         return Problem(edit) is { } problem ? throw refusal($"the code of '{edit}' is malformed: {problem}") : edit;
@@ -105,7 +105,7 @@ internal static partial class BugFileReader
 
     private static string? Problem(BugEdit edit)
     {
-        var parsed = edit.Kind is PlaceKind.Value or PlaceKind.Use or PlaceKind.Test or PlaceKind.Result
+        var parsed = edit.Kind is BugSiteKind.Value or BugSiteKind.Use or BugSiteKind.Test or BugSiteKind.Result
             ? (CSharpSyntaxNode)SyntaxFactory.ParseExpression(edit.Code.Replace(Original, "original", StringComparison.Ordinal))
             : SyntaxFactory.ParseStatement($"{{{edit.Code}\n}}");
         return parsed.GetDiagnostics().FirstOrDefault()?.GetMessage(CultureInfo.InvariantCulture);

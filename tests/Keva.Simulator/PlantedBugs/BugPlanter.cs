@@ -33,7 +33,7 @@ internal static class BugPlanter
 
     private static void Plant(string bug, BugEdit edit, SourceMember member, Dictionary<string, SourceEdits> changes)
     {
-        var place = PlaceFinder.Find(member, edit);
+        var place = BugSiteFinder.Find(member, edit);
         if (!changes.TryGetValue(member.File, out var edits))
         {
             changes.Add(member.File, edits = new SourceEdits());
@@ -43,16 +43,16 @@ internal static class BugPlanter
         var statements = $"if ({isAwake}) {{ {edit.Code}\n}} ";
         switch (edit.Kind)
         {
-            case PlaceKind.Begin:
+            case BugSiteKind.Begin:
                 edits.AtBeginning(place, statements);
                 break;
-            case PlaceKind.Before:
+            case BugSiteKind.Before:
                 edits.AroundStatement(place, statements, "");
                 break;
-            case PlaceKind.After:
+            case BugSiteKind.After:
                 edits.AroundStatement(place, "", $" {statements}");
                 break;
-            case PlaceKind.Skip:
+            case BugSiteKind.Skip:
                 edits.AroundStatement(place, $"if (!{isAwake}) {{ ", " }");
                 break;
             default:

@@ -30,7 +30,7 @@ internal static partial class CompilerErrors
     private static string BugAt(SourceText text, int line, int column)
     {
         var at = text.Lines[line - 1].Start + column - 1;
-        var bug = Awake().Matches(text.ToString()).LastOrDefault(awake => awake.Index <= at);
+        var bug = IsActiveCall().Matches(text.ToString()).LastOrDefault(awake => awake.Index <= at);
         return bug?.Groups["bug"].Value ?? "no bug";
     }
 
@@ -42,5 +42,5 @@ internal static partial class CompilerErrors
 
     // Includes the parentheses in front, because the compiler reports an error about the whole conditional expression there.
     [GeneratedRegex(@"\(*Keva\.PlantedBug\.IsActive\(""(?<bug>[^""]+)""\)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex Awake();
+    private static partial Regex IsActiveCall();
 }

@@ -17,14 +17,14 @@ internal sealed record PlantedBug(string Name, string Area, string What, int? Se
 /// <param name="Name">The name that marks the place; null if the kind is enough.</param>
 /// <param name="With">Another name in the same statement, if the first one is not unique.</param>
 /// <param name="Code">The expression or the statements of the bug; empty if the bug only skips something.</param>
-internal sealed record BugEdit(int Line, string Member, PlaceKind Kind, string? Name, string? With, string Code)
+internal sealed record BugEdit(int Line, string Member, BugSiteKind Kind, string? Name, string? With, string Code)
 {
     public override string ToString() =>
         string.Join(' ', new[] { Kind.ToString().ToLowerInvariant(), Name, With is null ? null : $"with {With}" }.OfType<string>());
 }
 
 /// <summary>The kinds of places. Files of bugs use the same names.</summary>
-internal enum PlaceKind
+internal enum BugSiteKind
 {
     /// <summary>The expression that is assigned to a variable, a property or a named argument, or over which a loop runs.</summary>
     Value,

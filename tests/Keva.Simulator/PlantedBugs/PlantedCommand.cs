@@ -15,7 +15,7 @@ internal static class PlantedCommand
                 // A search can take an hour. If it is interrupted, the next one continues with the bugs that are left.
                 if (note)
                 {
-                    PlantedRuns.Note([caught]);
+                    PlantedRuns.RecordSeeds([caught]);
                 }
             });
             Console.WriteLine();

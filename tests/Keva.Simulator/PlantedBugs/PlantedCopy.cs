@@ -15,9 +15,9 @@ internal sealed class PlantedCopy
         internal static class PlantedBug
         {
             [System.ThreadStatic]
-            private static string? {{Awakening.Field}};
+            private static string? {{BugActivator.Field}};
 
-            public static bool IsActive(string name) => string.Equals(name, {{Awakening.Field}}, System.StringComparison.Ordinal);
+            public static bool IsActive(string name) => string.Equals(name, {{BugActivator.Field}}, System.StringComparison.Ordinal);
         }
         """;
 

@@ -8,12 +8,12 @@ namespace Keva.Simulator.PlantedBugs;
 /// <param name="Seed">The seed that has caught the bug.</param>
 /// <param name="Time">The simulated time of that seed until then.</param>
 /// <param name="Seeds">How many seeds were run.</param>
-internal sealed record Catching(PlantedBug Bug, string? Rule, int Seed, TimeSpan Time, int Seeds);
+internal sealed record BugResult(PlantedBug Bug, string? Rule, int Seed, TimeSpan Time, int Seeds);
 
 /// <summary>
 /// Tests the simulator itself: plants each bug, and runs seeds until a rule catches it. If nothing catches a bug, the simulator has a gap.
 /// </summary>
-internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Action<Catching> onCaught)
+internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Action<BugResult> onCaught)
 {
     /// <summary>The number of seeds to run before a bug counts as not caught. No bug has ever needed half as many.</summary>
     public const int ManySeeds = 3000;
@@ -21,7 +21,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
     // In processor time. Most seeds take half a second, and a few take ten seconds.
     private static readonly TimeSpan LimitForOneSeed = TimeSpan.FromMinutes(2);
 
-    private readonly Dictionary<string, Catching> results = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, BugResult> results = new(StringComparer.Ordinal);
 
     /// <param name="only">Tests only bugs of this area, or whose name contains this text; null for all bugs.</param>
     /// <param name="quick">Whether to begin with the seed that is known to catch the bug.</param>
@@ -29,7 +29,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
     /// <param name="threads">The number of bugs that are tested at the same time.</param>
     /// <param name="onCaught">Called for each result. The calls do not overlap.</param>
     /// <exception cref="PlantingException">A bug can no longer be inserted, or the copy does not build.</exception>
-    public static IReadOnlyList<Catching> Run(string? only, bool quick, int seeds, int threads, Action<Catching> onCaught)
+    public static IReadOnlyList<BugResult> Run(string? only, bool quick, int seeds, int threads, Action<BugResult> onCaught)
     {
         var repository = FindRepository();
         var all = BugFileReader.ReadAll(FolderOfBugs(repository));
@@ -43,7 +43,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
 
     /// <summary>Plants all bugs into the sources in memory, and builds nothing. Returns the bugs.</summary>
     /// <exception cref="PlantingException">A bug can no longer be inserted.</exception>
-    public static IReadOnlyList<PlantedBug> CheckPlaces()
+    public static IReadOnlyList<PlantedBug> CheckSites()
     {
         var repository = FindRepository();
         var all = BugFileReader.ReadAll(FolderOfBugs(repository));
@@ -52,7 +52,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
     }
 
     /// <summary>Writes the seed that has caught a bug into the bug's file, so that the next quick run begins with it.</summary>
-    public static void Note(IEnumerable<Catching> catches)
+    public static void RecordSeeds(IEnumerable<BugResult> catches)
     {
         var folder = FolderOfBugs(FindRepository());
         foreach (var caught in catches.Where(caught => caught.Rule is not null && caught.Seed != caught.Bug.Seed))
@@ -64,7 +64,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         }
     }
 
-    private Catching[] Catch(IReadOnlyList<PlantedBug> bugs, int threads)
+    private BugResult[] Catch(IReadOnlyList<PlantedBug> bugs, int threads)
     {
         var open = bugs;
         while (open.Count > 0)
@@ -72,7 +72,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
             var suspects = RunTogether(open, threads);
             foreach (var bug in suspects.Where(bug => RunTogether([bug], threads: 1).Count > 0))
             {
-                Add(new Catching(bug, null, 0, TimeSpan.Zero, 0));
+                Add(new BugResult(bug, null, 0, TimeSpan.Zero, 0));
             }
 
             open = [.. open.Where(bug => !results.ContainsKey(bug.Name))];
@@ -93,7 +93,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
     {
         var tried = bugs.ToDictionary(bug => bug.Name, _ => 0, StringComparer.Ordinal);
         var byName = bugs.ToDictionary(bug => bug.Name, StringComparer.Ordinal);
-        var underWay = new HashSet<string>(StringComparer.Ordinal);
+        var inFlight = new HashSet<string>(StringComparer.Ordinal);
         string[] arguments =
         [
             "--threads", Text(threads), "--seeds", Text(seeds), .. bugs[0].SeedOptions,
@@ -105,27 +105,27 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         while (process.StandardOutput.ReadLine() is { } line)
         {
             watchdog.Progress();
-            if (Awakening.TryReadBeginning(line, out var begun))
+            if (BugActivator.TryReadBeginLine(line, out var begun))
             {
-                underWay.Add(begun);
+                inFlight.Add(begun);
             }
-            else if (Awakening.TryRead(line, out var name, out var seed, out var time, out var rule)
+            else if (BugActivator.TryRead(line, out var name, out var seed, out var time, out var rule)
                 && byName.TryGetValue(name, out var bug))
             {
-                underWay.Remove(name);
+                inFlight.Remove(name);
                 tried[name]++;
                 if (rule is not null || tried[name] == seeds)
                 {
-                    Add(new Catching(bug, rule, seed, time, tried[name]));
+                    Add(new BugResult(bug, rule, seed, time, tried[name]));
                 }
             }
         }
 
         process.WaitForExit();
-        return [.. underWay.Select(name => byName[name])];
+        return [.. inFlight.Select(name => byName[name])];
     }
 
-    private void Add(Catching result)
+    private void Add(BugResult result)
     {
         results[result.Bug.Name] = result;
         onCaught(result);

@@ -30,7 +30,7 @@ internal sealed class SourceEdits
     public void AroundStatement(SyntaxNode statement, string before, string after)
     {
         wraps.Add(new Wrap(statement.Span, Layer.Statement, before, after));
-        if (PlaceFinder.IsBehindArrow(statement))
+        if (BugSiteFinder.IsBehindArrow(statement))
         {
             wraps.Add(new Wrap(statement.Span, Layer.Ending, Returns(statement) ? "return " : "", ";"));
         }

@@ -20,7 +20,7 @@ internal sealed class Watchdog : IDisposable
     {
         this.process = process;
         this.limit = limit;
-        timer = new Timer(_ => Look(), state: null, Interval, Interval);
+        timer = new Timer(_ => Check(), state: null, Interval, Interval);
     }
 
     /// <summary>The process has made progress, and may use the full limit again.</summary>
@@ -28,7 +28,7 @@ internal sealed class Watchdog : IDisposable
 
     public void Dispose() => timer.Dispose();
 
-    private void Look()
+    private void Check()
     {
         if (Used() - usedAtProgress > limit)
         {

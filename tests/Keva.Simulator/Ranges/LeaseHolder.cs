@@ -7,9 +7,9 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Ranges;
 
 /// <summary>A client that takes one lease after the other. It gives each lease a key, renews it, and then revokes or abandons it.</summary>
-internal sealed class LeaseHolder(SimulatedCluster cluster, ServiceCaller caller, Dice dice)
+internal sealed class LeaseHolder(SimulatedCluster cluster, ServiceCaller caller, SeededRandom random)
 {
-    public static readonly KeyInterval AllKeys = KeyInterval.OfPrefix("leased/"u8.ToArray());
+    public static readonly KeyInterval AllKeys = KeyInterval.ForPrefix("leased/"u8.ToArray());
 
     public int Renewals { get; private set; }
 
@@ -18,7 +18,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, ServiceCaller caller
         while (!caller.IsOver)
         {
             await caller.PauseAsync(TimeSpan.FromMilliseconds(300));
-            var seconds = dice.Between(2, 4);
+            var seconds = random.Between(2, 4);
             if (await caller.UseLeasesAsync(leases => leases.GrantAsync(id: 0, seconds)) is { Error: null } lease)
             {
                 await UseAsync(lease.Id, Encoding.UTF8.GetBytes($"leased/{lease.Id}"));
@@ -29,7 +29,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, ServiceCaller caller
     private async Task UseAsync(long lease, byte[] key)
     {
         var hasKey = (await caller.RunAsync(RangeTransaction.Of(new RangeStep.Put(key, default, lease)))).Error is null;
-        for (var left = dice.Between(1, 12); left > 0; left--)
+        for (var left = random.Between(1, 12); left > 0; left--)
         {
             await caller.PauseAsync(TimeSpan.FromSeconds(1));
             var existed = await ExistsAsync(key);
@@ -39,8 +39,8 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, ServiceCaller caller
             }
         }
 
-        cluster.Rules.Locks.OnGivenUp(Leases.SessionOf(lease));
-        if (dice.Chance(0.5) && (await caller.UseLeasesAsync(leases => leases.RevokeAsync(lease))).Error is null)
+        cluster.Rules.Locks.OnAbandoned(Leases.SessionOf(lease));
+        if (random.Chance(0.5) && (await caller.UseLeasesAsync(leases => leases.RevokeAsync(lease))).Error is null)
         {
             Require(await ExistsAsync(key) != true, "a key ends with its lease", $"the lease {lease} was revoked, but its key exists");
             Require(await RenewAsync(lease) != true, "an ended lease stays ended", $"the lease {lease} was revoked, and then renewed");
@@ -63,7 +63,7 @@ internal sealed class LeaseHolder(SimulatedCluster cluster, ServiceCaller caller
 
     /// <summary>Returns null without an answer.</summary>
     private async Task<bool?> ExistsAsync(byte[] key) =>
-        await caller.RunAsync(RangeTransaction.Of(new RangeStep.Get(KeyInterval.OfKey(key)))) is { Error: null } read
+        await caller.RunAsync(RangeTransaction.Of(new RangeStep.Get(KeyInterval.ForKey(key)))) is { Error: null } read
             ? read.Result!.Steps[0].Count > 0
             : null;
 }

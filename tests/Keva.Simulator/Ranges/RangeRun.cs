@@ -9,33 +9,33 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Ranges;
 
 /// <summary>Uses etcd's transactions, leases and locks while one node after the other crashes, stops, pauses or is cut off.</summary>
-internal sealed class RangeRun(SimulatedCluster cluster, RangePlan plan, Dice dice)
+internal sealed class RangeRun(SimulatedCluster cluster, RangePlan plan, SeededRandom random)
 {
     private readonly OperatorTerminal terminal = new(cluster);
-    private readonly ServiceCaller caller = new(cluster, dice.Fork());
+    private readonly ServiceCaller caller = new(cluster, random.Fork());
     private readonly InlineContext context = new(cluster.World);
     private int running;
 
     public void Run()
     {
-        var faults = new SingleNodeFaults(cluster, terminal, dice);
+        var faults = new SingleNodeFaults(cluster, terminal, random);
         faults.StartAll();
         terminal.Await("all nodes are ready", faults.AreAllReady);
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
         var isOpen = terminal.Run("open", () => caller.CallAsync(async services => await services.Ranges.OpenAsync() is null, false));
         Require(isOpen, "procedures end", $"the cluster cannot serve etcd's clients");
 
-        var bank = new Bank(caller, dice.Fork());
-        var holders = Enumerable.Range(0, 2).Select(_ => new LeaseHolder(cluster, caller, dice.Fork())).ToList();
+        var bank = new BankWorkload(caller, random.Fork());
+        var holders = Enumerable.Range(0, 2).Select(_ => new LeaseHolder(cluster, caller, random.Fork())).ToList();
         Enumerable.Range(0, 3).ToList().ForEach(_ => Start(bank.RunClientAsync));
         holders.ForEach(holder => Start(holder.RunAsync));
-        var calls = new LateCalls(cluster, dice.Fork());
-        List<LockContest> contests = [new(caller, calls, LockContest.ClaimAsync), new(caller, calls, LockContest.LockAsync)];
+        var calls = new DelayedCalls(cluster, random.Fork());
+        List<LockWorkload> contests = [new(caller, calls, LockWorkload.ClaimAsync), new(caller, calls, LockWorkload.LockAsync)];
         contests.Concat(contests).ToList().ForEach(contest => Start(contest.RunClientAsync));
         for (var fault = 0; fault < plan.Faults; fault++)
         {
-            cluster.World.AdvanceBy(dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
-            dice.Pick<Action>([faults.DisturbOneNode, faults.DisturbOneNode, faults.IsolateOneNode])();
+            cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));
+            random.Pick<Action>([faults.DisturbOneNode, faults.DisturbOneNode, faults.IsolateOneNode])();
         }
 
         caller.IsOver = true;

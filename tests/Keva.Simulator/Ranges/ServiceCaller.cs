@@ -8,7 +8,7 @@ using Keva.Store.Ranges;
 namespace Keva.Simulator.Ranges;
 
 /// <summary>Calls the services of a random node, as etcd's port does for a client.</summary>
-internal sealed class ServiceCaller(SimulatedCluster cluster, Dice dice)
+internal sealed class ServiceCaller(SimulatedCluster cluster, SeededRandom random)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly KevaFailure NoAnswer = new(KevaError.OutcomeUnknown, "no answer");
@@ -20,7 +20,7 @@ internal sealed class ServiceCaller(SimulatedCluster cluster, Dice dice)
     public Task<T> CallAsync<T>(Func<Services, Task<T>> call, T noAnswer)
     {
         var answer = new TaskCompletionSource<T>();
-        var isSent = dice.Pick(cluster.Machines).Process is { Host.IsPaused: false } process
+        var isSent = random.Pick(cluster.Machines).Process is { Host.IsPaused: false } process
             && process.TryUse(call, outcome => cluster.After(TimeSpan.Zero, () => answer.TrySetResult(outcome)));
         cluster.After(isSent ? Timeout : TimeSpan.FromMilliseconds(10), () => answer.TrySetResult(noAnswer));
         return answer.Task;
@@ -32,7 +32,7 @@ internal sealed class ServiceCaller(SimulatedCluster cluster, Dice dice)
     public Task<LeaseOutcome> UseLeasesAsync(Func<LeaseService, Task<LeaseOutcome>> call) =>
         CallAsync(services => call(services.Leases), new LeaseOutcome(NoAnswer));
 
-    public Task PauseAsync(TimeSpan longest) => WaitAsync(dice.Between(TimeSpan.Zero, longest));
+    public Task PauseAsync(TimeSpan longest) => WaitAsync(random.Between(TimeSpan.Zero, longest));
 
     /// <summary>Waits as long as a message takes between a client and a node.</summary>
     public Task TravelAsync() => WaitAsync(cluster.Network.DrawDelay());

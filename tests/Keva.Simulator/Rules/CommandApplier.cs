@@ -32,7 +32,7 @@ internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action
         if (result.Transaction is { Refusal: TransactionRefusal.None } && state.Spaces.StoredLayout is { } after
             && CommandCodec.TryReadCommand(entry.Payload, out var command)
             && command is Transaction { Then: [{ Kind: StepKind.ChangeLayout } step] }
-            && LayoutCodec.Decode(step.Value) is { } change && MomentOf(change, before, after) is { } moment)
+            && LayoutCodec.Decode(step.Value) is { } change && FaultPointOf(change, before, after) is { } moment)
         {
             onStep(new MoveStep(moment, group, change, before?.Slice));
         }
@@ -40,14 +40,14 @@ internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action
         return result;
     }
 
-    private static MoveMoment? MomentOf(LayoutChange change, Layout? before, Layout after) => change switch
+    private static MoveFaultPoint? FaultPointOf(LayoutChange change, Layout? before, Layout after) => change switch
     {
-        LayoutChange.Plan => MoveMoment.KeysAreWantedElsewhere,
-        LayoutChange.Read => MoveMoment.SliceIsRead,
-        LayoutChange.Install => MoveMoment.SliceIsInstalled,
-        LayoutChange.Replace when after.Slice is not null => MoveMoment.SliceIsAnnounced,
+        LayoutChange.Plan => MoveFaultPoint.KeysAreWantedElsewhere,
+        LayoutChange.Read => MoveFaultPoint.SliceIsRead,
+        LayoutChange.Install => MoveFaultPoint.SliceIsInstalled,
+        LayoutChange.Replace when after.Slice is not null => MoveFaultPoint.SliceIsAnnounced,
         _ when before?.Slice is null || after.Slice is not null => null,
-        LayoutChange.Adopt => MoveMoment.SliceIsOpened,
-        _ => after.Homes.IsAll(before.Slice.Keys, before.Slice.To) ? MoveMoment.SliceIsSwitched : MoveMoment.SliceIsReopened,
+        LayoutChange.Adopt => MoveFaultPoint.SliceIsOpened,
+        _ => after.Homes.IsAll(before.Slice.Keys, before.Slice.To) ? MoveFaultPoint.SliceIsSwitched : MoveFaultPoint.SliceIsReopened,
     };
 }

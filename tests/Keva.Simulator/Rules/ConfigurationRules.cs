@@ -13,9 +13,9 @@ namespace Keva.Simulator.Rules;
 /// </summary>
 internal sealed class ConfigurationRules
 {
-    private static readonly InForce AtFirst = new(null, EntryId.Zero);
+    private static readonly ActiveConfiguration Initial = new(null, EntryId.Zero);
 
-    private readonly Dictionary<EntryId, InForce> inForceAt = new() { [EntryId.Zero] = AtFirst };
+    private readonly Dictionary<EntryId, ActiveConfiguration> activeAt = new() { [EntryId.Zero] = Initial };
     private readonly HashSet<NodeId> removed = [];
     private ClusterConfiguration? first;
 
@@ -27,7 +27,7 @@ internal sealed class ConfigurationRules
     /// <summary>The rules for a space, whose log begins after <paramref name="start"/>.</summary>
     public ConfigurationRules(EntryId start, ClusterConfiguration founders)
     {
-        inForceAt[start] = AtFirst;
+        activeAt[start] = Initial;
         Committed = first = founders;
     }
 
@@ -44,17 +44,17 @@ internal sealed class ConfigurationRules
     public bool WasRemoved(NodeId node) => removed.Contains(node);
 
     /// <summary>Call this for each entry in the log of a server, in order.</summary>
-    public void OnHeld(IRuledServer server, EntryId previous, LogEntry entry)
+    public void OnHeld(ICheckedServer server, EntryId previous, LogEntry entry)
     {
-        if (inForceAt.ContainsKey(entry.Id))
+        if (activeAt.ContainsKey(entry.Id))
         {
             return;
         }
 
-        var before = inForceAt[previous];
+        var before = activeAt[previous];
         if (entry.Kind != EntryKind.Configuration)
         {
-            inForceAt[entry.Id] = before;
+            activeAt[entry.Id] = before;
             return;
         }
 
@@ -62,15 +62,15 @@ internal sealed class ConfigurationRules
             ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var next),
             "a configuration can be read",
             $"{entry.Id} in the log of {server.Name}");
-        inForceAt[entry.Id] = new InForce(next, entry.Id);
+        activeAt[entry.Id] = new ActiveConfiguration(next, entry.Id);
         CheckChange(server, before, entry, next);
     }
 
     /// <summary>Checks that a server uses the latest configuration in its log, committed or not (§4.1).</summary>
-    public void CheckInForce(IRuledServer server)
+    public void CheckActive(ICheckedServer server)
     {
         var core = server.Core;
-        var expected = inForceAt[core.Log.LastEntry];
+        var expected = activeAt[core.Log.LastEntry];
         if (expected.Configuration is null && !core.Configuration.Members.IsEmpty)
         {
             first ??= core.Configuration;
@@ -82,21 +82,21 @@ internal sealed class ConfigurationRules
             core.Configuration.Equals(expected.Configuration ?? first)
                 || (expected.Configuration is null && core.Configuration.Members.IsEmpty),
             "the latest configuration in the log is in force",
-            $"{server.Name} with the log up to {core.Log.LastEntry} uses {Words(core.Configuration)} and not "
-            + $"{Words(expected.Configuration ?? first)}");
+            $"{server.Name} with the log up to {core.Log.LastEntry} uses {Describe(core.Configuration)} and not "
+            + $"{Describe(expected.Configuration ?? first)}");
     }
 
     /// <summary>Checks that a leader steps down if it is not a voter in a committed configuration (§4.2.2).</summary>
-    public void CheckLeader(IRuledServer server)
+    public void CheckLeader(ICheckedServer server)
     {
         var core = server.Core;
         var isOver = !core.Configuration.IsJoint
             && !core.Configuration.IsVoter(server.Id)
-            && inForceAt[core.Log.LastEntry].Since.Index <= core.Log.CommitIndex;
+            && activeAt[core.Log.LastEntry].Since.Index <= core.Log.CommitIndex;
         Require(
             !isOver,
             "a leader that was removed steps down",
-            $"{server.Name} leads term {core.Term}, but {Words(core.Configuration)} is committed");
+            $"{server.Name} leads term {core.Term}, but {Describe(core.Configuration)} is committed");
     }
 
     /// <summary>Call this for each committed entry, in order.</summary>
@@ -104,14 +104,14 @@ internal sealed class ConfigurationRules
     {
         if (entry.Kind == EntryKind.Configuration)
         {
-            var configuration = inForceAt[entry.Id].Configuration!;
+            var configuration = activeAt[entry.Id].Configuration!;
             removed.UnionWith((Committed ?? configuration).Members.Select(member => member.Id).Where(id => configuration.Find(id) is null));
             Committed = configuration;
         }
     }
 
     /// <summary>Lists the voters and learners, for people.</summary>
-    public static string Words(ClusterConfiguration? configuration) => configuration is null
+    public static string Describe(ClusterConfiguration? configuration) => configuration is null
         ? "none"
         : $"[{Names(configuration, configuration.Voters)}"
             + (configuration.IsJoint ? $" with [{Names(configuration, configuration.OutgoingVoters)}]" : "")
@@ -121,7 +121,7 @@ internal sealed class ConfigurationRules
         string.Join(' ', ids.Select(id => $"{configuration.Find(id)?.Name}/{id.ToString()[..4]}"));
 
     // The first server that has an entry in its log is the leader that has created the entry.
-    private void CheckChange(IRuledServer server, InForce before, LogEntry entry, ClusterConfiguration next)
+    private void CheckChange(ICheckedServer server, ActiveConfiguration before, LogEntry entry, ClusterConfiguration next)
     {
         var core = server.Core;
         var old = before.Configuration ?? first;
@@ -135,13 +135,14 @@ internal sealed class ConfigurationRules
                 : next.IsJoint ? next.OutgoingVoters.SequenceEqual(old.Voters)
                 : next.Voters.SequenceEqual(old.Voters),
             "voters change through a joint configuration",
-            $"{server.Name} puts {Words(next)} after {Words(old)} into the log (§4.3)");
+            $"{server.Name} puts {Describe(next)} after {Describe(old)} into the log (§4.3)");
         if (core.Role == RoleKind.Leader && core.Term == entry.Term)
         {
             Require(
                 before.Since.Index <= core.Log.CommitIndex && core.Log.TermAt(core.Log.CommitIndex) == core.Term,
                 "one change of the members at a time",
-                $"{server.Name} begins to change to {Words(next)} at {entry.Id}; {Words(old)} of {before.Since} may not be committed: "
+                $"{server.Name} begins to change to {Describe(next)} at {entry.Id}; "
+                + $"{Describe(old)} of {before.Since} may not be committed: "
                 + $"the commit index is {core.Log.CommitIndex}");
         }
 
@@ -150,7 +151,7 @@ internal sealed class ConfigurationRules
 
     /// <param name="Configuration">The configuration; null for the first one of the cluster, which is in no log.</param>
     /// <param name="Since">The entry that contains the configuration.</param>
-    private sealed record InForce(ClusterConfiguration? Configuration, EntryId Since);
+    private sealed record ActiveConfiguration(ClusterConfiguration? Configuration, EntryId Since);
 }
 
 /// <summary>A configuration has appeared in a log for the first time.</summary>

@@ -11,7 +11,7 @@ namespace Keva.Simulator.Rules;
 internal sealed class LockRules(Func<TimeSpan> now)
 {
     /// <summary>The speeds of two clocks differ at most this much, so a session lives for at least this part of its time.</summary>
-    private const double LeastOfItsTime = 0.7;
+    private const double MinLifetimeShare = 0.7;
 
     public static readonly byte[] Queue = SystemKeys.Queue("lock"u8);
 
@@ -48,7 +48,7 @@ internal sealed class LockRules(Func<TimeSpan> now)
     }
 
     /// <summary>A node told a client who held the lock at this revision.</summary>
-    public void OnTold(KeyValueRecord first, long revision)
+    public void OnHolderReported(KeyValueRecord first, long revision)
     {
         var (_, holder) = holders.Last(item => item.Revision <= revision);
         Require(
@@ -60,10 +60,10 @@ internal sealed class LockRules(Func<TimeSpan> now)
     /// <summary>A node told a client that its session lives.</summary>
     /// <param name="asked">The virtual time at which the client sent the renewal.</param>
     public void OnRenewed(UInt128 session, TimeSpan asked, TimeSpan timeToLive) =>
-        livesUntil[session] = asked + (timeToLive * LeastOfItsTime);
+        livesUntil[session] = asked + (timeToLive * MinLifetimeShare);
 
     /// <summary>The client has ended its session, or no longer renews it.</summary>
-    public void OnGivenUp(UInt128 session) => livesUntil.Remove(session);
+    public void OnAbandoned(UInt128 session) => livesUntil.Remove(session);
 
     private static KeyValueRecord FirstOf(StateMachine model)
     {

@@ -34,7 +34,7 @@ internal sealed class MoveRules
         var number = command is Transaction { IdempotencyKey: { IsEmpty: false } bytes } ? Convert.ToHexString(bytes.Span) : null;
         var isRepeated = number is not null && HasAnswer(state, number);
         var before = Enumerable.Range(0, keys.Length).Select(key => KeyState.In(state, key)).ToArray();
-        var kept = state.FirstEnd <= DueTimeOf(entry) ? answered.Where(one => HasAnswer(state, one)).ToArray() : [];
+        var kept = state.FirstEnd <= ExpiryOf(entry) ? answered.Where(one => HasAnswer(state, one)).ToArray() : [];
 
         var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
         forgotten.UnionWith(kept.Where(one => !HasAnswer(state, one)));
@@ -128,7 +128,7 @@ internal sealed class MoveRules
     private static bool HasAnswer(StateMachine state, string number) =>
         state.TryGet(SystemKeys.Answer(Convert.FromHexString(number)), out _);
 
-    private static long? DueTimeOf(LogEntry entry) => CommandCodec.TryReadEnvelope(entry.Payload, out var envelope)
+    private static long? ExpiryOf(LogEntry entry) => CommandCodec.TryReadEnvelope(entry.Payload, out var envelope)
         && envelope.Kind == CommandKind.EndDue && CommandCodec.TryReadEndDue(envelope.Body, out var due) ? due.Time : null;
 
     private static IEnumerable<ReadOnlyMemory<byte>> KeysOf(ICommand? command) => command switch
@@ -149,9 +149,9 @@ internal sealed class MoveRules
             NoGap,
             $"{name} changes at revision {change.Revision}, but a watcher has all changes up to {history.WatchedThrough}");
         Require(
-            change.Kind != KeyChangeKind.Ended || (history.Latest.EndsAt > 0 && history.Latest.EndsAt <= time),
+            change.Kind != KeyChangeKind.Ended || (history.Latest.ExpiresAt > 0 && history.Latest.ExpiresAt <= time),
             "a key ends by the time of the log",
-            $"{name} was to end at {history.Latest.EndsAt}, and did at {time}");
+            $"{name} was to end at {history.Latest.ExpiresAt}, and did at {time}");
         history.Events.Add((change.Revision, change.Kind));
         if (change.Kind == KeyChangeKind.Set)
         {

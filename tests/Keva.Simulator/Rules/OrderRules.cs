@@ -36,7 +36,7 @@ internal sealed class OrderRules
                 continue;
             }
 
-            foreach (var (prefix, through) in watchedThrough.Where(told => change.Key.StartsWith(told.Key, StringComparison.Ordinal)))
+            foreach (var (prefix, through) in watchedThrough.Where(watched => change.Key.StartsWith(watched.Key, StringComparison.Ordinal)))
             {
                 Require(change.Revision > through, NoGap, $"{change} comes after a watch of '{prefix}' has passed {through}");
             }

@@ -18,7 +18,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
 {
     private readonly Dictionary<Term, (NodeId Server, int Incarnation)> leaderOf = [];
     private readonly Dictionary<(NodeId Voter, Term Term), NodeId> voteOf = [];
-    private readonly Dictionary<(NodeId Candidate, Term Term), HashSet<NodeId>> encouragedBy = [];
+    private readonly Dictionary<(NodeId Candidate, Term Term), HashSet<NodeId>> preVoters = [];
     private readonly HashSet<(NodeId Candidate, Term Term)> candidacies = [];
     private readonly Dictionary<EntryId, ulong> historyOf = new() { [EntryId.Zero] = 0, [start] = 0 };
     private readonly List<LogEntry> committed = [];
@@ -28,7 +28,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     public Action<LogEntry>? OnCommitted { get; init; }
 
     /// <summary>Called when entries in a server's log were replaced, with their number.</summary>
-    public Action<IRuledServer, int>? OnOverwritten { get; init; }
+    public Action<ICheckedServer, int>? OnOverwritten { get; init; }
 
     /// <summary>The rules for members.</summary>
     public ConfigurationRules Configurations { get; init; } = new();
@@ -40,13 +40,13 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     public LogEntry CommittedAt(LogIndex index) => committed[(int)(index - start.Index) - 1];
 
     /// <summary>Call this whenever a server has done something.</summary>
-    public void Check(IRuledServer server)
+    public void Check(ICheckedServer server)
     {
         var core = server.Core;
         CheckLogMatching(server, core.Log);
         if (!ReferenceEquals(core.Configuration, server.CheckedConfiguration))
         {
-            Configurations.CheckInForce(server);
+            Configurations.CheckActive(server);
         }
 
         if (core.Role == RoleKind.Leader)
@@ -61,7 +61,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     }
 
     /// <summary>Call this when a server sends a message.</summary>
-    public void OnSent(IRuledServer server, NodeId to, RaftMessage message)
+    public void OnSent(ICheckedServer server, NodeId to, RaftMessage message)
     {
         var durable = server.DurableHardState;
         if (message is not (PreVoteRequest or PreVoteResponse { Granted: true }))
@@ -75,7 +75,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
         switch (message)
         {
             case PreVoteResponse { Granted: true }:
-                Encourage(server.Id, to, message.Term);
+                RecordPreVote(server.Id, to, message.Term);
                 break;
             case VoteResponse { Granted: true }:
                 CountVote(server, message.Term, to);
@@ -89,7 +89,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
 
                 // Judge only the first request. A later one may leave when the candidate has won, and has changed the voters.
                 Require(
-                    !candidacies.Add((server.Id, message.Term)) || request.LeadershipTransfer || IsEncouraged(server, message.Term),
+                    !candidacies.Add((server.Id, message.Term)) || request.LeadershipTransfer || HasPreVoteQuorum(server, message.Term),
                     "pre-vote before an election",
                     $"{server.Name} stands in term {message.Term} although no majority would vote for it");
                 Require(
@@ -114,31 +114,31 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     }
 
     /// <summary>Checks that a server votes only once in a term, also across restarts (§3.4).</summary>
-    private void CountVote(IRuledServer server, Term term, NodeId candidate) =>
+    private void CountVote(ICheckedServer server, Term term, NodeId candidate) =>
         Require(
             voteOf.TryAdd((server.Id, term), candidate) || voteOf[(server.Id, term)] == candidate,
             "one vote in a term",
             $"{server.Name} votes in term {term} for {voteOf[(server.Id, term)]} and for {candidate}");
 
     /// <summary>Remembers who has granted a pre-vote to whom (§9.6). A candidate also votes for itself.</summary>
-    private void Encourage(NodeId voter, NodeId candidate, Term term)
+    private void RecordPreVote(NodeId voter, NodeId candidate, Term term)
     {
-        if (!encouragedBy.TryGetValue((candidate, term), out var voters))
+        if (!preVoters.TryGetValue((candidate, term), out var voters))
         {
-            encouragedBy[(candidate, term)] = voters = [];
+            preVoters[(candidate, term)] = voters = [];
         }
 
         voters.Add(voter);
     }
 
-    private bool IsEncouraged(IRuledServer candidate, Term term)
+    private bool HasPreVoteQuorum(ICheckedServer candidate, Term term)
     {
-        var voters = encouragedBy.GetValueOrDefault((candidate.Id, term));
-        bool Encourages(NodeId voter) => voter == candidate.Id || voters?.Contains(voter) == true;
-        return IsMajority(candidate, Encourages);
+        var voters = preVoters.GetValueOrDefault((candidate.Id, term));
+        bool HasPreVoted(NodeId voter) => voter == candidate.Id || voters?.Contains(voter) == true;
+        return IsMajority(candidate, HasPreVoted);
     }
 
-    private void CheckElection(IRuledServer server, RaftCore core)
+    private void CheckElection(ICheckedServer server, RaftCore core)
     {
         var leader = (server.Id, server.Incarnation);
         if (!leaderOf.TryAdd(core.Term, leader))
@@ -148,11 +148,11 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
             return;
         }
 
-        bool VotesForIt(NodeId voter) => voter == server.Id || voteOf.GetValueOrDefault((voter, core.Term)) == server.Id;
+        bool HasVoted(NodeId voter) => voter == server.Id || voteOf.GetValueOrDefault((voter, core.Term)) == server.Id;
         Require(
-            IsMajority(server, VotesForIt),
+            IsMajority(server, HasVoted),
             "elected by a majority",
-            $"{server.Name} leads term {core.Term} without the votes of a majority of {ConfigurationRules.Words(core.Configuration)}");
+            $"{server.Name} leads term {core.Term} without the votes of a majority of {ConfigurationRules.Describe(core.Configuration)}");
 
         // Leader Completeness (§3.6.3): if an entry was committed in a term, the leaders of all later terms have it. The check skips terms
         // after the leader's own: a server may learn late that it was elected, when a later leader has already committed something.
@@ -169,7 +169,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     }
 
     // Log Matching: two logs with the same entry id have the same history up to that entry. So store one history for each id.
-    private void CheckLogMatching(IRuledServer server, RaftLog log)
+    private void CheckLogMatching(ICheckedServer server, RaftLog log)
     {
         var mirror = server.Mirror;
         if (mirror.Start == log.Start && mirror.Last == log.LastEntry)
@@ -202,10 +202,10 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
             mirror.Add(entry.Id);
         }
 
-        Configurations.CheckInForce(server);
+        Configurations.CheckActive(server);
     }
 
-    private void CheckCommitted(IRuledServer server, RaftCore core)
+    private void CheckCommitted(ICheckedServer server, RaftCore core)
     {
         var log = core.Log;
         Require(
@@ -229,7 +229,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
                 IsMajority(server, voter => holds(voter, id)),
                 "commit by majority",
                 $"{server.Name} commits {id}, "
-                + $"but the disks of a majority of {ConfigurationRules.Words(core.Configuration)} do not hold it");
+                + $"but the disks of a majority of {ConfigurationRules.Describe(core.Configuration)} do not hold it");
 
             if (core.Role == RoleKind.Leader && index == log.CommitIndex)
             {
@@ -251,7 +251,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
 
     // Uses the configuration of the server (§4.1). Later in the same step, the server may have begun to use another one, so the one before
     // counts, too. In a check of commits, the server is a leader, because a leader is always the first to commit an entry.
-    private static bool IsMajority(IRuledServer server, Func<NodeId, bool> isCounted) =>
+    private static bool IsMajority(ICheckedServer server, Func<NodeId, bool> isCounted) =>
         IsMajority(server.Core.Configuration, isCounted) || (server.CheckedConfiguration is { } before && IsMajority(before, isCounted));
 
     /// <summary>

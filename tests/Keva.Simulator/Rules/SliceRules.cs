@@ -15,11 +15,11 @@ internal sealed class SliceRules(Func<string, long> revisionOf)
 
     public void On(MoveStep step)
     {
-        if (step is { Moment: MoveMoment.SliceIsAnnounced, Change: LayoutChange.Replace { Next.Slice: { } announced } })
+        if (step is { Point: MoveFaultPoint.SliceIsAnnounced, Change: LayoutChange.Replace { Next.Slice: { } announced } })
         {
             revisionOfOldGroups = announced.From.Groups.Max(revisionOf);
         }
-        else if (step is { Moment: MoveMoment.SliceIsSwitched, Slice: { } slice })
+        else if (step is { Point: MoveFaultPoint.SliceIsSwitched, Slice: { } slice })
         {
             foreach (var name in slice.To.Groups)
             {

@@ -16,14 +16,14 @@ namespace Keva.Simulator.Rules;
 internal sealed class SpaceRules
 {
     private readonly Space space;
-    private readonly Action<SpaceMoment> onMoment;
+    private readonly Action<SpaceFaultPoint> onFaultPoint;
     private readonly CommandApplier applier;
     private readonly StateMachine model;
     private readonly List<UInt128> hashes;
     private readonly HashSet<ProposalOrigin> origins = [];
 
     // The latest replica on each node, whether or not it still runs.
-    private readonly Dictionary<NodeId, IRuledServer> replicas = [];
+    private readonly Dictionary<NodeId, ICheckedServer> replicas = [];
 
     // For each node, the highest index in any log that it has deleted.
     private readonly Dictionary<NodeId, LogIndex> deletedThrough = [];
@@ -31,9 +31,9 @@ internal sealed class SpaceRules
     private long revisionAtEnd;
     private bool isDroppedInOrder;
 
-    public SpaceRules(Space space, Action<SpaceMoment> onMoment, CommandApplier applier)
+    public SpaceRules(Space space, Action<SpaceFaultPoint> onFaultPoint, CommandApplier applier)
     {
-        (this.space, this.onMoment, this.applier) = (space, onMoment, applier);
+        (this.space, this.onFaultPoint, this.applier) = (space, onFaultPoint, applier);
         model = new StateMachine(space.Start);
         hashes = [model.StateHash];
         Start = new EntryId(new LogIndex(space.Start.Index), new Term(space.Start.Term));
@@ -67,20 +67,20 @@ internal sealed class SpaceRules
 
     private bool HasEnded => !model.Spaces.IsEmpty;
 
-    public void OnStarted(IRuledServer replica) => replicas[replica.Id] = replica;
+    public void OnStarted(ICheckedServer replica) => replicas[replica.Id] = replica;
 
     /// <summary>A node deletes its log, which ends at this index.</summary>
     public void OnLogDeleted(NodeId node, LogIndex last) =>
         deletedThrough[node] = LogIndex.Max(last, deletedThrough.GetValueOrDefault(node));
 
     /// <summary>Call this whenever the consensus of a replica has done something.</summary>
-    public void Check(IRuledServer replica)
+    public void Check(ICheckedServer replica)
     {
         var hadLeader = Raft.Elections > 0;
         Raft.Check(replica);
         if (!hadLeader && Raft.Elections > 0)
         {
-            onMoment(SpaceMoment.FirstLeaderIsElected);
+            onFaultPoint(SpaceFaultPoint.FirstLeaderIsElected);
         }
     }
 
@@ -148,7 +148,7 @@ internal sealed class SpaceRules
         if (HasEnded && !hadEnded)
         {
             revisionAtEnd = model.Revision;
-            onMoment(SpaceMoment.GroupEnds);
+            onFaultPoint(SpaceFaultPoint.GroupEnds);
         }
 
         CheckRevisions();
@@ -164,15 +164,15 @@ internal sealed class SpaceRules
     {
         if (change.After.IsJoint)
         {
-            onMoment(SpaceMoment.VotersBeginToChange);
+            onFaultPoint(SpaceFaultPoint.VotersBeginToChange);
         }
         else if (change.Before.IsJoint)
         {
-            onMoment(SpaceMoment.VotersHaveChanged);
+            onFaultPoint(SpaceFaultPoint.VotersHaveChanged);
         }
         else if (change.After.Learners.Except(change.Before.Learners).Any())
         {
-            onMoment(SpaceMoment.LearnerIsAdded);
+            onFaultPoint(SpaceFaultPoint.LearnerIsAdded);
         }
     }
 }

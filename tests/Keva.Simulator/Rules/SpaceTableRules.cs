@@ -9,9 +9,9 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Rules;
 
 /// <summary>Checks how spaces begin and end in the committed log of group 0, and keeps the rules of each space.</summary>
-/// <param name="onMoment">Called for each step in the life of a space, while the step of the node that took it is checked.</param>
+/// <param name="onFaultPoint">Called for each step in the life of a space, while the step of the node that took it is checked.</param>
 /// <param name="applier">Applies the commands of the spaces.</param>
-internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandApplier applier)
+internal sealed class SpaceTableRules(Action<SpaceFaultPoint> onFaultPoint, CommandApplier applier)
 {
     private readonly Dictionary<GroupId, SpaceRules> groups = [];
     private SpaceTable table = SpaceTable.Empty;
@@ -44,8 +44,8 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
             Require(
                 HasMajorityIn(members) || !HasMajorityIn(lastMembers),
                 "no removal takes a space's majority",
-                $"group {space.Group} is {ConfigurationRules.Words(groups[new GroupId(space.Group)].Voters)}, and should be "
-                + $"{ConfigurationRules.Words(SpaceMembers.Wanted(space))}, but the cluster is {ConfigurationRules.Words(members)}");
+                $"group {space.Group} is {ConfigurationRules.Describe(groups[new GroupId(space.Group)].Voters)}, and should be "
+                + $"{ConfigurationRules.Describe(SpaceMembers.Wanted(space))}, but the cluster is {ConfigurationRules.Describe(members)}");
         }
 
         lastMembers = members;
@@ -82,17 +82,17 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
             else if (space.RecordRevision != before.RecordRevision)
             {
                 Require(space.Group == before.Group, "spaces never overlap", $"{entry} creates a space over group {before.Group}");
-                onMoment(
-                    space.IsEnding ? SpaceMoment.EndIsOrdered
-                    : space.Wanted.Span.SequenceEqual(before.Wanted.Span) ? SpaceMoment.MoveIsSettled
-                    : SpaceMoment.MoveIsOrdered);
+                onFaultPoint(
+                    space.IsEnding ? SpaceFaultPoint.EndIsOrdered
+                    : space.Wanted.Span.SequenceEqual(before.Wanted.Span) ? SpaceFaultPoint.MoveIsSettled
+                    : SpaceFaultPoint.MoveIsOrdered);
             }
         }
 
         foreach (var dropped in table.All.Where(space => state.Spaces.Named(space.Name) is null))
         {
             groups[new GroupId(dropped.Group)].OnDropped(state.Revision, isOrdered);
-            onMoment(SpaceMoment.SpaceIsDropped);
+            onFaultPoint(SpaceFaultPoint.SpaceIsDropped);
         }
 
         table = state.Spaces;
@@ -105,13 +105,13 @@ internal sealed class SpaceTableRules(Action<SpaceMoment> onMoment, CommandAppli
             "a space begins where group 0 creates it",
             $"{entry} with revision {revision} creates a space that begins at {space.Start}");
         Require(
-            groups.TryAdd(new GroupId(space.Group), new SpaceRules(space, onMoment, applier)),
+            groups.TryAdd(new GroupId(space.Group), new SpaceRules(space, onFaultPoint, applier)),
             "a group id is never used again",
             $"{entry} creates group {space.Group} a second time");
         Require(
             lastMembers.Members.IsEmpty || SpaceMembers.Known(space).Voters.All(voter => lastMembers.Find(voter) is not null),
             "no group is founded on a removed member",
-            $"{entry} founds {ConfigurationRules.Words(SpaceMembers.Known(space))} in {ConfigurationRules.Words(lastMembers)}");
-        onMoment(SpaceMoment.SpaceIsCreated);
+            $"{entry} founds {ConfigurationRules.Describe(SpaceMembers.Known(space))} in {ConfigurationRules.Describe(lastMembers)}");
+        onFaultPoint(SpaceFaultPoint.SpaceIsCreated);
     }
 }

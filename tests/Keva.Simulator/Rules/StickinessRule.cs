@@ -12,16 +12,16 @@ namespace Keva.Simulator.Rules;
 /// <param name="electionTimeout">The shortest election timeout in the cluster.</param>
 internal sealed class StickinessRule(TimeSpan electionTimeout)
 {
-    private readonly Dictionary<IRuledServer, (NodeId Leader, TimeSpan At)> contacts = [];
-    private readonly Dictionary<(IRuledServer Server, NodeId Candidate, Term Term), TimeSpan> askedInVain = [];
+    private readonly Dictionary<ICheckedServer, (NodeId Leader, TimeSpan At)> contacts = [];
+    private readonly Dictionary<(ICheckedServer Server, NodeId Candidate, Term Term), TimeSpan> askedInVain = [];
 
     // The latest term in which a candidate asked a server that heard from no leader. After a pause, the server handles all waiting messages
     // at once. A message from the leader of an earlier term then comes too late, even if the server still had the earlier term when the
     // message arrived.
-    private readonly Dictionary<IRuledServer, Term> entered = [];
+    private readonly Dictionary<ICheckedServer, Term> entered = [];
 
     // If a candidate asks again, it may get the answer to its first question, because that answer had to wait for the disk.
-    private readonly HashSet<(IRuledServer Server, NodeId Candidate, Term Term)> excused = [];
+    private readonly HashSet<(ICheckedServer Server, NodeId Candidate, Term Term)> excused = [];
 
     // A contact that is not older than this is still valid when the server answers.
     private TimeSpan FreshContact => electionTimeout / 2;
@@ -29,7 +29,7 @@ internal sealed class StickinessRule(TimeSpan electionTimeout)
     private TimeSpan PromptAnswer => electionTimeout / 4;
 
     /// <summary>Call this when a message arrives at a server.</summary>
-    public void OnArrived(IRuledServer server, NodeId from, RaftMessage message, TimeSpan now)
+    public void OnArrived(ICheckedServer server, NodeId from, RaftMessage message, TimeSpan now)
     {
         var core = server.Core;
         switch (message)
@@ -59,7 +59,7 @@ internal sealed class StickinessRule(TimeSpan electionTimeout)
     }
 
     /// <summary>Call this when a server sends a message.</summary>
-    public void OnSent(IRuledServer server, NodeId to, RaftMessage message, TimeSpan now)
+    public void OnSent(ICheckedServer server, NodeId to, RaftMessage message, TimeSpan now)
     {
         if (message is PreVoteResponse { Granted: true } && askedInVain.TryGetValue((server, to, message.Term), out var askedAt))
         {
@@ -71,6 +71,6 @@ internal sealed class StickinessRule(TimeSpan electionTimeout)
         }
     }
 
-    private bool HasFreshContact(IRuledServer server, TimeSpan now) =>
+    private bool HasFreshContact(ICheckedServer server, TimeSpan now) =>
         contacts.TryGetValue(server, out var contact) && now - contact.At < FreshContact;
 }

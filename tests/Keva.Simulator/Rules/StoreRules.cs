@@ -20,7 +20,7 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
 {
     private readonly StateMachine model = new();
     private readonly List<UInt128> hashAt = [new StateMachine().StateHash];
-    private readonly Dictionary<string, long> endOf = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> expiryOf = new(StringComparer.Ordinal);
     private readonly HashSet<ProposalOrigin> applied = [];
     private readonly Dictionary<string, List<(long Revision, long? Value)>> historyOf = new(StringComparer.Ordinal);
     private readonly HashSet<long> refusedValues = [];
@@ -64,11 +64,11 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
                     continue;
                 }
 
-                Note(
+                Record(
                     change.Record.Key,
                     change.Kind == KeyChangeKind.Set ? ClientValue.Read(change.Record.Value.Span) : null,
                     change.Revision);
-                CheckEnd(change, entry);
+                CheckExpiry(change, entry);
             }
 
             if (model.Revision > before && changes.TrueForAll(change => !ClientHistory.IsOf(change.Record.Key.Span)))
@@ -87,21 +87,21 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
     }
 
     // Uses only what the log says: the time of the write, the time to live of the key, and the time of the command that has ended the key.
-    private void CheckEnd(KeyChange change, LogEntry entry)
+    private void CheckExpiry(KeyChange change, LogEntry entry)
     {
         var key = ClientValue.KeyText(change.Record.Key.Span);
         CommandCodec.TryReadEnvelope(entry.Payload, out var envelope);
         if (change.Kind == KeyChangeKind.Set)
         {
-            endOf[key] = CommandCodec.TryReadTransaction(envelope, out var transaction)
+            expiryOf[key] = CommandCodec.TryReadTransaction(envelope, out var transaction)
                 && transaction.Then is [{ TimeToLive: > 0 and var timeToLive }] ? transaction.Time + timeToLive : long.MaxValue;
         }
         else if (change.Kind == KeyChangeKind.Ended)
         {
             Require(
-                CommandCodec.TryReadEndDue(envelope.Body, out var due) && endOf[key] <= due.Time,
+                CommandCodec.TryReadEndDue(envelope.Body, out var due) && expiryOf[key] <= due.Time,
                 "a key ends by the time of the log",
-                $"{key} was to end at {endOf[key]}, and did at {due.Time}");
+                $"{key} was to end at {expiryOf[key]}, and did at {due.Time}");
             OnEnded?.Invoke(key);
         }
         else if (envelope.Origin == default
@@ -206,7 +206,7 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
         return (0, null);
     }
 
-    private void Note(ReadOnlyMemory<byte> keyBytes, long? value, long revision)
+    private void Record(ReadOnlyMemory<byte> keyBytes, long? value, long revision)
     {
         var key = ClientValue.KeyText(keyBytes.Span);
         if (value is { } written)

@@ -23,21 +23,22 @@ internal sealed class WatchRules
 
     public void OnCommitted(KeyChange change) => committed.Add(change);
 
-    public void OnHeard(KeyChange heard, int position) =>
+    public void OnReceived(KeyChange heard, int position) =>
         Require(
             position < committed.Count && IsSame(committed[position], heard),
             "watches without gap or repeat",
-            $"{Words(heard)} was heard in the place of {(position < committed.Count ? Words(committed[position]) : "nothing")}");
+            $"{Describe(heard)} was heard in the place of {(position < committed.Count ? Describe(committed[position]) : "nothing")}");
 
     /// <summary>A node told a watcher that it has received all changes up to this revision.</summary>
     public void OnComplete(long revision, int position) =>
         Require(
             position == committed.Count || committed[position].Revision > revision,
             "watches without gap or repeat",
-            $"{Words(committed[position])} was not heard of before revision {revision}");
+            $"{Describe(committed[position])} was not heard of before revision {revision}");
 
     private static bool IsSame(KeyChange one, KeyChange other) =>
         one.Kind == other.Kind && one.Revision == other.Revision && one.Record.Key.Span.SequenceEqual(other.Record.Key.Span);
 
-    private static string Words(KeyChange change) => $"'{change.Kind} {ClientValue.KeyText(change.Record.Key.Span)} at {change.Revision}'";
+    private static string Describe(KeyChange change) =>
+        $"'{change.Kind} {ClientValue.KeyText(change.Record.Key.Span)} at {change.Revision}'";
 }

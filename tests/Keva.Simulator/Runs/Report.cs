@@ -51,15 +51,15 @@ internal static class Report
         yield return "situations reached:";
         foreach (var situation in Enum.GetValues<Situation>())
         {
-            yield return string.Create(CultureInfo.InvariantCulture, $"  {totals.Situations[situation],10:N0}  {Words(situation)}");
+            yield return string.Create(CultureInfo.InvariantCulture, $"  {totals.Situations[situation],10:N0}  {Describe(situation)}");
         }
     }
 
     /// <summary>Lists the situations that so many seeds should have reached, but have not.</summary>
     public static IReadOnlyList<string> Missing(RunTotals totals) =>
-        totals.Seeds < SeedsThatReachEverything ? [] : totals.Situations.NeverReached.Select(Words).ToArray();
+        totals.Seeds < SeedsThatReachEverything ? [] : totals.Situations.NeverReached.Select(Describe).ToArray();
 
-    private static string Words(Situation situation) =>
+    private static string Describe(Situation situation) =>
         string.Concat(situation.ToString().Select((letter, position) =>
             char.IsUpper(letter) && position > 0 ? $" {char.ToLowerInvariant(letter)}" : letter.ToString()));
 }

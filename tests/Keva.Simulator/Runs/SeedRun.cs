@@ -55,46 +55,46 @@ internal static class SeedRun
 
     private static void Run(SimulatedCluster cluster)
     {
-        var dice = cluster.Dice.Fork();
-        cluster.Note(cluster.Plan.ToString());
+        var random = cluster.Random.Fork();
+        cluster.Log(cluster.Plan.ToString());
         if (cluster.Plan.Loss is { } loss)
         {
-            new LossRun(cluster, loss, dice).Run();
+            new LossRun(cluster, loss, random).Run();
         }
         else if (cluster.Plan.Cache is { } cache)
         {
-            new CacheRun(cluster, cache, dice).Run();
+            new CacheRun(cluster, cache, random).Run();
         }
         else if (cluster.Plan.Ranges is { } ranges)
         {
-            new RangeRun(cluster, ranges, dice).Run();
+            new RangeRun(cluster, ranges, random).Run();
         }
         else if (cluster.Plan.Order is { } order)
         {
-            new OrderRun(cluster, order, dice).Run();
+            new OrderRun(cluster, order, random).Run();
         }
         else
         {
-            RunWithFaults(cluster, dice);
+            RunWithFaults(cluster, random);
         }
     }
 
-    private static void RunWithFaults(SimulatedCluster cluster, Dice dice)
+    private static void RunWithFaults(SimulatedCluster cluster, SeededRandom random)
     {
         foreach (var machine in cluster.Machines)
         {
-            cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)), () => cluster.Start(machine));
-            machine.MendDisk();
+            cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)), () => cluster.Start(machine));
+            machine.RepairDisk();
         }
 
         var workload = cluster.Plan.Workload;
         var clients = Enumerable.Range(1, workload.Clients)
-            .Select(number => new SimulatedClient(number, cluster, workload, dice.Fork()))
+            .Select(number => new SimulatedClient(number, cluster, workload, random.Fork()))
             .ToList();
         if (workload.HasResidentReaders)
         {
             clients.AddRange(cluster.Machines.Select(machine =>
-                new SimulatedClient(workload.Clients + machine.Number, cluster, workload.ForResidentReader(), dice.Fork(), machine)));
+                new SimulatedClient(workload.Clients + machine.Number, cluster, workload.ForResidentReader(), random.Fork(), machine)));
         }
 
         foreach (var client in clients)
@@ -104,17 +104,17 @@ internal static class SeedRun
 
         for (var number = 0; number < workload.Watchers; number++)
         {
-            new SimulatedWatcher(cluster, cluster.VocabularyDice.Fork()).Start();
+            new SimulatedWatcher(cluster, cluster.FeatureRandom.Fork()).Start();
         }
 
         for (var number = 1; number <= workload.Lockers; number++)
         {
-            new SimulatedLocker(number, cluster, cluster.VocabularyDice.Fork()).Start();
+            new SimulatedLockClient(number, cluster, cluster.FeatureRandom.Fork()).Start();
         }
 
         for (var number = 0; number < workload.BulkClients; number++)
         {
-            new SimulatedBulkClient(cluster, cluster.VocabularyDice.Fork()).Start();
+            new SimulatedBulkClient(cluster, cluster.FeatureRandom.Fork()).Start();
         }
 
         if (cluster.Plan.HasSpace)
@@ -126,11 +126,11 @@ internal static class SeedRun
             StartMoves(cluster, moves, cluster.Rules.Moves!);
         }
 
-        var faults = new FaultInjector(cluster, dice.Fork());
-        cluster.Ambush = new Ambush(cluster, faults, dice.Fork());
+        var faults = new FaultInjector(cluster, random.Fork());
+        cluster.TargetedFaults = new TargetedFaults(cluster, faults, random.Fork());
         faults.Start();
-        new LateActors(cluster, new Dice(cluster.Seed ^ 0x1a7e)).Start();
-        cluster.Operators = new Operators(cluster, dice.Fork());
+        new ActorDelays(cluster, new SeededRandom(cluster.Seed ^ 0x1a7e)).Start();
+        cluster.Operators = new Operators(cluster, random.Fork());
         cluster.Operators.Start();
         cluster.World.AdvanceBy(cluster.Plan.Duration);
         foreach (var client in clients)
@@ -139,7 +139,7 @@ internal static class SeedRun
         }
 
         cluster.Spaces.ForEach(space => space.Stop());
-        new Healing(cluster, dice.Fork()).Run();
+        new LivenessChecker(cluster, random.Fork()).Run();
         CheckHistories(cluster);
     }
 
@@ -160,48 +160,48 @@ internal static class SeedRun
     private static void StartMoves(SimulatedCluster cluster, MovePlan plan, MoveRules rules)
     {
         const int Clients = 5;
-        var dice = cluster.VocabularyDice.Fork();
-        var admin = new MoveOperator(cluster, plan, dice.Fork());
-        cluster.MoveAmbush = new MoveAmbush(cluster, plan, dice.Fork(), admin.Ask);
-        cluster.SpaceAmbush = plan.HasSpaceAmbush ? new SpaceAmbush(cluster, SpacePlan.Draw(dice), dice.Fork()) : null;
+        var random = cluster.FeatureRandom.Fork();
+        var admin = new MoveOperator(cluster, plan, random.Fork());
+        cluster.MoveFaults = new MoveFaults(cluster, plan, random.Fork(), admin.Ask);
+        cluster.SpaceFaults = plan.HasSpaceFaults ? new SpaceFaults(cluster, SpacePlan.Draw(random), random.Fork()) : null;
         admin.Start();
         for (var number = 0; number < Clients; number++)
         {
-            new MoveClient(cluster, plan, rules, dice.Fork()).Start();
+            new MoveClient(cluster, plan, rules, random.Fork()).Start();
         }
 
-        foreach (var prefix in new[] { dice.Pick(MovingKeys.All), dice.Pick(MovingKeys.All), dice.Pick(MovingKeys.Stems) })
+        foreach (var prefix in new[] { random.Pick(MovingKeys.All), random.Pick(MovingKeys.All), random.Pick(MovingKeys.Stems) })
         {
-            new MoveWatcher(cluster, rules, dice.Fork(), prefix).Start();
+            new MoveWatcher(cluster, rules, random.Fork(), prefix).Start();
         }
 
-        foreach (var prefix in new[] { "", MovingKeys.Orders, dice.Pick([MovingKeys.Orders, MovingKeys.Users, .. MovingKeys.Stems]) })
+        foreach (var prefix in new[] { "", MovingKeys.Orders, random.Pick([MovingKeys.Orders, MovingKeys.Users, .. MovingKeys.Stems]) })
         {
-            new OrderWatcher(cluster, cluster.Rules.Order!, dice.Fork(), prefix).Start();
+            new OrderWatcher(cluster, cluster.Rules.Order!, random.Fork(), prefix).Start();
         }
 
-        cluster.MoveLatecomers = new MoveLatecomers(cluster, plan, rules, dice.Fork());
-        cluster.MoveDrills = new MoveDrills(cluster, admin, dice.Fork());
+        cluster.StaleMoveRequests = new StaleMoveRequests(cluster, plan, rules, random.Fork());
+        cluster.MoveScenarios = new MoveScenarios(cluster, admin, random.Fork());
     }
 
     private static void StartSpaces(SimulatedCluster cluster)
     {
-        var dice = new Dice(cluster.Seed ^ 0x5bace);
-        var plan = SpacePlan.Draw(dice);
-        cluster.Note(plan.ToString());
-        cluster.SpaceAmbush = new SpaceAmbush(cluster, plan, dice.Fork());
+        var random = new SeededRandom(cluster.Seed ^ 0x5bace);
+        var plan = SpacePlan.Draw(random);
+        cluster.Log(plan.ToString());
+        cluster.SpaceFaults = new SpaceFaults(cluster, plan, random.Fork());
         foreach (var (prefix, clients) in new[] { ("space/", 4), ("second/", 1), ("third/", 1) })
         {
-            cluster.Spaces.Add(new SpaceClients(cluster, plan, cluster.VocabularyDice.Fork(), prefix, clients));
+            cluster.Spaces.Add(new SpaceClients(cluster, plan, cluster.FeatureRandom.Fork(), prefix, clients));
         }
 
         cluster.Spaces.ForEach(space => space.Start());
-        new SpaceWatcher(cluster, dice.Fork()).Start();
+        new SpaceWatcher(cluster, random.Fork()).Start();
 
         // The other runs keep the earlier command versions, with their rule for removals, and with revisions for each group.
-        if (dice.Chance(0.5))
+        if (random.Chance(0.5))
         {
-            var upgradeAt = dice.Spread(TimeSpan.FromSeconds(3), cluster.Plan.Duration);
+            var upgradeAt = random.Spread(TimeSpan.FromSeconds(3), cluster.Plan.Duration);
             cluster.After(upgradeAt, () => cluster.Running.FirstOrDefault(process => process.IsLeader)?.TryUpgrade());
         }
     }

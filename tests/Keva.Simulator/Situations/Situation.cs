@@ -76,7 +76,7 @@ internal enum Situation
     RepairInterrupted,
     RemovalOfUnknownOutcome,
 
-    // One for each SpaceMoment: the node that has taken the step crashes at that same instant.
+    // One for each SpaceFaultPoint: the node that has taken the step crashes at that same instant.
     CrashAsSpaceIsCreated,
     CrashAsFounderStarts,
     CrashAsFirstLeaderIsElected,
@@ -94,7 +94,7 @@ internal enum Situation
     CrashAsSpaceIsDropped,
     CrashAsDroppedReplicaLeaves,
 
-    // One for each MoveMoment: the mover, or the leader that has committed the step, crashes at that same instant.
+    // One for each MoveFaultPoint: the mover, or the leader that has committed the step, crashes at that same instant.
     CrashAsKeysAreWantedElsewhere,
     CrashAsSliceIsAnnounced,
     CrashAsSliceIsRead,

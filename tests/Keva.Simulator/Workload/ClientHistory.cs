@@ -44,7 +44,7 @@ internal sealed class ClientHistory
         return keys[number];
     }
 
-    public void Note(int client, PendingRequest request, Answer answer, long now)
+    public void Record(int client, PendingRequest request, Answer answer, long now)
     {
         Count(answer);
         if (request is { Kind: OperationKind.Set, Value: ClientValue.Empty } && answer != Answer.None)
@@ -82,7 +82,7 @@ internal sealed class ClientHistory
     }
 
     /// <summary>Adds a change without a known outcome: it may happen now, later or never, and no client gets an answer.</summary>
-    public void NoteOpen(OperationKind kind, string key, long? value, long now) =>
+    public void RecordOpen(OperationKind kind, string key, long? value, long now) =>
         operations.Add(new Operation { Client = 0, Key = key, Kind = kind, Value = value, Invoked = now });
 
     private void Count(Answer answer)

@@ -13,20 +13,20 @@ namespace Keva.Simulator.Workload;
 /// Uses the <see cref="MovingKeys"/> through the service layer of any node, and does not know where the keys are. It reports every
 /// answer to the <see cref="MoveRules"/>.
 /// </summary>
-internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRules rules, Dice dice)
+internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRules rules, SeededRandom random)
 {
     private const int MaxAttempts = 8;
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(8);
 
     // The revision at which this client has last seen each key.
     private readonly long[] seen = new long[MovingKeys.All.Length];
 
-    public void Start() => cluster.After(dice.Between(TimeSpan.Zero, plan.LongestThinkTime), () =>
+    public void Start() => cluster.After(random.Between(TimeSpan.Zero, plan.MaxThinkTime), () =>
     {
         if (!cluster.IsHealed)
         {
-            Act(dice.Below(MovingKeys.All.Length), _ => Start());
+            Act(random.Below(MovingKeys.All.Length), _ => Start());
         }
     });
 
@@ -49,7 +49,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
 
     /// <summary>Lists the keys with the prefix, page by page.</summary>
     public void List(SimulatedMachine machine, string prefix, Action<bool> done) => List(
-        machine, new KeyRange { Prefix = Encoding.UTF8.GetBytes(prefix), WithValues = true, Limit = dice.Pick([2, 5, 1000]) }, done);
+        machine, new KeyRange { Prefix = Encoding.UTF8.GetBytes(prefix), WithValues = true, Limit = random.Pick([2, 5, 1000]) }, done);
 
     private static bool IsOrdered(SimulatedMachine machine) => machine.Process?.Spaces.Revisions.IsEnabled == true;
 
@@ -64,15 +64,15 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
 
     private void Act(int key, Action<bool> done)
     {
-        var (machine, bytes) = (dice.Pick(cluster.Machines), MovingKeys.Bytes(key));
-        var other = (key + dice.Between(1, MovingKeys.All.Length - 1)) % MovingKeys.All.Length;
-        switch (dice.Below(20))
+        var (machine, bytes) = (random.Pick(cluster.Machines), MovingKeys.Bytes(key));
+        var other = (key + random.Between(1, MovingKeys.All.Length - 1)) % MovingKeys.All.Length;
+        switch (random.Below(20))
         {
             case < 5:
                 Read(machine, key, done);
                 break;
             case < 7:
-                List(machine, dice.Pick(["", MovingKeys.Apps, MovingKeys.Orders, MovingKeys.Users, dice.Pick(MovingKeys.Stems)]), done);
+                List(machine, random.Pick(["", MovingKeys.Apps, MovingKeys.Orders, MovingKeys.Users, random.Pick(MovingKeys.Stems)]), done);
                 break;
             case < 8:
                 Write(machine, new Transaction([], [TransactionStep.Get(bytes), TransactionStep.Get(MovingKeys.Bytes(other))], []), done);
@@ -83,39 +83,39 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
             case < 11:
                 Write(machine, new DeleteCommand(bytes), done);
                 break;
-            case < 12 when dice.Chance(0.3):
-                var prefix = Encoding.UTF8.GetBytes(dice.Pick([MovingKeys.Orders, MovingKeys.Users]));
+            case < 12 when random.Chance(0.3):
+                var prefix = Encoding.UTF8.GetBytes(random.Pick([MovingKeys.Orders, MovingKeys.Users]));
                 Write(machine, Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { IsBatch = true }, done);
                 break;
             default:
-                var number = dice.Chance(0.7) ? ClientValue.Make(cluster.History.NextValue(), sizeof(long)) : [];
+                var number = random.Chance(0.7) ? ClientValue.Make(cluster.History.NextValue(), sizeof(long)) : [];
                 Write(machine, DrawTransaction(key, other) with { IdempotencyKey = number }, done);
                 break;
         }
     }
 
-    private Transaction DrawTransaction(int key, int other) => dice.Below(9) switch
+    private Transaction DrawTransaction(int key, int other) => random.Below(9) switch
     {
         0 => Transaction.Of(SetOf(key)),
         1 or 2 => Transaction.Of(SetOf(key) with { TimeToLive = DrawTimeToLive() }),
         3 => Transaction.Guarded(Condition.RevisionIs(MovingKeys.Bytes(key), seen[key]), SetOf(key)),
         4 => Transaction.Of(TransactionStep.Delete(MovingKeys.Bytes(key))),
         5 => Transaction.Of(TransactionStep.Touch(MovingKeys.Bytes(key), DrawTimeToLive())),
-        6 => new Transaction([], [.. MovingKeys.Under(dice.Pick(MovingKeys.Stems)).Select(SetOf)], []),
-        _ => new Transaction([], [SetOf(key), SetOf(other)], []) { IsBatch = dice.Chance(0.5) },
+        6 => new Transaction([], [.. MovingKeys.Under(random.Pick(MovingKeys.Stems)).Select(SetOf)], []),
+        _ => new Transaction([], [SetOf(key), SetOf(other)], []) { IsBatch = random.Chance(0.5) },
     };
 
-    private long DrawTimeToLive() => (long)dice.Spread(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(20)).TotalMilliseconds;
+    private long DrawTimeToLive() => (long)random.Spread(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(20)).TotalMilliseconds;
 
     private TransactionStep SetOf(int key) => TransactionStep.Set(MovingKeys.Bytes(key), NextValue());
 
-    private ReadOnlyMemory<byte> NextValue() => ClientValue.Make(cluster.History.NextValue(), dice.Between(sizeof(long), 100));
+    private ReadOnlyMemory<byte> NextValue() => ClientValue.Make(cluster.History.NextValue(), random.Between(sizeof(long), 100));
 
     /// <param name="done">Receives null if the node refuses the connection, and a timeout if no answer comes.</param>
     private void Ask(SimulatedMachine machine, object request, Action<object?> done)
     {
         var isOver = false;
-        var timeout = cluster.IsHealed ? LongestWait : dice.Spread(TimeSpan.FromMilliseconds(100), LongestWait);
+        var timeout = cluster.IsHealed ? MaxWait : random.Spread(TimeSpan.FromMilliseconds(100), MaxWait);
         var isSent = machine.Process?.TryServe(request, reply => cluster.After(TimeSpan.FromMicroseconds(100), () => End(reply))) == true;
         cluster.After(isSent ? timeout : TimeSpan.FromMilliseconds(1), () => End(isSent ? new TimeoutException() : null));
 
@@ -147,7 +147,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                 "a list is in order",
                 $"a page of at most {range.Limit} keys has {string.Join(", ", names.Skip(1))} after '{names.First()}'");
             var covered = new KeyInterval(
-                KeyInterval.OfKey(range.After).End, page.Next is { } last ? KeyInterval.OfKey(last).End : KeyInterval.UserKeys.End);
+                KeyInterval.ForKey(range.After).End, page.Next is { } last ? KeyInterval.ForKey(last).End : KeyInterval.UserKeys.End);
             var keys = MovingKeys.Under(ClientValue.KeyText(range.Prefix.Span));
             foreach (var key in keys.Where(one => covered.Contains(MovingKeys.Bytes(one))))
             {
@@ -165,7 +165,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
 
             if (page.Next is { } next)
             {
-                var keepsRevision = isOrdered && !cluster.IsHealed && (range.Revision > 0 || dice.Chance(0.5));
+                var keepsRevision = isOrdered && !cluster.IsHealed && (range.Revision > 0 || random.Chance(0.5));
                 List(machine, range with { After = next, Revision = keepsRevision ? page.StoreRevision : 0 }, done);
             }
             else
@@ -200,11 +200,11 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
         }
 
         // Some answers get lost on their way to the client. The retry may then come after the keys have moved.
-        if (!number.IsEmpty && attempt.Number < MaxAttempts && !cluster.IsHealed && (!isFinal || dice.Chance(0.3)))
+        if (!number.IsEmpty && attempt.Number < MaxAttempts && !cluster.IsHealed && (!isFinal || random.Chance(0.3)))
         {
             var next = attempt with { Number = attempt.Number + 1 };
-            var delay = dice.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(isFinal ? 20 : 2));
-            cluster.After(delay, () => Send(dice.Pick(cluster.Machines), next, _ => { }));
+            var delay = random.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(isFinal ? 20 : 2));
+            cluster.After(delay, () => Send(random.Pick(cluster.Machines), next, _ => { }));
         }
 
         done(outcome is { Error: null });

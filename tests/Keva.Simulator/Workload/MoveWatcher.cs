@@ -9,7 +9,7 @@ using Keva.Store;
 namespace Keva.Simulator.Workload;
 
 /// <summary>Watches one moving key or one stem. Like a released client, it resumes from one revision at any node.</summary>
-internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, Dice dice, string prefix)
+internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, SeededRandom random, string prefix)
 {
     private readonly byte[] bytes = Encoding.UTF8.GetBytes(prefix);
     private readonly int[] keys = MovingKeys.Under(prefix);
@@ -25,13 +25,13 @@ internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, Dic
     public void Start()
     {
         var current = ++connection;
-        cluster.After(dice.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2)), () =>
+        cluster.After(random.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2)), () =>
         {
             if (!cluster.IsHealed)
             {
                 heard.Clear();
-                Connect(dice.Pick(cluster.Machines).Process, current);
-                cluster.After(dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(6)), () => ConnectAgain(current));
+                Connect(random.Pick(cluster.Machines).Process, current);
+                cluster.After(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(6)), () => Reconnect(current));
             }
         });
     }
@@ -51,7 +51,7 @@ internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, Dic
             watch => cluster.After(TimeSpan.Zero, () => OnBegun(watch, current)));
     }
 
-    private void ConnectAgain(int current)
+    private void Reconnect(int current)
     {
         if (current == connection)
         {
@@ -82,7 +82,7 @@ internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, Dic
             }
 
             (known, lastOwner) = (known ?? watch.Missed.Revision, Owner);
-            Hear(watch.Missed);
+            Receive(watch.Missed);
         }
 
         Read(watch, current);
@@ -92,21 +92,21 @@ internal sealed class MoveWatcher(SimulatedCluster cluster, MoveRules rules, Dic
     {
         while (current == connection && watch.Changes.TryRead(out var next))
         {
-            Hear(next);
+            Receive(next);
         }
 
         if (current != connection || watch.Changes.Completion.IsCompleted)
         {
             watch.Dispose();
-            ConnectAgain(current);
+            Reconnect(current);
         }
         else
         {
-            cluster.After(dice.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)), () => Read(watch, current));
+            cluster.After(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)), () => Read(watch, current));
         }
     }
 
-    private void Hear(KeyChanges next)
+    private void Receive(KeyChanges next)
     {
         var since = known!.Value;
         heard.AddRange(next.Changes.Where(change => change.Revision > since));

@@ -31,7 +31,7 @@ internal static class MovingKeys
 }
 
 /// <summary>Everything about a key that a move must keep. <c>default</c> stands for a key that does not exist.</summary>
-internal readonly record struct KeyState(long Value, long Revision, long Created, long Version, long EndsAt)
+internal readonly record struct KeyState(long Value, long Revision, long Created, long Version, long ExpiresAt)
 {
     public static KeyState Of(KeyValueRecord record) => record.IsNone
         ? default

@@ -12,7 +12,7 @@ namespace Keva.Simulator.Workload;
 /// Watches a prefix, wherever its keys are. It begins now, or at the revision of a list. After each break it knows only one revision, like
 /// the client of release 332313e.
 /// </summary>
-internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, Dice dice, string prefix)
+internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, SeededRandom random, string prefix)
 {
     private readonly byte[] bytes = Encoding.UTF8.GetBytes(prefix);
 
@@ -32,12 +32,12 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, D
     public void Start()
     {
         var current = ++connection;
-        cluster.After(dice.Spread(TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(2)), () =>
+        cluster.After(random.Spread(TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(2)), () =>
         {
             if (!cluster.IsHealed)
             {
                 begun.Clear();
-                Connect(dice.Pick(cluster.Machines).Process, current);
+                Connect(random.Pick(cluster.Machines).Process, current);
             }
         });
     }
@@ -45,7 +45,7 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, D
     private void Connect(SimulatedProcess? process, int current)
     {
         var isConnected = false;
-        if (Known is null && dice.Chance(0.5))
+        if (Known is null && random.Chance(0.5))
         {
             process?.TryCall(
                 store => store.ListAsync(new KeyRange { Prefix = bytes, Limit = 1 }),
@@ -60,7 +60,7 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, D
             }));
         }
 
-        cluster.After(dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12)), () =>
+        cluster.After(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12)), () =>
         {
             if (current == connection && !(Stays && isConnected))
             {
@@ -98,7 +98,7 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, D
                 rules.OnPassed(prefix, watch.Missed.Revision);
             }
 
-            Hear(watch.Missed);
+            Receive(watch.Missed);
         }
 
         Read(watch, process, current);
@@ -108,12 +108,13 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, D
     {
         while (current == connection && watch.Changes.TryRead(out var next))
         {
-            Hear(next);
+            Receive(next);
         }
 
         if (current == connection && !watch.Changes.Completion.IsCompleted && !process.IsEnded)
         {
-            cluster.After(dice.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)), () => Read(watch, process, current));
+            cluster.After(
+                random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)), () => Read(watch, process, current));
             return;
         }
 
@@ -124,7 +125,7 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, D
         }
     }
 
-    private void Hear(KeyChanges next)
+    private void Receive(KeyChanges next)
     {
         begun.AddRange(next.Changes);
         Known = rules.OnWatched(prefix, Known!.Value, next with { Changes = begun.FindAll(change => change.Revision <= next.Revision) });

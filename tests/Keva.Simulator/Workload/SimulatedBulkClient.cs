@@ -7,21 +7,21 @@ using Keva.Store.Commands;
 namespace Keva.Simulator.Workload;
 
 /// <summary>A client that sets several keys at once, deletes all keys with a prefix, and lists keys.</summary>
-internal sealed class SimulatedBulkClient(SimulatedCluster cluster, Dice dice)
+internal sealed class SimulatedBulkClient(SimulatedCluster cluster, SeededRandom random)
 {
-    private const int MostKeys = 4;
+    private const int MaxKeys = 4;
 
-    public void Start() => cluster.After(dice.Spread(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(3)), AskSomething);
+    public void Start() => cluster.After(random.Spread(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(3)), SendNext);
 
-    private void AskSomething()
+    private void SendNext()
     {
-        if (dice.Pick(cluster.Machines).Process is { Gateway: { } gateway })
+        if (random.Pick(cluster.Machines).Process is { Gateway: { } gateway })
         {
-            var consistency = dice.Pick([ReadConsistency.Linearizable, ReadConsistency.Stale]);
-            object request = dice.Below(5) switch
+            var consistency = random.Pick([ReadConsistency.Linearizable, ReadConsistency.Stale]);
+            object request = random.Below(5) switch
             {
                 0 => new ClientWrite(
-                    Transaction.Of(TransactionStep.DeletePrefix(BytesOf(dice.Chance(0.5) ? "many/" : $"k{dice.Between(1, 9)}"))),
+                    Transaction.Of(TransactionStep.DeletePrefix(BytesOf(random.Chance(0.5) ? "many/" : $"k{random.Between(1, 9)}"))),
                     WriteRouting.Forward),
                 1 => new ClientWrite(SetSome(), WriteRouting.Forward),
                 _ => new ClientListing(new KeyRange { WithValues = true }, consistency),
@@ -41,7 +41,7 @@ internal sealed class SimulatedBulkClient(SimulatedCluster cluster, Dice dice)
     /// <summary>Sets keys that no other client uses, because the check of revisions expects one write for each revision.</summary>
     private Transaction SetSome()
     {
-        var keys = Enumerable.Range(0, dice.Between(2, MostKeys)).Select(_ => $"many/{dice.Below(10)}").Distinct(StringComparer.Ordinal);
+        var keys = Enumerable.Range(0, random.Between(2, MaxKeys)).Select(_ => $"many/{random.Below(10)}").Distinct(StringComparer.Ordinal);
         return new Transaction(
             [],
             [.. keys.Select(key => TransactionStep.Set(BytesOf(key), ClientValue.Make(cluster.History.NextValue(), sizeof(long))))],

@@ -12,16 +12,17 @@ namespace Keva.Simulator.Workload;
 /// A client that sends one request after the other. It waits for each answer until its timeout, or until its connection breaks. As the
 /// interface promises, it can tell a refused write from one with an unknown outcome.
 /// </summary>
-internal sealed class SimulatedClient(int number, SimulatedCluster cluster, WorkloadPlan plan, Dice dice, SimulatedMachine? home = null)
+internal sealed class SimulatedClient(
+    int number, SimulatedCluster cluster, WorkloadPlan plan, SeededRandom random, SimulatedMachine? home = null)
 {
     // The last known revision of each key.
     private readonly Dictionary<string, long> seen = new(StringComparer.Ordinal);
-    private readonly Dice vocabulary = cluster.VocabularyDice.Fork();
+    private readonly SeededRandom featureRandom = cluster.FeatureRandom.Fork();
     private SimulatedMachine? usual = home;
     private int repeated;
     private bool isStopped;
 
-    public void Start() => After(dice.Between(TimeSpan.Zero, plan.LongestThinkTime));
+    public void Start() => After(random.Between(TimeSpan.Zero, plan.MaxThinkTime));
 
     /// <summary>Sends no new requests. Requests that are under way may still end.</summary>
     public void Stop() => isStopped = true;
@@ -49,54 +50,54 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
     {
         if (!isStopped)
         {
-            AskSomething(DrawKey());
+            SendNext(DrawKey());
         }
     });
 
-    private void AskSomething(string key)
+    private void SendNext(string key)
     {
-        if (usual is null || !dice.Chance(plan.StickyRate))
+        if (usual is null || !random.Chance(plan.StickyRate))
         {
-            usual = dice.Pick(cluster.Machines);
+            usual = random.Pick(cluster.Machines);
         }
 
-        var kind = dice.Chance(plan.ReadRate) ? OperationKind.Read
-            : dice.Chance(plan.DeleteRate) ? OperationKind.Delete
+        var kind = random.Chance(plan.ReadRate) ? OperationKind.Read
+            : random.Chance(plan.DeleteRate) ? OperationKind.Delete
             : OperationKind.Set;
-        var consistency = dice.Chance(plan.StaleReadRate) ? ReadConsistency.Stale
-            : dice.Chance(plan.LeaseReadRate) ? ReadConsistency.Lease
+        var consistency = random.Chance(plan.StaleReadRate) ? ReadConsistency.Stale
+            : random.Chance(plan.LeaseReadRate) ? ReadConsistency.Lease
             : ReadConsistency.Linearizable;
         var value = kind != OperationKind.Set ? 0
-            : dice.Chance(plan.EmptyValueRate) && cluster.History.TryBeginEmptyValue(key) ? ClientValue.Empty
+            : random.Chance(plan.EmptyValueRate) && cluster.History.TryBeginEmptyValue(key) ? ClientValue.Empty
             : cluster.History.NextValue();
-        var routing = dice.Chance(plan.LeaderOnlyRate) ? WriteRouting.LeaderOnly : WriteRouting.Forward;
-        var isConditional = kind != OperationKind.Read && value != ClientValue.Empty && dice.Chance(plan.ConditionalRate);
+        var routing = random.Chance(plan.LeaderOnlyRate) ? WriteRouting.LeaderOnly : WriteRouting.Forward;
+        var isConditional = kind != OperationKind.Read && value != ClientValue.Empty && random.Chance(plan.ConditionalRate);
         var request = new PendingRequest(usual, kind, key, value, consistency, routing)
         {
             ExpectedRevision = isConditional ? seen.GetValueOrDefault(key) : null,
-            TimeToLive = kind == OperationKind.Set && vocabulary.Chance(plan.EndingRate) ? vocabulary.Between(100, 20_000) : 0,
-            IdempotencyKey = kind != OperationKind.Read && value != ClientValue.Empty && vocabulary.Chance(plan.RepeatedRate)
+            TimeToLive = kind == OperationKind.Set && featureRandom.Chance(plan.ExpiryRate) ? featureRandom.Between(100, 20_000) : 0,
+            IdempotencyKey = kind != OperationKind.Read && value != ClientValue.Empty && featureRandom.Chance(plan.RepeatedRate)
                 ? $"{number}.{++repeated}"
                 : "",
         };
-        Ask(request, _ => GoOn(request));
+        Ask(request, _ => Continue(request));
     }
 
-    private void GoOn(PendingRequest request)
+    private void Continue(PendingRequest request)
     {
-        if (request.IsOutcomeOpen && request.Kind != OperationKind.Read && dice.Chance(plan.RetryRate) && !isStopped)
+        if (request.IsOutcomeOpen && request.Kind != OperationKind.Read && random.Chance(plan.RetryRate) && !isStopped)
         {
             usual = null;
-            AskSomething(request.Key);
+            SendNext(request.Key);
         }
         else
         {
-            After(dice.Between(TimeSpan.Zero, plan.LongestThinkTime));
+            After(random.Between(TimeSpan.Zero, plan.MaxThinkTime));
         }
     }
 
     private string DrawKey() =>
-        cluster.History.Key(dice.Chance(plan.HotKeyRate) ? 0 : dice.Below(plan.Keys));
+        cluster.History.Key(random.Chance(plan.HotKeyRate) ? 0 : random.Below(plan.Keys));
 
     private void Ask(PendingRequest request, Action<Answer> done)
     {
@@ -122,7 +123,7 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
     private void OnAnswer(PendingRequest request, object reply, Action<Answer> done)
     {
         request.IsAnswered = true;
-        cluster.After(DrawHop(), () => Finish(request, done, Judge(request, reply)));
+        cluster.After(DrawHop(), () => Finish(request, done, CheckReply(request, reply)));
     }
 
     // If a node ends, its clients notice the broken connection. Answers that a node sent before it stopped in order still arrive.
@@ -135,7 +136,7 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
             }
         });
 
-    private TimeSpan DrawHop() => dice.Between(TimeSpan.FromMicroseconds(20), TimeSpan.FromMicroseconds(500));
+    private TimeSpan DrawHop() => random.Between(TimeSpan.FromMicroseconds(20), TimeSpan.FromMicroseconds(500));
 
     private object MessageOf(PendingRequest request)
     {
@@ -146,7 +147,7 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
         }
 
         var value = request.Kind == OperationKind.Set
-            ? ClientValue.Make(request.Value, dice.Between(sizeof(long), plan.MaximumValueBytes))
+            ? ClientValue.Make(request.Value, random.Between(sizeof(long), plan.MaximumValueBytes))
             : null;
         if (request is { ExpectedRevision: null, TimeToLive: 0, IdempotencyKey: "" })
         {
@@ -162,12 +163,12 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
         return new ClientWrite(transaction with { IdempotencyKey = Encoding.UTF8.GetBytes(request.IdempotencyKey) }, request.Routing);
     }
 
-    private Answer Judge(PendingRequest request, object reply)
+    private Answer CheckReply(PendingRequest request, object reply)
     {
         switch (reply)
         {
             case WriteOutcome { Error: null, Transaction: { Succeeded: false, Steps: var steps } } unwritten:
-                return NoteUnwritten(request, unwritten, steps[0]);
+                return RecordUnwritten(request, unwritten, steps[0]);
             case WriteOutcome { Error: null } written:
                 if (written.Transaction is { } done)
                 {
@@ -213,7 +214,7 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
     }
 
     // The answer contains the value of the key, so the write has become a read.
-    private Answer NoteUnwritten(PendingRequest request, WriteOutcome outcome, KeyValueRecord found)
+    private Answer RecordUnwritten(PendingRequest request, WriteOutcome outcome, KeyValueRecord found)
     {
         if (request.Kind == OperationKind.Set)
         {
@@ -222,7 +223,7 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
 
         (request.Kind, request.Consistency) = (OperationKind.Read, ReadConsistency.Linearizable);
         var value = found.IsNone ? default : found.Value;
-        return Judge(
+        return CheckReply(
             request,
             new ReadOutcome(
                 null,
@@ -247,12 +248,12 @@ internal sealed class SimulatedClient(int number, SimulatedCluster cluster, Work
         answer = answer == Answer.Refused && request.IsRepeated ? Answer.None : answer;
         if (answer == Answer.None && request.IdempotencyKey.Length > 0 && !isStopped)
         {
-            Ask(request.Repeat(vocabulary.Pick(cluster.Machines)), done);
+            Ask(request.Repeat(featureRandom.Pick(cluster.Machines)), done);
             return;
         }
 
         request.IsOutcomeOpen = answer == Answer.None;
-        cluster.History.Note(number, request, answer, cluster.World.Now.Ticks);
+        cluster.History.Record(number, request, answer, cluster.World.Now.Ticks);
         done(answer);
     }
 }

@@ -7,39 +7,39 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Workload;
 
 /// <summary>A client that watches all keys. It changes from node to node, and continues from the last known revision.</summary>
-internal sealed class SimulatedWatcher(SimulatedCluster cluster, Dice dice)
+internal sealed class SimulatedWatcher(SimulatedCluster cluster, SeededRandom random)
 {
     private long? known;
     private int position;
     private int connection;
 
-    public void Start() => cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)), Connect);
+    public void Start() => cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)), Connect);
 
     private void Connect()
     {
         var current = ++connection;
-        if (dice.Pick(cluster.Machines).Process is not { Gateway: { } gateway } process)
+        if (random.Pick(cluster.Machines).Process is not { Gateway: { } gateway } process)
         {
             Start();
             return;
         }
 
         // If the channel is small, the node sometimes ends the watch because the client reads too slowly.
-        var channel = Channel.CreateBounded<KeyChanges>(dice.Between(1, 100));
+        var channel = Channel.CreateBounded<KeyChanges>(random.Between(1, 100));
         gateway.Tell(
             new WatchKeys(default, known, channel.Writer), new ReplyRef(reply => OnAnswer((KeysWatched)reply, channel.Reader, current)));
-        cluster.WhenEnded(process, () => ConnectAgain(current));
-        cluster.After(dice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10)), () =>
+        cluster.WhenEnded(process, () => Reconnect(current));
+        cluster.After(random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10)), () =>
         {
             if (current == connection)
             {
                 gateway.Tell(new UnwatchKeys(default, channel.Writer), Akka.Actor.ActorRefs.NoSender);
-                ConnectAgain(current);
+                Reconnect(current);
             }
         });
     }
 
-    private void ConnectAgain(int current)
+    private void Reconnect(int current)
     {
         if (current == connection)
         {
@@ -60,7 +60,7 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Dice dice)
             // The history was compacted. A real client would list the keys again. This one continues from the next revision that it hears
             // of.
             known = answer.Failure!.Error == KevaError.Compacted ? null : known;
-            ConnectAgain(current);
+            Reconnect(current);
             return;
         }
 
@@ -70,7 +70,7 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Dice dice)
             position = cluster.Rules.Watches.PositionAfter(missed.Revision);
         }
 
-        Hear(missed);
+        Receive(missed);
         Read(changes, current);
     }
 
@@ -83,24 +83,24 @@ internal sealed class SimulatedWatcher(SimulatedCluster cluster, Dice dice)
 
         while (changes.TryRead(out var next))
         {
-            Hear(next);
+            Receive(next);
         }
 
         if (changes.Completion.IsCompleted)
         {
-            ConnectAgain(current);
+            Reconnect(current);
         }
         else
         {
-            cluster.After(dice.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(100)), () => Read(changes, current));
+            cluster.After(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(100)), () => Read(changes, current));
         }
     }
 
-    private void Hear(KeyChanges next) => cluster.Guard(() =>
+    private void Receive(KeyChanges next) => cluster.Guard(() =>
     {
         foreach (var change in next.Changes.Where(change => change.Revision > known))
         {
-            cluster.Rules.Watches.OnHeard(change, position++);
+            cluster.Rules.Watches.OnReceived(change, position++);
         }
 
         known = Math.Max(known!.Value, next.Revision);

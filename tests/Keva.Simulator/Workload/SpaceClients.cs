@@ -20,24 +20,24 @@ namespace Keva.Simulator.Workload;
 /// </summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="plan">What happens to the space.</param>
-/// <param name="dice">The dice.</param>
+/// <param name="random">The dice.</param>
 /// <param name="name">The prefix of the space.</param>
 /// <param name="clients">How many clients use the space.</param>
-internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dice dice, string name, int clients)
+internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, SeededRandom random, string name, int clients)
 {
     private const int Keys = 3;
     private const int ExpiringKeys = 100;
-    private const int MostLagToMakeUp = 1_000;
+    private const int MaxCatchUpLag = 1_000;
 
     /// <summary>The only key with a space's prefix that clients send to group 0.</summary>
     public static readonly byte[] StrayKey = Encoding.UTF8.GetBytes("space/stray");
 
-    private static readonly TimeSpan LongestThinkTime = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MaxThinkTime = TimeSpan.FromMilliseconds(400);
 
     private readonly HashSet<uint> groupsWithBurst = [];
     private bool isStopped;
 
-    public SpaceRequester Requests { get; } = new(cluster, dice.Fork(), name);
+    public SpaceRequester Requests { get; } = new(cluster, random.Fork(), name);
 
     public byte[] Prefix { get; } = Encoding.UTF8.GetBytes(name);
 
@@ -55,12 +55,12 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
 
     public void Start()
     {
-        cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(20)), Create);
+        cluster.After(plan.IntervalFactor * random.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(20)), Create);
         Move();
         RepeatTransactionAcrossGroups();
-        if (dice.Chance(plan.DeleteRate))
+        if (random.Chance(plan.DeleteRate))
         {
-            cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(60)), Delete);
+            cluster.After(plan.IntervalFactor * random.Between(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(60)), Delete);
         }
 
         if (plan.HasStrayKey && StrayKey.StartsWith(Prefix))
@@ -70,7 +70,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
 
         for (var number = 1; number <= clients; number++)
         {
-            GoOn(number);
+            ScheduleNext(number);
         }
     }
 
@@ -96,14 +96,14 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             return;
         }
 
-        var machine = dice.Pick(cluster.Machines);
+        var machine = random.Pick(cluster.Machines);
         if (machine.Process is { } process && SpacePlacement.Choose(process.Views.Current, process.Spaces.Table) is { } founders)
         {
             var wish = new Transaction(
                 [Condition.RevisionIs(SystemKeys.Spaces, 0)], [TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)])], []);
             var creation = Transaction.Of(TransactionStep.CreateSpace(Prefix, ClusterConfigurationCodec.Encode(founders)));
             var next = process.Views.Current.CommandVersion < CommandVersions.Of(creation.Kind) ? wish : creation;
-            if (plan.HasStrayKey && dice.Chance(0.7))
+            if (plan.HasStrayKey && random.Chance(0.7))
             {
                 process.WriteToGroupZero(new DeleteCommand(StrayKey));
             }
@@ -114,11 +114,11 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             process.WriteToGroupZero(next);
         }
 
-        cluster.After(dice.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2)), Create);
+        cluster.After(random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2)), Create);
     }
 
     /// <summary>A client repeats a transaction whose keys are in one group only until the space is created.</summary>
-    private void RepeatTransactionAcrossGroups() => cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(6)), () =>
+    private void RepeatTransactionAcrossGroups() => cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(6)), () =>
     {
         if (isStopped)
         {
@@ -126,7 +126,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
         }
 
         var steps = new[] { "job", $"{name}job" }.Select(key => TransactionStep.Delete(Encoding.UTF8.GetBytes(key)));
-        var process = dice.Pick(cluster.Machines).Process;
+        var process = random.Pick(cluster.Machines).Process;
         var wasDone = HasAnswer();
         process?.TryCall(
             store => store.TransactAsync(new Transaction([], [.. steps], []) { IdempotencyKey = Prefix }),
@@ -140,12 +140,12 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     });
 
     /// <summary>A client with an outdated table sends a key of the space to group 0, whether or not the space exists.</summary>
-    private void WriteStrayKey() => cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(4)), () =>
+    private void WriteStrayKey() => cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(4)), () =>
     {
         if (!isStopped)
         {
             var write = new SetCommand(StrayKey, ClientValue.Make(cluster.History.NextValue(), sizeof(long)));
-            dice.Pick(cluster.Machines).Process?.WriteToGroupZero(write);
+            random.Pick(cluster.Machines).Process?.WriteToGroupZero(write);
             WriteStrayKey();
         }
     });
@@ -158,23 +158,23 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
     {
         groupsWithBurst.Add(space.Group);
         var lag = cluster.Rules.Store.Revision - cluster.Rules.Spaces[new GroupId(space.Group)].Revision;
-        for (var left = ExpiringKeys + (lag < MostLagToMakeUp ? Math.Max(lag, 0) : 0); left > 0; left--)
+        for (var left = ExpiringKeys + (lag < MaxCatchUpLag ? Math.Max(lag, 0) : 0); left > 0; left--)
         {
             var step = TransactionStep.Set(Encoding.UTF8.GetBytes($"{name}burst/{left % ExpiringKeys}"), default);
-            var write = Transaction.Of(step with { TimeToLive = left <= ExpiringKeys ? dice.Between(100, 2_000) : 0 });
+            var write = Transaction.Of(step with { TimeToLive = left <= ExpiringKeys ? random.Between(100, 2_000) : 0 });
             route.Gateway.Tell(new ClientWrite(write, WriteRouting.Forward), new ReplyRef(static _ => { }));
         }
     }
 
     /// <summary>An operator moves a replica from time to time, even while the last move is under way.</summary>
-    private void Move() => cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
+    private void Move() => cluster.After(plan.IntervalFactor * random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
     {
         if (isStopped)
         {
             return;
         }
 
-        var machine = dice.Pick(cluster.Machines);
+        var machine = random.Pick(cluster.Machines);
         if (machine.Process is { } process
             && process.Spaces.Table.Find(Prefix) is { } space
             && SpaceMembers.Wanted(space).Voters is { IsEmpty: false } members)
@@ -183,7 +183,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             var others = view.Members.Where(member => !members.Contains(member.Id) && !leaving.Contains(member.Id.Value)).ToArray();
             if (others.Length > 0)
             {
-                var wanted = SpacePlacement.Move(view, space, members[dice.Below(members.Length)], dice.Pick(others).Id);
+                var wanted = SpacePlacement.Move(view, space, members[random.Below(members.Length)], random.Pick(others).Id);
                 process.WriteToGroupZero(SpaceChanges.Move(space, wanted));
             }
         }
@@ -198,7 +198,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             return;
         }
 
-        var machine = dice.Pick(cluster.Machines);
+        var machine = random.Pick(cluster.Machines);
         if (machine.Process is { } process && process.Spaces.Table.Find(Prefix) is { IsEnding: false } space)
         {
             if (plan.HasBurst && process.Spaces.Find(space) is { } route)
@@ -207,18 +207,18 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, Dic
             }
 
             process.WriteToGroupZero(SpaceChanges.BeginEnd(space));
-            cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20)), Create);
+            cluster.After(plan.IntervalFactor * random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(20)), Create);
         }
 
-        cluster.After(plan.Pace * dice.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(60)), Delete);
+        cluster.After(plan.IntervalFactor * random.Between(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(60)), Delete);
     }
 
-    private void GoOn(int client) => cluster.After(dice.Between(TimeSpan.Zero, LongestThinkTime), () =>
+    private void ScheduleNext(int client) => cluster.After(random.Between(TimeSpan.Zero, MaxThinkTime), () =>
     {
         if (!isStopped)
         {
-            var kind = dice.Chance(0.5) ? OperationKind.Read : dice.Chance(0.2) ? OperationKind.Delete : OperationKind.Set;
-            Requests.Ask(client, dice.Pick(cluster.Machines), kind, dice.Below(Keys), _ => GoOn(client));
+            var kind = random.Chance(0.5) ? OperationKind.Read : random.Chance(0.2) ? OperationKind.Delete : OperationKind.Set;
+            Requests.Ask(client, random.Pick(cluster.Machines), kind, random.Below(Keys), _ => ScheduleNext(client));
         }
     });
 }

@@ -13,7 +13,7 @@ namespace Keva.Simulator.Workload;
 /// Reads, sets and deletes the keys of one prefix through the service layer, and keeps a history for each space that has had the prefix.
 /// Some reads are lists or transactions over several groups. Some writes are repeated with an idempotency key.
 /// </summary>
-internal sealed class SpaceRequester(SimulatedCluster cluster, Dice dice, string name)
+internal sealed class SpaceRequester(SimulatedCluster cluster, SeededRandom random, string name)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
 
@@ -89,12 +89,12 @@ internal sealed class SpaceRequester(SimulatedCluster cluster, Dice dice, string
             {
                 Fail(isOpen: true, mayStray: true);
             }
-            else if (isRepeatable && (isUnknown || (reply is WriteOutcome { Error: null } && dice.Chance(0.3))))
+            else if (isRepeatable && (isUnknown || (reply is WriteOutcome { Error: null } && random.Chance(0.3))))
             {
                 // In the second case, the answer was lost on its way to the client.
-                Send(dice.Pick(cluster.Machines), group, request, message, isRepeated: true, done);
+                Send(random.Pick(cluster.Machines), group, request, message, isRepeated: true, done);
             }
-            else if (Judge(request with { Completed = cluster.World.Now.Ticks }, reply) is { } answered)
+            else if (WithReply(request with { Completed = cluster.World.Now.Ticks }, reply) is { } answered)
             {
                 Rule.Require(!isDeleted, "a deleted space is never served", $"{process} has served {request.Key} in group {group}");
                 histories[group].Operations.Add(LastDone = answered);
@@ -127,7 +127,7 @@ internal sealed class SpaceRequester(SimulatedCluster cluster, Dice dice, string
         var value = ClientValue.Make(request.Value ?? 0, 20);
 
         // After the healing, a request must depend on nothing but its node and its space.
-        return (request.Kind, cluster.IsHealed ? -1 : dice.Below(5)) switch
+        return (request.Kind, cluster.IsHealed ? -1 : random.Below(5)) switch
         {
             (OperationKind.Read, 0) =>
                 new ClientListing(new KeyRange { Prefix = prefix[..1], WithValues = true, Limit = 1000 }, ReadConsistency.Linearizable),
@@ -143,7 +143,7 @@ internal sealed class SpaceRequester(SimulatedCluster cluster, Dice dice, string
     }
 
     /// <summary>Returns the operation with its answer; null for an error. A read of several groups has no single revision.</summary>
-    private static Operation? Judge(Operation request, object reply) => reply switch
+    private static Operation? WithReply(Operation request, object reply) => reply switch
     {
         WriteOutcome { Error: null, Transaction.Steps: [_, var one] } => one.IsNone ? request : Found(request, one.Value, one.ModRevision),
         WriteOutcome { Error: null } write =>

@@ -7,17 +7,17 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Workload;
 
 /// <summary>Watches all keys in all groups through the service layer. It changes from node to node, and resumes from its cursor.</summary>
-internal sealed class SpaceWatcher(SimulatedCluster cluster, Dice dice)
+internal sealed class SpaceWatcher(SimulatedCluster cluster, SeededRandom random)
 {
     private WatchCursor? cursor;
     private int connection;
 
-    public void Start() => cluster.After(dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(4)), () =>
+    public void Start() => cluster.After(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(4)), () =>
     {
         var current = ++connection;
         if (!cluster.IsHealed)
         {
-            dice.Pick(cluster.Machines).Process?.TryCall(
+            random.Pick(cluster.Machines).Process?.TryCall(
                 store => store.WatchGroupsAsync(default, cursor, CancellationToken.None),
                 watch => cluster.After(TimeSpan.Zero, () => OnBegun(watch, current)));
             Start();
@@ -57,7 +57,7 @@ internal sealed class SpaceWatcher(SimulatedCluster cluster, Dice dice)
 
             foreach (var change in next.Changes.Where(change => change.Revision > part.Sent))
             {
-                RulesOf(part).OnHeard(change, positions[part.Group]++);
+                RulesOf(part).OnReceived(change, positions[part.Group]++);
             }
 
             part.Sent = Math.Max(part.Sent, next.Revision);
@@ -65,6 +65,6 @@ internal sealed class SpaceWatcher(SimulatedCluster cluster, Dice dice)
         }
 
         cursor = WatchCursor.Parse(watch.Cursor);
-        cluster.After(dice.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(300)), () => Read(watch, positions, current));
+        cluster.After(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(300)), () => Read(watch, positions, current));
     }
 }

@@ -14,7 +14,7 @@ namespace Keva.Simulator.World;
 internal sealed class DurableLog(string machine)
 {
     private readonly List<Term> terms = [];
-    private readonly Queue<EventWrite> underWay = new();
+    private readonly Queue<EventWrite> inFlight = new();
     private EntryId start = EntryId.Zero;
 
     public HardState HardState { get; private set; } = HardState.Initial;
@@ -26,7 +26,7 @@ internal sealed class DurableLog(string machine)
     public EntryId? Forgotten { get; private set; }
 
     /// <summary>Whether the journal has received a write that it has not reported as durable yet.</summary>
-    public bool IsWriting => underWay.Count > 0;
+    public bool IsWriting => inFlight.Count > 0;
 
     private LogIndex Last => start.Index + terms.Count;
 
@@ -38,14 +38,14 @@ internal sealed class DurableLog(string machine)
         && LogStart.TryDecode(next.Payload.Span) is { Configuration.Members.IsEmpty: true };
 
     /// <summary>The journal has received a write.</summary>
-    public void Expect(EventWrite write) => underWay.Enqueue(write);
+    public void Expect(EventWrite write) => inFlight.Enqueue(write);
 
     /// <summary>The journal has reported that all writes up to this event are durable.</summary>
     public void Confirm(long sequence)
     {
-        while (underWay.TryPeek(out var write) && write.LastSequence <= sequence)
+        while (inFlight.TryPeek(out var write) && write.LastSequence <= sequence)
         {
-            Apply(underWay.Dequeue());
+            Apply(inFlight.Dequeue());
         }
     }
 
@@ -59,14 +59,14 @@ internal sealed class DurableLog(string machine)
         while (!IsSameAs(recovered))
         {
             Require(
-                underWay.TryDequeue(out var write),
+                inFlight.TryDequeue(out var write),
                 "a journal keeps what it reported",
                 $"that of {machine} reported {reported}, "
                 + $"and holds {recovered.HardState} and entries up to {recovered.Start.Index + recovered.Entries.Count} after a restart");
             Apply(write!);
         }
 
-        underWay.Clear();
+        inFlight.Clear();
         terms.RemoveRange(0, (int)(recovered.Start.Index - start.Index));
         start = recovered.Start;
     }

@@ -28,12 +28,12 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             PeerEndpoint = machine.PeerAddress,
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),
-            JoinAddresses = mustJoin ? [(cluster.JoinTarget ?? SomebodyElse(machine)).PeerAddress] : [],
+            JoinAddresses = mustJoin ? [(cluster.JoinTarget ?? JoinTargetFor(machine)).PeerAddress] : [],
             Clustering = plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
             Raft = plan.Settings.Raft with
             {
                 SnapshotChunkBytes = plan.Settings.Raft.SnapshotChunkBytes + (machine.Number * plan.ChunkBytesStep),
-                ElectionTimeout = plan.Settings.Raft.ElectionTimeout + (machine.Number == 1 ? plan.WaitOfTheFirst : TimeSpan.Zero),
+                ElectionTimeout = plan.Settings.Raft.ElectionTimeout + (machine.Number == 1 ? plan.FirstNodeDelay : TimeSpan.Zero),
             },
         };
     }
@@ -54,13 +54,13 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
     /// <summary>
     /// Returns the machine that a node should join: any member of the cluster, or the first machine if there is no cluster yet.
     /// </summary>
-    private SimulatedMachine SomebodyElse(SimulatedMachine machine)
+    private SimulatedMachine JoinTargetFor(SimulatedMachine machine)
     {
         var members = cluster.Machines
             .Where(other => other != machine && other.HasData && Committed?.Find(other.Node) is not null)
             .ToArray();
         return members.Length > 0
-            ? cluster.Dice.Pick(members)
+            ? cluster.Random.Pick(members)
             : cluster.Machines[machine.Number == 1 && cluster.Machines.Count > 1 ? 1 : 0];
     }
 }

@@ -12,20 +12,20 @@ namespace Keva.Simulator.World;
 internal sealed class SimulatedActorCluster : IActorCluster
 {
     // After a pause, a process acts on its old knowledge until its next heartbeat.
-    private static readonly TimeSpan Awakening = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResumeDelay = TimeSpan.FromSeconds(2);
 
     private readonly SimulatedCluster cluster;
     private readonly SimulatedProcess process;
-    private readonly Dice dice;
+    private readonly SeededRandom random;
     private ActorClusterGroup? group;
     private IReadOnlyList<(SimulatedActorCluster Member, ActorSystemStatus Status)> seen = [];
     private Action<IReadOnlyList<ActorClusterMember>>? changed;
     private int attempts;
 
-    public SimulatedActorCluster(SimulatedCluster cluster, SimulatedProcess process, Dice dice)
+    public SimulatedActorCluster(SimulatedCluster cluster, SimulatedProcess process, SeededRandom random)
     {
-        (this.cluster, this.process, this.dice) = (cluster, process, dice);
-        Self = new NodeRun(process.Id, dice.Below(int.MaxValue));
+        (this.cluster, this.process, this.random) = (cluster, process, random);
+        Self = new NodeRun(process.Id, random.Below(int.MaxValue));
     }
 
     public NodeRun Self { get; }
@@ -36,14 +36,14 @@ internal sealed class SimulatedActorCluster : IActorCluster
     public bool RunsSingleton =>
         !process.IsEnded
         && !process.Host.IsPaused
-        && cluster.World.Now - process.RunningSince > Awakening
+        && cluster.World.Now - process.RunningSince > ResumeDelay
         && seen.Count > 0
         && seen[0].Member == this;
 
-    public void Watch(Action<IReadOnlyList<ActorClusterMember>> told)
+    public void Watch(Action<IReadOnlyList<ActorClusterMember>> notified)
     {
-        changed = told;
-        LookLater();
+        changed = notified;
+        SchedulePoll();
     }
 
     public void JoinItself() => Later(() =>
@@ -86,16 +86,16 @@ internal sealed class SimulatedActorCluster : IActorCluster
     {
         group = joined;
         joined.Add(this);
-        Look();
+        Poll();
     }
 
-    private void LookLater() => Later(() =>
+    private void SchedulePoll() => Later(() =>
     {
-        Look();
-        LookLater();
+        Poll();
+        SchedulePoll();
     });
 
-    private void Look()
+    private void Poll()
     {
         if (group is null)
         {
@@ -124,7 +124,7 @@ internal sealed class SimulatedActorCluster : IActorCluster
     private bool Reaches(SimulatedProcess other) =>
         !cluster.Network.IsCut(process.Machine, other.Machine) && !cluster.Network.IsCut(other.Machine, process.Machine);
 
-    private void Later(Action action) => cluster.After(dice.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2)), () =>
+    private void Later(Action action) => cluster.After(random.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2)), () =>
     {
         if (!process.IsEnded)
         {

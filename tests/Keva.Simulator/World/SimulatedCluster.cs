@@ -35,7 +35,7 @@ internal sealed class SimulatedCluster
 
     private readonly Dictionary<DeterministicHost, SimulatedProcess> processOf = [];
     private readonly Dictionary<SimulatedProcess, List<Action>> whenEnded = [];
-    private readonly SituationWatch watch;
+    private readonly SituationDetector detector;
     private Exception? failure;
 
     // The process whose step is being checked.
@@ -46,20 +46,22 @@ internal sealed class SimulatedCluster
     public SimulatedCluster(int seed, Action<string>? trace = null)
     {
         Seed = seed;
-        Dice = new Dice(seed);
-        ActorDice = new Dice(seed ^ int.MinValue);
-        VocabularyDice = new Dice(seed ^ 0x5eed);
-        World = new DeterministicDispatcher((ulong)Dice.NextId()) { AfterStep = OnStep };
-        Plan = SimulationPlan.Draw(Dice, new Dice(~seed));
-        Plan = MovePlan.IsOf(seed) ? Plan.With(MovePlan.Draw(new Dice(seed ^ 0x30fe))) : Plan;
-        Plan = LossPlan.IsOf(seed) ? Plan.With(LossPlan.Draw(new Dice(seed ^ 0x1055))) : Plan;
-        Plan = CachePlan.IsOf(seed) ? Plan.With(CachePlan.Draw(new Dice(seed ^ 0xcac4e))) : Plan;
-        Plan = RangePlan.IsOf(seed) ? Plan.With(RangePlan.Draw(new Dice(seed ^ 0xe7cd))) : Plan;
-        Plan = OrderPlan.IsOf(seed) ? Plan.With(OrderPlan.Draw(new Dice(seed ^ 0x0de4))) : Plan.WithOrderDetails(new Dice(seed ^ 0x0de4));
+        Random = new SeededRandom(seed);
+        ActorRandom = new SeededRandom(seed ^ int.MinValue);
+        FeatureRandom = new SeededRandom(seed ^ 0x5eed);
+        World = new DeterministicDispatcher((ulong)Random.NextId()) { AfterStep = OnStep };
+        Plan = SimulationPlan.Draw(Random, new SeededRandom(~seed));
+        Plan = MovePlan.OwnsSeed(seed) ? Plan.With(MovePlan.Draw(new SeededRandom(seed ^ 0x30fe))) : Plan;
+        Plan = LossPlan.OwnsSeed(seed) ? Plan.With(LossPlan.Draw(new SeededRandom(seed ^ 0x1055))) : Plan;
+        Plan = CachePlan.OwnsSeed(seed) ? Plan.With(CachePlan.Draw(new SeededRandom(seed ^ 0xcac4e))) : Plan;
+        Plan = RangePlan.OwnsSeed(seed) ? Plan.With(RangePlan.Draw(new SeededRandom(seed ^ 0xe7cd))) : Plan;
+        Plan = OrderPlan.OwnsSeed(seed)
+            ? Plan.With(OrderPlan.Draw(new SeededRandom(seed ^ 0x0de4)))
+            : Plan.WithOrderDetails(new SeededRandom(seed ^ 0x0de4));
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
-        watch = new SituationWatch(Situations);
+        detector = new SituationDetector(Situations);
         var (watches, locks) = (new WatchRules(), new LockRules(() => World.Now));
         var moves = Plan.Moves is null ? null : new MoveRules();
         var slices = new SliceRules(RevisionOf);
@@ -67,9 +69,9 @@ internal sealed class SimulatedCluster
         var applier = new CommandApplier(moves, order, step =>
         {
             slices.On(step);
-            MoveAmbush?.On(step.Moment, stepping!);
-            MoveLatecomers?.On(step);
-            MoveDrills?.On(step);
+            MoveFaults?.On(step.Point, stepping!);
+            StaleMoveRequests?.On(step);
+            MoveScenarios?.On(step);
         });
         Rules = new ClusterRules(
             new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)))
@@ -80,29 +82,29 @@ internal sealed class SimulatedCluster
                     Rules.Spaces.OnCommitted(entry.Id, Rules.Store.State, Rules.Raft.Configurations.HasOneOrder);
                     if (entry.Kind == EntryKind.Configuration && ClusterConfigurationCodec.TryDecode(entry.Payload.Span, out var members))
                     {
-                        Rules.Spaces.OnMembers(members, Electorate!.HasData);
+                        Rules.Spaces.OnMembers(members, QuorumGuard!.HasData);
                     }
                 },
-                OnOverwritten = (_, _) => watch.OnOverwritten(),
-                Configurations = new ConfigurationRules { OnBegun = watch.OnChangeBegun },
+                OnOverwritten = (_, _) => detector.OnOverwritten(),
+                Configurations = new ConfigurationRules { OnBegun = detector.OnChangeBegun },
             },
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
             {
                 HasNumberedValues = Plan is { Cache: null, Ranges: null, Order: null },
-                OnEnded = key => History.NoteOpen(OperationKind.Delete, key, null, World.Now.Ticks),
-                OnOther = () => History.NoteOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
+                OnEnded = key => History.RecordOpen(OperationKind.Delete, key, null, World.Now.Ticks),
+                OnOther = () => History.RecordOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },
             watches,
             locks,
-            new SpaceTableRules(OnSpaceMoment, applier))
+            new SpaceTableRules(OnSpaceFaultPoint, applier))
         {
             Moves = moves,
             Order = order,
         };
-        Network = new SimulatedNetwork(this, Plan.Network, Dice.Fork());
-        Machines = Enumerable.Range(1, Plan.Nodes).Select(number => new SimulatedMachine(number, Plan.Disk, Dice.Fork())).ToArray();
-        Electorate = new Electorate(this);
+        Network = new SimulatedNetwork(this, Plan.Network, Random.Fork());
+        Machines = Enumerable.Range(1, Plan.Nodes).Select(number => new SimulatedMachine(number, Plan.Disk, Random.Fork())).ToArray();
+        QuorumGuard = new QuorumGuard(this);
         Files = new SettingsFiles(this);
         foreach (var machine in Machines.Skip(Plan.Membership.Founders))
         {
@@ -114,13 +116,13 @@ internal sealed class SimulatedCluster
 
     public SimulationPlan Plan { get; }
 
-    public Dice Dice { get; }
+    public SeededRandom Random { get; }
 
     /// <summary>Separate dice for Akka clusters, so that their random numbers do not change those of other parts.</summary>
-    public Dice ActorDice { get; }
+    public SeededRandom ActorRandom { get; }
 
     /// <summary>Separate dice for clients that do more than set, read and delete keys.</summary>
-    public Dice VocabularyDice { get; }
+    public SeededRandom FeatureRandom { get; }
 
     public DeterministicDispatcher World { get; }
 
@@ -132,7 +134,7 @@ internal sealed class SimulatedCluster
 
     public ClusterRules Rules { get; }
 
-    public Electorate Electorate { get; }
+    public QuorumGuard QuorumGuard { get; }
 
     private SettingsFiles Files { get; }
 
@@ -147,17 +149,17 @@ internal sealed class SimulatedCluster
     public ILogger Logger { get; }
 
     /// <summary>Injects faults at dangerous moments; null before the run begins.</summary>
-    public Ambush? Ambush { get; set; }
+    public TargetedFaults? TargetedFaults { get; set; }
 
     /// <summary>Crashes nodes in the steps of a space's life; null if the run has no such faults.</summary>
-    public SpaceAmbush? SpaceAmbush { get; set; }
+    public SpaceFaults? SpaceFaults { get; set; }
 
     /// <summary>Disturbs the steps of moves; null if no keys move in this run.</summary>
-    public MoveAmbush? MoveAmbush { get; set; }
+    public MoveFaults? MoveFaults { get; set; }
 
-    public MoveLatecomers? MoveLatecomers { get; set; }
+    public StaleMoveRequests? StaleMoveRequests { get; set; }
 
-    public MoveDrills? MoveDrills { get; set; }
+    public MoveScenarios? MoveScenarios { get; set; }
 
     /// <summary>The operators who change the members; null before the run begins.</summary>
     public Operators? Operators { get; set; }
@@ -168,7 +170,7 @@ internal sealed class SimulatedCluster
     /// <summary>
     /// Whether Raft's promises still hold. They end when a majority loses its data, because a repair then replaces committed entries.
     /// </summary>
-    public bool IsRuled { get; set; } = true;
+    public bool ChecksRules { get; set; } = true;
 
     /// <summary>The machine that nodes are told to join; null for any member.</summary>
     public SimulatedMachine? JoinTarget { get; set; }
@@ -177,13 +179,13 @@ internal sealed class SimulatedCluster
     public bool IsHealed { get; set; }
 
     /// <summary>Whether nothing has gone wrong for so long that no node has a reason to become a candidate.</summary>
-    public bool IsAtPeace { get; set; }
+    public bool IsStable { get; set; }
 
     public IEnumerable<SimulatedProcess> Running => Machines.Where(machine => machine.IsRunning).Select(machine => machine.Process!);
 
     public void After(TimeSpan delay, Action action) => World.Schedule(delay, action);
 
-    public void Note(string what) => Trace.Add(World.Now, what);
+    public void Log(string what) => Trace.Add(World.Now, what);
 
     /// <summary>Starts the node of a machine, unless it is running.</summary>
     public void Start(SimulatedMachine machine)
@@ -202,7 +204,7 @@ internal sealed class SimulatedCluster
         var process = new SimulatedProcess(this, machine, Files.For(machine));
         machine.Process = process;
         processOf[process.Host] = process;
-        Note($"{process} starts");
+        Log($"{process} starts");
     }
 
     /// <summary>Ends the process at once, like <c>kill -9</c> or a power failure.</summary>
@@ -213,7 +215,7 @@ internal sealed class SimulatedCluster
             return;
         }
 
-        Note($"{process} crashes");
+        Log($"{process} crashes");
         Counts.Crashes++;
         if (process.IsJournalWriting)
         {
@@ -233,7 +235,7 @@ internal sealed class SimulatedCluster
     {
         if (machine.Process is { IsStopping: false } process)
         {
-            Note($"{process} is stopped");
+            Log($"{process} is stopped");
             Counts.Stops++;
             process.Stop(() => OnEnded(process));
         }
@@ -259,23 +261,23 @@ internal sealed class SimulatedCluster
     public void OnSent(SimulatedProcess from, NodeId to, RaftMessage message)
     {
         Counts.Messages++;
-        if (IsRuled && from.Driver is not null)
+        if (ChecksRules && from.Driver is not null)
         {
             Guard(() =>
             {
                 Rules.Raft.OnSent(from, to, message);
                 Rules.Stickiness.OnSent(from, to, message, World.Now);
             });
-            watch.OnSent(from, to, message);
-            OnMoment(message, from.Machine);
+            detector.OnSent(from, to, message);
+            OnFaultPoint(message, from.Machine);
         }
     }
 
     public void OnArrived(SimulatedProcess from, SimulatedProcess receiver, RaftMessage message)
     {
-        receiver.SnapshotPieces += message is InstallSnapshotRequest ? 1 : 0;
+        receiver.SnapshotChunks += message is InstallSnapshotRequest ? 1 : 0;
         receiver.OnArrived(from);
-        if (IsRuled && receiver.Driver is not null)
+        if (ChecksRules && receiver.Driver is not null)
         {
             Rules.Stickiness.OnArrived(receiver, from.Id, message, World.Now);
         }
@@ -283,12 +285,12 @@ internal sealed class SimulatedCluster
         var (one, other) = (from.Machine.Identity.Current.Cluster, receiver.Machine.Identity.Current.Cluster);
         Guard(() =>
             Require(one == 0 || other == 0 || one == other, "two clusters never mix", $"{from} of {one} talks to {receiver} of {other}"));
-        watch.OnArrived(receiver, message);
+        detector.OnArrived(receiver, message);
     }
 
     public void OnCorrupted(SimulatedProcess receiver)
     {
-        Note($"{receiver} hangs up on a damaged frame");
+        Log($"{receiver} hangs up on a damaged frame");
         Situations.Count(Situation.FrameCorrupted);
     }
 
@@ -297,17 +299,17 @@ internal sealed class SimulatedCluster
     public MemoryBudgets BudgetsOf(SimulatedMachine machine) =>
         IsHealed ? CapacityPlan.Healed : Plan.Capacity.BudgetsOf(Machines.TakeWhile(other => other != machine).Count());
 
-    public void OnRefused(KevaError error) => watch.OnRefused(error);
+    public void OnRefused(KevaError error) => detector.OnRefused(error);
 
-    public void OnPaused(SimulatedProcess process) => watch.OnPaused(process);
+    public void OnPaused(SimulatedProcess process) => detector.OnPaused(process);
 
     public void OnStateReplaced(SimulatedProcess process, StateMachine state)
     {
         Counts.Snapshots++;
         process.Machine.Snapshots++;
-        Ambush?.On(Moment.SnapshotInPlace, process.Machine);
-        watch.OnSnapshotInstalled(process.Mirror.Last.Index > process.CheckedCommit);
-        if (IsRuled)
+        TargetedFaults?.On(RaftFaultPoint.SnapshotInPlace, process.Machine);
+        detector.OnSnapshotInstalled(process.Mirror.Last.Index > process.CheckedCommit);
+        if (ChecksRules)
         {
             Guard(() => Rules.Store.CheckState(process.Name, state));
         }
@@ -317,7 +319,7 @@ internal sealed class SimulatedCluster
     {
         if (incident != JournalIncident.Trimmed)
         {
-            Note($"{process} journal: {incident}");
+            Log($"{process} journal: {incident}");
         }
 
         switch (incident)
@@ -353,10 +355,10 @@ internal sealed class SimulatedCluster
             return;
         }
 
-        Note($"{process} fails: {cause.Message}");
+        Log($"{process} fails: {cause.Message}");
         var isRemoved = cause is NodeRemovedException;
         var isGivenUp = cause is ActorsGivenUpException;
-        var wasTold = isRemoved && process.Core.Configuration.Find(process.Id) is not null;
+        var wasNotified = isRemoved && process.Core.Configuration.Find(process.Id) is not null;
         Guard(() => Require(
             isGivenUp
                 || process.Machine.HasFailedDisk
@@ -364,7 +366,7 @@ internal sealed class SimulatedCluster
                 || process.Machine.Damage is not null
                 || process.Machine.Journal.IsFull
                 || process.WasIdentityRefused
-                || (isRemoved && (!IsRuled || Rules.Raft.Configurations.WasRemoved(process.Id))),
+                || (isRemoved && (!ChecksRules || Rules.Raft.Configurations.WasRemoved(process.Id))),
             cause is InvariantViolationException or StoreInvariantException
                 ? "an invariant of the node itself"
                 : "no node stops without a reason",
@@ -376,12 +378,12 @@ internal sealed class SimulatedCluster
             if (isGivenUp)
             {
                 Situations.Count(Situation.ActorsGivenUp);
-                After(ActorDice.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)), () => Start(process.Machine));
+                After(ActorRandom.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)), () => Start(process.Machine));
             }
 
             if (isRemoved)
             {
-                Situations.Count(wasTold ? Situation.RemovedNodeTold : Situation.RemovedNodeStopped);
+                Situations.Count(wasNotified ? Situation.RemovedNodeTold : Situation.RemovedNodeStopped);
                 Operators?.OnRemoved(process.Machine);
             }
         });
@@ -417,7 +419,7 @@ internal sealed class SimulatedCluster
         {
             foreach (var action in actions)
             {
-                After(Dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(2)), action);
+                After(Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(2)), action);
             }
         }
     }
@@ -428,7 +430,7 @@ internal sealed class SimulatedCluster
     private void OnStep(DeterministicStep step)
     {
         Trace.Add(step);
-        if (IsRuled && step.Host is { } host && processOf.TryGetValue(host, out var process) && step.Actor is { } actor)
+        if (ChecksRules && step.Host is { } host && processOf.TryGetValue(host, out var process) && step.Actor is { } actor)
         {
             CheckStep(process, actor, step.Message!);
         }
@@ -442,7 +444,7 @@ internal sealed class SimulatedCluster
     private void CheckStep(SimulatedProcess process, string actor, object message)
     {
         stepping = process;
-        watch.OnMessageHandled(process, message);
+        detector.OnMessageHandled(process, message);
         switch (actor)
         {
             case ConsensusActor when process.Driver is not null:
@@ -450,13 +452,13 @@ internal sealed class SimulatedCluster
                 CheckRole(process);
                 if (message is CheckpointAdvanced)
                 {
-                    Ambush?.On(Moment.CheckpointWritten, process.Machine);
+                    TargetedFaults?.On(RaftFaultPoint.CheckpointWritten, process.Machine);
                 }
 
-                watch.OnServer(process);
+                detector.OnServer(process);
                 break;
             case MembershipActorName when message is GossipPeersChanged gossiped:
-                watch.OnGossip(process, gossiped.Peers, node => Running.FirstOrDefault(other => other.Id == node), World.Now);
+                detector.OnGossip(process, gossiped.Peers, node => Running.FirstOrDefault(other => other.Id == node), World.Now);
                 process.Gossiped = gossiped.Peers;
                 break;
             case StoreActorName when process.State is { } state:
@@ -473,23 +475,23 @@ internal sealed class SimulatedCluster
         }
     }
 
-    private void OnSpaceMoment(SpaceMoment moment) => SpaceAmbush?.On(moment, stepping!);
+    private void OnSpaceFaultPoint(SpaceFaultPoint point) => SpaceFaults?.On(point, stepping!);
 
-    private void OnMoment(RaftMessage sent, SimulatedMachine machine)
+    private void OnFaultPoint(RaftMessage sent, SimulatedMachine machine)
     {
         switch (sent)
         {
             case VoteRequest request:
-                Ambush?.On(request.LeadershipTransfer ? Moment.TransferBegun : Moment.ElectionBegun, machine);
+                TargetedFaults?.On(request.LeadershipTransfer ? RaftFaultPoint.TransferBegun : RaftFaultPoint.ElectionBegun, machine);
                 break;
             case VoteResponse { Granted: true }:
-                Ambush?.On(Moment.VoteCast, machine);
+                TargetedFaults?.On(RaftFaultPoint.VoteCast, machine);
                 break;
             case ReadIndexRequest:
-                Ambush?.On(Moment.ReadAsked, machine);
+                TargetedFaults?.On(RaftFaultPoint.ReadAsked, machine);
                 break;
             case InstallSnapshotRequest { IsLast: true }:
-                Ambush?.On(Moment.SnapshotSent, machine);
+                TargetedFaults?.On(RaftFaultPoint.SnapshotSent, machine);
                 break;
         }
     }
@@ -497,9 +499,9 @@ internal sealed class SimulatedCluster
     private void CheckRole(SimulatedProcess process)
     {
         var role = process.Core.Role;
-        Require(process.StartsAsItEnded, "term and vote survive a restart", $"{process} began with {process.Core.HardState}");
+        Require(process.HasRestoredHardState, "term and vote survive a restart", $"{process} began with {process.Core.HardState}");
         Require(
-            !IsAtPeace || role is RoleKind.Follower or RoleKind.Leader,
+            !IsStable || role is RoleKind.Follower or RoleKind.Leader,
             "peace after healing",
             $"{process} stands for election in term {process.Core.Term}");
         if (role != RoleKind.Leader)
@@ -510,18 +512,18 @@ internal sealed class SimulatedCluster
         if (process.LastTermLed < process.Core.Term)
         {
             process.LastTermLed = process.Core.Term;
-            Ambush?.On(Moment.LeaderElected, process.Machine);
+            TargetedFaults?.On(RaftFaultPoint.LeaderElected, process.Machine);
         }
 
         // A leader without a quorum steps down (§6.2). It may take two election timeouts to notice that, and its clock may be slow.
-        var horizon = World.Now - (4 * Plan.LongestElectionTimeout);
+        var horizon = World.Now - (4 * Plan.MaxElectionTimeout);
         Require(
             process.RunningSince > horizon
                 || process.ConfiguredSince > horizon
                 || RaftRules.IsMajority(process.Core.Configuration, voter => voter == process.Id || process.HasHeardSince(voter, horizon)),
             "a leader without a quorum steps down",
             $"{process} leads term {process.Core.Term} and does not hear from a majority of "
-            + $"{ConfigurationRules.Words(process.Core.Configuration)}");
+            + $"{ConfigurationRules.Describe(process.Core.Configuration)}");
     }
 
     /// <summary>Checks State Machine Safety (§3.6.3): all servers apply the same entries in the same order.</summary>

@@ -5,21 +5,23 @@ using Keva.Raft;
 namespace Keva.Simulator.World;
 
 /// <summary>The identity in the working directory of a machine. It remains when a process ends.</summary>
-internal sealed class SimulatedIdentity(string name, Dice dice)
+internal sealed class SimulatedIdentity(string name, SeededRandom random)
 {
-    public NodeIdentity Current { get; set; } = Draw(name, dice);
+    public NodeIdentity Current { get; set; } = Draw(name, random);
 
     /// <summary>Replaces the identity, because the directory is new.</summary>
-    public void Wipe() => Current = Draw(name, dice);
+    public void Wipe() => Current = Draw(name, random);
 
     /// <summary>Returns the identity store of one process. Writes take some time, and are lost if the process ends before.</summary>
     public IIdentityStore Open(Action<TimeSpan, Action> schedule, Func<string?> problem, Func<bool> isDead) =>
-        new Store(this, dice, schedule, problem, isDead);
+        new Store(this, random, schedule, problem, isDead);
 
-    private static NodeIdentity Draw(string name, Dice dice) => new(new NodeId((ulong)dice.NextId()), name, 0, ReadOnlyMemory<byte>.Empty);
+    private static NodeIdentity Draw(string name, SeededRandom random) =>
+        new(new NodeId((ulong)random.NextId()), name, 0, ReadOnlyMemory<byte>.Empty);
 
     private sealed class Store(
-        SimulatedIdentity identity, Dice dice, Action<TimeSpan, Action> schedule, Func<string?> problem, Func<bool> isDead) : IIdentityStore
+        SimulatedIdentity identity, SeededRandom random, Action<TimeSpan, Action> schedule, Func<string?> problem, Func<bool> isDead)
+        : IIdentityStore
     {
         private readonly Queue<Action> waiting = new();
         private bool isBusy;
@@ -54,7 +56,7 @@ internal sealed class SimulatedIdentity(string name, Dice dice)
         }
 
         private void Begin(Func<NodeIdentity, NodeIdentity> change, Action<string?> completed) =>
-            schedule(dice.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20)), () =>
+            schedule(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20)), () =>
             {
                 // If the process ends during a write, the write may be on the disk or not. The process was told neither.
                 if (isDead())
@@ -62,15 +64,15 @@ internal sealed class SimulatedIdentity(string name, Dice dice)
                     return;
                 }
 
-                var why = problem();
-                if (why is null)
+                var reason = problem();
+                if (reason is null)
                 {
                     identity.Current = change(identity.Current);
                 }
 
-                schedule(dice.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
+                schedule(random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
                 {
-                    completed(why);
+                    completed(reason);
                     isBusy = false;
                     WriteNext();
                 });

@@ -8,11 +8,11 @@ using Keva.Simulator.Plans;
 namespace Keva.Simulator.World;
 
 /// <summary>A machine with a disk, and with at most one process of a node. The disk remains when the process ends.</summary>
-internal sealed class SimulatedMachine(int number, DiskPlan plan, Dice dice)
+internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom random)
 {
     public const int FirstPort = 3700;
 
-    private readonly SimulatedIdentity identity = new($"n{number}", dice.Fork());
+    private readonly SimulatedIdentity identity = new($"n{number}", random.Fork());
 
     // The log and the checkpoint that the disk contained under each earlier identity.
     private readonly Dictionary<NodeId, (DurableLog Log, LogIndex Checkpoint)> wiped = [];
@@ -121,7 +121,7 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, Dice dice)
     }
 
     /// <summary>Repairs the disk: it has its normal speed, free space and no faults.</summary>
-    public void MendDisk()
+    public void RepairDisk()
     {
         Journal.IsFull = Journal.IsFailing = false;
         Checkpoint.IsFull = Checkpoint.IsFailing = false;

@@ -19,7 +19,7 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.World;
 
 /// <summary>Watches a replica of a space, from its start until its node gives it up or its process ends.</summary>
-internal sealed class SimulatedReplica : INodeObserver, IRuledServer
+internal sealed class SimulatedReplica : INodeObserver, ICheckedServer
 {
     // The path of a replica continues with a number, a dash and its group.
     private const string PathOfReplicas = "/user/node/spaces/replica";
@@ -88,7 +88,7 @@ internal sealed class SimulatedReplica : INodeObserver, IRuledServer
     {
         if (this.state is { AppliedIndex: 0 })
         {
-            On(SpaceMoment.CopyIsInstalled);
+            On(SpaceFaultPoint.CopyIsInstalled);
         }
 
         this.state = state;
@@ -114,7 +114,7 @@ internal sealed class SimulatedReplica : INodeObserver, IRuledServer
         foreach (var deletion in write.Events.Where(DurableLog.Forgets))
         {
             rules.OnLogDeleted(Id, deletedThrough = new LogIndex(deletion.LastIndex));
-            On(rules.IsDropped ? SpaceMoment.DroppedReplicaLeaves : SpaceMoment.LogIsBeingDeleted);
+            On(rules.IsDropped ? SpaceFaultPoint.DroppedReplicaLeaves : SpaceFaultPoint.LogIsBeingDeleted);
         }
     }
 
@@ -131,7 +131,7 @@ internal sealed class SimulatedReplica : INodeObserver, IRuledServer
                 !Core.Log.IsCoveredBy(last with { Index = last.Index.Previous() }),
                 "a replica that returns votes only for logs as complete as the one it deleted",
                 $"{Name} has deleted a log up to {last}, and would vote for a candidate without that entry");
-            On(SpaceMoment.ReplicaReturns);
+            On(SpaceFaultPoint.ReplicaReturns);
         }
     }
 
@@ -151,15 +151,15 @@ internal sealed class SimulatedReplica : INodeObserver, IRuledServer
             case "/store" when state is not null:
                 rules.CheckState(Name, state);
                 break;
-            case "/gateway" when message is GroupBegins:
+            case "/gateway" when message is GroupFounded:
                 Require(!hadRows, "a node founds a group only once", $"{Name} is a founder, although its journal has rows of the group");
-                On(SpaceMoment.FounderStarts);
+                On(SpaceFaultPoint.FounderStarts);
                 break;
             case "" when message is WritesPersisted { Sequence: ForgetLog.Sequence } && !rules.IsDropped:
-                On(SpaceMoment.LogIsDeleted);
+                On(SpaceFaultPoint.LogIsDeleted);
                 break;
         }
     }
 
-    private void On(SpaceMoment moment) => cluster.SpaceAmbush?.On(moment, process);
+    private void On(SpaceFaultPoint point) => cluster.SpaceFaults?.On(point, process);
 }

@@ -11,8 +11,8 @@ internal sealed class TraceRing(Action<string>? writer)
 {
     private const int Capacity = 4096;
 
-    private static readonly string[] Clockwork =
-        [" message=Tick { })", " message=LookAtCheckpoint { })", " Flush { }", " message=ReportDue { })"];
+    private static readonly string[] TimerMessages =
+        [" message=Tick { })", " message=CheckpointTick { })", " Flush { }", " message=ReportDue { })"];
 
     private readonly (TimeSpan Time, object What)[] ring = new (TimeSpan, object)[Capacity];
     private long count;
@@ -48,7 +48,7 @@ internal sealed class TraceRing(Action<string>? writer)
             var text = what is DeterministicStep step
                 ? $"{step.Host}{step.Actor?.Replace("/user/node", "", StringComparison.Ordinal)} {step.Message}"
                 : (string)what;
-            if (!Clockwork.Any(noise => text.EndsWith(noise, StringComparison.Ordinal)))
+            if (!TimerMessages.Any(noise => text.EndsWith(noise, StringComparison.Ordinal)))
             {
                 last.Push(Line(time, text));
             }

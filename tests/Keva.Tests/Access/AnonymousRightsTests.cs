@@ -15,7 +15,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
 {
     private const string Key = "/v1/storage/key/app/x";
 
-    private readonly NodeAlone node = new();
+    private readonly SingleNode node = new();
     private string admin = "";
 
     public Task InitializeAsync() => node.InitializeAsync();
@@ -165,7 +165,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
         using var late = await SendAsync("POST", "/v1/tokens", """{"name":"ci","allow":["read:*"],"anonymous":["write:*"]}""", admin);
         Assert.Equal(HttpStatusCode.BadRequest, late.StatusCode);
 
-        await File.WriteAllTextAsync(Path.Combine(node.Directory, AccessFiles.AgainFile), "");
+        await File.WriteAllTextAsync(Path.Combine(node.Directory, AccessFiles.BootstrapAgainFile), "");
         using var rescue = await SendAsync("POST", "/v1/tokens", """{"name":"rescue","allow":["admin"]}""", founder);
 
         Assert.Equal(HttpStatusCode.OK, rescue.StatusCode);
@@ -177,23 +177,23 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     public async Task Anonymous_rights_are_refused_while_a_member_is_too_old_or_unreachable()
     {
         var store = new ScriptedKeyValueService { View = Views.Leading("host1") };
-        await using var book = new TokenBook(store, new AccessFiles(node.Directory, NullLogger.Instance), TimeProvider.System);
-        var rights = new TokenService(store, book, memory: null!, TimeProvider.System, NullLogger.Instance);
-        void Have(params NodeAbilities?[] abilities) =>
+        await using var book = new TokenRegistry(store, new AccessFiles(node.Directory, NullLogger.Instance), TimeProvider.System);
+        var rights = new TokenService(store, book, state: null!, TimeProvider.System, NullLogger.Instance);
+        void SetCapabilities(params NodeAbilities?[] capabilities) =>
             store.View = store.View with
             {
-                Members = [.. store.View.Members.Select((member, i) => member with { Abilities = abilities[i] })],
+                Members = [.. store.View.Members.Select((member, i) => member with { Capabilities = capabilities[i] })],
             };
 
-        Have(NodeAbilities.Latest, NodeAbilities.None, null);
-        var refusal = rights.WhyNotAnonymous(["read:*"])!;
+        SetCapabilities(NodeAbilities.Latest, NodeAbilities.None, null);
+        var refusal = rights.ValidateAnonymous(["read:*"])!;
         Assert.Equal(KevaError.UpgradeNeeded, refusal.Error);
         Assert.Contains("host2, host3 must run the present release, and answer", refusal.Message, StringComparison.Ordinal);
 
         // Empty rights need no upgrade: older nodes refuse requests without a token anyway.
-        Assert.Null(rights.WhyNotAnonymous([]));
-        Have(NodeAbilities.Latest, NodeAbilities.Latest, NodeAbilities.Latest);
-        Assert.Null(rights.WhyNotAnonymous(["read:*"]));
+        Assert.Null(rights.ValidateAnonymous([]));
+        SetCapabilities(NodeAbilities.Latest, NodeAbilities.Latest, NodeAbilities.Latest);
+        Assert.Null(rights.ValidateAnonymous(["read:*"]));
     }
 
     [Fact]
@@ -208,13 +208,13 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     [Fact]
     public void Only_the_1000_most_recent_anonymous_client_addresses_are_kept()
     {
-        var clock = new SteeredClock();
+        var clock = new SettableClock();
         var clients = new AnonymousClients(clock);
         for (var i = 0; i < 1100; i++)
         {
             clock.Advance(TimeSpan.FromSeconds(1));
-            clients.Note(new IPAddress(i + 1));
-            clients.Note(IPAddress.Loopback);
+            clients.Record(new IPAddress(i + 1));
+            clients.Record(IPAddress.Loopback);
         }
 
         var remembered = clients.Current;

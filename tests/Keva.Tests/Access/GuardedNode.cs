@@ -18,10 +18,10 @@ public sealed class GuardedNode : IAsyncLifetime
         ("writer", ["write:app/*", "read:shared"]),
     ];
 
-    private readonly NodeAlone alone = new();
+    private readonly SingleNode alone = new();
     private readonly Dictionary<string, string> secrets = new(StringComparer.Ordinal) { [""] = "" };
 
-    internal NodeAlone Alone => alone;
+    internal SingleNode Alone => alone;
 
     public async Task InitializeAsync()
     {

@@ -17,7 +17,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
 
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("keva-access-");
     private readonly string ann = TokenSecret.Create();
-    private TokenBook book = null!;
+    private TokenRegistry registry = null!;
     private TestGateway gateway = null!;
 
     public Task InitializeAsync() => StartAsync([], isLoading: false);
@@ -25,14 +25,14 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await gateway.DisposeAsync();
-        await book.DisposeAsync();
+        await registry.DisposeAsync();
         directory.Delete(recursive: true);
     }
 
     [Fact]
     public async Task Without_a_majority_a_stored_token_allows_only_status_requests_and_stale_reads()
     {
-        await GuardedNode.UntilAsync(() => Task.FromResult(book.Current.ByHash.Count == 1));
+        await GuardedNode.UntilAsync(() => Task.FromResult(registry.Current.ByHash.Count == 1));
 
         Assert.Equal((200, 204), (await StatusAsync("GET", "/v1/cluster", ann), await StatusAsync("GET", Stale, ann)));
         Assert.Equal(503, await StatusAsync("PUT", "/v1/storage/key/a", ann));
@@ -48,7 +48,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
         Assert.Equal((503, "not_ready"), (answer.Status, answer.Error.Code));
 
         gateway.Service.HasMajority = true;
-        Assert.True(await book.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
+        Assert.True(await registry.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
         Assert.Equal(401, await StatusAsync("GET", "/v1/cluster", TokenSecret.Create()));
     }
 
@@ -56,20 +56,20 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     public async Task A_revoked_token_stays_revoked_after_a_restart_with_an_older_state()
     {
         gateway.Service.HasMajority = true;
-        Assert.True(await book.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
+        Assert.True(await registry.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
         await gateway.Service.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Token("ann"u8))));
         await GuardedNode.UntilAsync(() => Task.FromResult(new AccessFiles(directory.FullName, NullLogger.Instance).TokenEndedAt == 2));
 
         var files = new AccessFiles(directory.FullName, NullLogger.Instance);
-        Assert.True(files.AreTokensAsked);
+        Assert.True(files.AreTokensRequired);
         var older = new ScriptedKeyValueService();
         Create(older, "ann", ann);
         older.HasMajority = false;
-        await using var restarted = new TokenBook(older, files, TimeProvider.System);
+        await using var restarted = new TokenRegistry(older, files, TimeProvider.System);
         await restarted.RefreshAsync();
 
         Assert.Empty(restarted.Current.ByHash);
-        Assert.True(restarted.Current.AreAsked);
+        Assert.True(restarted.Current.AreRequired);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
                 await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Token("token0000"u8))));
             }
         };
-        await using var reading = new TokenBook(store, new AccessFiles(directory.FullName, NullLogger.Instance), TimeProvider.System);
+        await using var reading = new TokenRegistry(store, new AccessFiles(directory.FullName, NullLogger.Instance), TimeProvider.System);
 
         Assert.True(await reading.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
         await GuardedNode.UntilAsync(() => Task.FromResult(reading.Current.ByHash.Count == KeyRange.MaxLimit));
@@ -100,21 +100,21 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     [Fact]
     public async Task A_request_without_a_token_gets_503_while_the_node_loads_its_data()
     {
-        await StartAgainAsync(["read:*"], isLoading: true);
+        await RestartAsync(["read:*"], isLoading: true);
         Assert.Equal((503, 503), (await StatusAsync("GET", Stale), await StatusAsync("GET", "/v1/cluster")));
     }
 
     [Fact]
     public async Task After_a_restart_anonymous_rights_apply_only_once_the_cluster_confirms_them()
     {
-        await StartAgainAsync(["read:*"]);
-        await GuardedNode.UntilAsync(() => Task.FromResult(book.Current.Anonymous is not null));
+        await RestartAsync(["read:*"]);
+        await GuardedNode.UntilAsync(() => Task.FromResult(registry.Current.Anonymous is not null));
 
         Assert.Equal((503, 503), (await StatusAsync("GET", Stale), await StatusAsync("GET", "/v1/cluster")));
         Assert.Equal(200, await StatusAsync("GET", "/health/live"));
 
         gateway.Service.HasMajority = true;
-        Assert.True(await book.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
+        Assert.True(await registry.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None));
         Assert.Equal((204, 200), (await StatusAsync("GET", Stale), await StatusAsync("GET", "/v1/cluster")));
     }
 
@@ -131,26 +131,26 @@ public sealed class RestartedNodeTests : IAsyncLifetime
         }
 
         var files = new AccessFiles(directory.FullName, NullLogger.Instance);
-        files.NoteTokensAsked();
+        files.MarkTokensRequired();
         store.HasMajority = false;
         store.View = Views.Leaderless;
         store.Failure = isLoading ? new KevaFailure(KevaError.Joining, "The node is loading its data.") : null;
-        book = new TokenBook(store, files, TimeProvider.System);
+        registry = new TokenRegistry(store, files, TimeProvider.System);
         var clients = new AnonymousClients(TimeProvider.System);
-        return new AccessGuard(all, book, files, clients, TimeSpan.FromMilliseconds(1), NullLogger.Instance);
+        return new AccessGuard(all, registry, files, clients, TimeSpan.FromMilliseconds(1), NullLogger.Instance);
     });
 
-    private async Task StartAgainAsync(string[] anonymous, bool isLoading = false)
+    private async Task RestartAsync(string[] anonymous, bool isLoading = false)
     {
         await gateway.DisposeAsync();
-        await book.DisposeAsync();
+        await registry.DisposeAsync();
         await StartAsync(anonymous, isLoading);
     }
 
     private static void Create(ScriptedKeyValueService store, string name, string secret)
     {
         var token = new AccessToken(
-            name, TokenSecret.HashOf(secret), new AccessRights(["admin"]), DateTimeOffset.UtcNow, CreatedBy: null, EndsAt: null);
+            name, TokenSecret.HashOf(secret), new AccessRights(["admin"]), DateTimeOffset.UtcNow, CreatedBy: null, ExpiresAt: null);
         var made = store.TransactAsync(Transaction.Of(TransactionStep.Set(SystemKeys.Token(Encoding.UTF8.GetBytes(name)), token.Write())));
         Assert.True(made.IsCompletedSuccessfully);
     }

@@ -61,7 +61,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     [Fact]
     public async Task Each_route_admits_exactly_the_tokens_in_the_access_table()
     {
-        foreach (var (path, allow) in node.Alone.Node.Served)
+        foreach (var (path, allow) in node.Alone.Node.ServedRoutes)
         {
             foreach (var method in allow.Split(", "))
             {

@@ -73,7 +73,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
         Assert.Equal(HttpStatusCode.Unauthorized, read.StatusCode);
 
         // If the other tokens are lost, an operator who can write to the node's directory can enable the bootstrap token again.
-        await File.WriteAllTextAsync(Path.Combine(node.Alone.Directory, AccessFiles.AgainFile), "");
+        await File.WriteAllTextAsync(Path.Combine(node.Alone.Directory, AccessFiles.BootstrapAgainFile), "");
         using var mistake = await node.CreateAsync(bootstrap, "rescue", ["amdin"]);
         using var sameName = await node.CreateAsync(bootstrap, "admin", ["admin"]);
         Assert.Equal(HttpStatusCode.PreconditionFailed, sameName.StatusCode);
@@ -101,7 +101,7 @@ public sealed class TokenTests(GuardedNode node) : IClassFixture<GuardedNode>
 
         Assert.Contains("""{"name":"writer","allow":["write:app/*","read:shared"],"created":""", list, StringComparison.Ordinal);
         Assert.Contains("\"by\":\"admin\"", list, StringComparison.Ordinal);
-        Assert.DoesNotContain(TokenSecret.Beginning, list, StringComparison.Ordinal);
+        Assert.DoesNotContain(TokenSecret.Prefix, list, StringComparison.Ordinal);
         Assert.DoesNotContain(TokenSecret.HashOf(node.SecretOf("writer")), list, StringComparison.Ordinal);
     }
 

@@ -29,7 +29,7 @@ public sealed class CheckpointLagTests
         const int CommandBytes = 10_000;
         var commands = 0;
 
-        for (; !lag.IsLong(store.State); commands++)
+        for (; !lag.IsDue(store.State); commands++)
         {
             store.Do(FilledStore.Set($"k{commands * stride % Keys:d5}", ValueBytes));
             lag.OnApplied(CommandBytes);

@@ -33,12 +33,12 @@ public sealed class EvictionFloorTests
     {
         Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
         Assert.Equal([0, Goal], SizesAfterEviction(Replica(50_000, TenMinutes), Replica(900_000, OneDay)));
-        Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.Endless)));
+        Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.NoExpiry)));
     }
 
     [Fact]
     public void Below_the_limit_the_groups_with_the_shortest_lived_keys_share_the_free_room() => Assert.Equal(
-        [395_000, 395_000, EvictionFloor.Spared],
+        [395_000, 395_000, EvictionFloor.NoEviction],
         Floors(Replica(100_000, TenMinutes), Replica(100_000, TenMinutes), Replica(100_000, OneDay)));
 
     [Fact]
@@ -48,32 +48,32 @@ public sealed class EvictionFloorTests
     [Fact]
     public void A_group_that_was_empty_at_its_last_count_is_spared_from_eviction()
     {
-        var replayed = new ReplicaUse(100_000, new EvictableBytes(UsedBytes: 0, []));
+        var replayed = new ReplicaUsage(100_000, new EvictableBytes(UsedBytes: 0, []));
 
-        Assert.Equal(EvictionFloor.Spared, Floors(replayed, Replica(850_000, TenMinutes))[0]);
+        Assert.Equal(EvictionFloor.NoEviction, Floors(replayed, Replica(850_000, TenMinutes))[0]);
     }
 
     [Fact]
     public void Nothing_is_evicted_while_a_group_with_keys_has_not_counted_them()
     {
-        var emptyAtCount = new ReplicaUse(450_000, new EvictableBytes(0, []));
+        var emptyAtCount = new ReplicaUsage(450_000, new EvictableBytes(0, []));
 
-        Assert.Equal(EvictionFloor.Spared, Floors(new ReplicaUse(450_000, null), Replica(500_000, OneDay))[1]);
-        Assert.Equal(EvictionFloor.Spared, Floors(emptyAtCount, Replica(500_000, OneDay))[1]);
+        Assert.Equal(EvictionFloor.NoEviction, Floors(new ReplicaUsage(450_000, null), Replica(500_000, OneDay))[1]);
+        Assert.Equal(EvictionFloor.NoEviction, Floors(emptyAtCount, Replica(500_000, OneDay))[1]);
     }
 
     [Fact]
     public void No_eviction_floor_applies_to_a_single_group_or_to_groups_without_evictable_keys()
     {
-        var lasting = new ReplicaUse(480_000, new EvictableBytes(480_000, []));
+        var lasting = new ReplicaUsage(480_000, new EvictableBytes(480_000, []));
 
-        Assert.Equal([0], Floors(new ReplicaUse(950_000, null)));
+        Assert.Equal([0], Floors(new ReplicaUsage(950_000, null)));
         Assert.Equal([0, 0], Floors(lasting, lasting));
     }
 
-    private static ReplicaUse Replica(long bytes, int lifetime) => new(bytes, new EvictableBytes(bytes, [(lifetime, bytes)]));
+    private static ReplicaUsage Replica(long bytes, int lifetime) => new(bytes, new EvictableBytes(bytes, [(lifetime, bytes)]));
 
-    private static long[] SizesAfterEviction(params ReplicaUse[] replicas)
+    private static long[] SizesAfterEviction(params ReplicaUsage[] replicas)
     {
         while (replicas.Sum(replica => replica.UsedBytes) > Goal)
         {
@@ -85,9 +85,9 @@ public sealed class EvictionFloorTests
         return [.. replicas.Select(replica => replica.UsedBytes)];
     }
 
-    private static long[] Floors(params ReplicaUse[] replicas)
+    private static long[] Floors(params ReplicaUsage[] replicas)
     {
         var node = new NodeCapacity(replicas.Sum(replica => replica.UsedBytes), Limit);
-        return [.. replicas.Select((own, place) => EvictionFloor.Of(own, [.. replicas.Where((_, other) => other != place)], node))];
+        return [.. replicas.Select((own, place) => EvictionFloor.Compute(own, [.. replicas.Where((_, other) => other != place)], node))];
     }
 }

@@ -48,7 +48,7 @@ public sealed class GrowthTests
         Assert.True(GrowthOf(TransactionStep.DeletePrefix(Bytes("a"))).OnlyDeletes);
         Assert.False(GrowthOf(Delete("b")).OnlyDeletes);
         Assert.False(GrowthOf(Delete("a"), Set("b", 1)).OnlyDeletes);
-        Assert.False(Growth.Of(CommandCodec.Encode(default, stale), store.State).OnlyDeletes);
+        Assert.False(Growth.Measure(CommandCodec.Encode(default, stale), store.State).OnlyDeletes);
     }
 
     [Theory]
@@ -68,16 +68,16 @@ public sealed class GrowthTests
                 2 => Set(key, random.Next(300)) with { TimeToLive = 1000 },
                 _ => Set(key, random.Next(300)),
             })]);
-            var (before, weight) = (store.State.UsedBytes, Growth.Of(command, store.State));
+            var (before, weight) = (store.State.UsedBytes, Growth.Measure(command, store.State));
 
             store.Apply(command);
 
-            Assert.InRange(store.State.UsedBytes - before, long.MinValue, Math.Min(weight.Total, Growth.EstimateOf(command)));
+            Assert.InRange(store.State.UsedBytes - before, long.MinValue, Math.Min(weight.Total, Growth.Estimate(command)));
         }
 
         store.Do(TransactionStep.DeletePrefix(Bytes("k")));
         Assert.Equal(0, store.State.UsedBytes);
     }
 
-    private Growth GrowthOf(params TransactionStep[] steps) => Growth.Of(Command(steps), store.State);
+    private Growth GrowthOf(params TransactionStep[] steps) => Growth.Measure(Command(steps), store.State);
 }

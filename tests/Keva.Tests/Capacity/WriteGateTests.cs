@@ -19,8 +19,8 @@ public sealed class WriteGateTests : IGatedLog
     private readonly List<(ulong Number, ProposalRefusal? Refusal)> outcomes = [];
     private readonly NodeMemory.Account memory;
     private readonly WriteGate gate;
-    private WeighWrites? asked;
-    private DiskRoom disks;
+    private MeasureWrites? asked;
+    private DiskCapacity disks;
     private bool mayEvict;
     private LogIndex? foundNothingAt;
     private bool isExpiring;
@@ -34,7 +34,7 @@ public sealed class WriteGateTests : IGatedLog
         gate = new WriteGate(this, memory);
     }
 
-    DiskRoom IGatedLog.Disks => disks;
+    DiskCapacity IGatedLog.Disks => disks;
 
     MemberCapacity IGatedLog.Fullest => new(new NodeId(1), memory.Node.Capacity);
 
@@ -153,26 +153,26 @@ public sealed class WriteGateTests : IGatedLog
     [Fact]
     public void While_the_checkpoint_lags_far_behind_writes_are_busy_and_deletions_pass()
     {
-        memory.ShowLog(waiting: 0, beingWritten: MaxLogBytes, isFailing: false);
+        memory.ReportLog(waiting: 0, beingWritten: MaxLogBytes, isFailing: false);
 
         Assert.Equal(ProposalRefusal.Busy, Try(Set("a", 1)));
         Assert.Null(Try(Delete("a")));
 
-        memory.ShowLog(waiting: 0, beingWritten: 0, isFailing: false);
+        memory.ReportLog(waiting: 0, beingWritten: 0, isFailing: false);
         Assert.Null(Try(Set("a", 1)));
     }
 
     [Fact]
     public void On_a_full_disk_only_deletions_may_use_the_reserve()
     {
-        disks = DiskRoom.OnlyReserve;
+        disks = DiskCapacity.OnlyReserve;
 
         Assert.Equal(ProposalRefusal.DiskFull, Try(Set("a", 1)));
         Submit(Delete("a"));
         Decide();
         Assert.True(Assert.Single(unapplied).MayUseReserve);
 
-        disks = DiskRoom.None;
+        disks = DiskCapacity.None;
         Assert.Equal(ProposalRefusal.DiskFull, Try(Delete("a")));
     }
 
@@ -187,7 +187,7 @@ public sealed class WriteGateTests : IGatedLog
     void IGatedLog.Refuse(Submission submission, ProposalRefusal reason) =>
         outcomes.AddRange(submission.Proposals.Select(proposal => (proposal.Id.Sequence, (ProposalRefusal?)reason)));
 
-    void IGatedLog.Weigh(WeighWrites request) => asked = request;
+    void IGatedLog.Measure(MeasureWrites request) => asked = request;
 
     private void Preload(int valueBytes)
     {
@@ -214,7 +214,7 @@ public sealed class WriteGateTests : IGatedLog
         if (asked is { } question)
         {
             asked = null;
-            gate.OnWeighed(new WritesWeighed([.. question.Payloads.Select(payload => Growth.Of(payload, store.State))]));
+            gate.OnMeasured(new WritesMeasured([.. question.Payloads.Select(payload => Growth.Measure(payload, store.State))]));
             gate.Advance(now);
         }
     }

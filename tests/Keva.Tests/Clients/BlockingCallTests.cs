@@ -24,7 +24,7 @@ public sealed class BlockingCallTests
     };
 
     /// <summary>Responses from servers that are not nodes. The client must survive them.</summary>
-    public static TheoryData<string> Strangers => new()
+    public static TheoryData<string> ForeignResponses => new()
     {
         "SSH-2.0-OpenSSH_9.2\r\n",
         "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello",
@@ -121,7 +121,7 @@ public sealed class BlockingCallTests
     }
 
     [Theory]
-    [MemberData(nameof(Strangers))]
+    [MemberData(nameof(ForeignResponses))]
     public async Task A_response_from_a_foreign_server_throws_NoAnswer(string answer)
     {
         using var server = new ScriptedServer(answer, answersPerConnection: 1);
@@ -158,7 +158,7 @@ public sealed class BlockingCallTests
     {
         using var silent = new ScriptedServer("", answersPerConnection: int.MaxValue);
         using var full = new FullServer();
-        using var invoker = new HttpMessageInvoker(new BlockingHandler(ClientSettings.Of(new KevaClientOptions())));
+        using var invoker = new HttpMessageInvoker(new BlockingHandler(ClientSettings.Resolve(new KevaClientOptions())));
         foreach (var (url, takesConnections) in new[] { (silent.Url, true), (full.Url, false) })
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, url);
@@ -174,7 +174,7 @@ public sealed class BlockingCallTests
     public async Task Idle_connections_are_closed()
     {
         using var server = new ScriptedServer(Head + "Content-Length: 5\r\n\r\nhello", answersPerConnection: int.MaxValue);
-        var settings = ClientSettings.Of(new KevaClientOptions()) with { ConnectionLifetime = TimeSpan.FromMilliseconds(200) };
+        var settings = ClientSettings.Resolve(new KevaClientOptions()) with { ConnectionLifetime = TimeSpan.FromMilliseconds(200) };
         using var invoker = new HttpMessageInvoker(new BlockingHandler(settings));
         using var request = new HttpRequestMessage(HttpMethod.Get, server.Url);
 

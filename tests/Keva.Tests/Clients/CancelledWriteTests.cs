@@ -13,9 +13,9 @@ public sealed class CancelledWriteTests : IDisposable
     private readonly CancellationTokenSource cancel = new();
     private readonly TaskCompletionSource areAllAsked = new();
     private readonly TaskCompletionSource isBatchSent = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource areLastUnderWay = new();
+    private readonly TaskCompletionSource areLastInFlight = new();
     private readonly ConcurrentQueue<string> transactions = new();
-    private int lastUnderWay;
+    private int lastInFlight;
 
     public void Dispose() => cancel.Dispose();
 
@@ -54,7 +54,7 @@ public sealed class CancelledWriteTests : IDisposable
     {
         await using var gateway = await TestGateway.StartAsync();
         using var real = new HttpMessageInvoker(new SocketsHttpHandler { UseProxy = false });
-        using var network = new StandIn(async (request, cancellation) =>
+        using var network = new FakeNodeHandler(async (request, cancellation) =>
         {
             var isShared = request.Method == HttpMethod.Post;
             await HoldAsync(request);
@@ -81,28 +81,28 @@ public sealed class CancelledWriteTests : IDisposable
     }
 
     /// <summary>Leaves the first transaction without an answer, and cancels.</summary>
-    private StandIn CreateNodes() => new(async (request, _) =>
+    private FakeNodeHandler CreateNodes() => new(async (request, _) =>
     {
         await HoldAsync(request);
         if (request.Method == HttpMethod.Put)
         {
             if (request.RequestUri!.AbsolutePath.Contains("last", StringComparison.Ordinal))
             {
-                if (Interlocked.Increment(ref lastUnderWay) == AtOnce)
+                if (Interlocked.Increment(ref lastInFlight) == AtOnce)
                 {
-                    areLastUnderWay.SetResult();
+                    areLastInFlight.SetResult();
                 }
 
-                await areLastUnderWay.Task;
+                await areLastInFlight.Task;
             }
 
-            return StandIn.Json("""{"revision":1}""");
+            return FakeNodeHandler.Json("""{"revision":1}""");
         }
 
         transactions.Enqueue(await request.Content!.ReadAsStringAsync(CancellationToken.None));
         if (transactions.Count > 1)
         {
-            return StandIn.Json("""{"succeeded":true,"revision":2,"results":[]}""");
+            return FakeNodeHandler.Json("""{"succeeded":true,"revision":2,"results":[]}""");
         }
 
         await cancel.CancelAsync();

@@ -76,7 +76,7 @@ public sealed class ClientServicesTests
 
         _ = host.Services.GetRequiredKeyedService<KevaClient>(name);
 
-        var settings = ClientSettings.Of(host.Services.GetRequiredService<IOptionsMonitor<KevaClientOptions>>().Get(name));
+        var settings = ClientSettings.Resolve(host.Services.GetRequiredService<IOptionsMonitor<KevaClientOptions>>().Get(name));
         Assert.Equal((new Uri("http://a:3800"), "t"), (Assert.Single(settings.Nodes), settings.Token));
         Assert.Contains($"ignores {section}:Tokn.", Assert.Single(log.Lines).Text, StringComparison.Ordinal);
     }

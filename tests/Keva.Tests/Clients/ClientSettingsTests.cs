@@ -11,7 +11,7 @@ public sealed class ClientSettingsTests
     [InlineData("http://[::1]:3800", "http://[::1]:3800/")]
     [InlineData("https://gateway/keva/", "https://gateway/keva")]
     public void An_address_list_tolerates_mixed_separators_and_duplicates(string text, string urls) =>
-        Assert.Equal(urls, string.Join(' ', ClientSettings.Of(new KevaClientOptions { Addresses = text }).Nodes.AsEnumerable()));
+        Assert.Equal(urls, string.Join(' ', ClientSettings.Resolve(new KevaClientOptions { Addresses = text }).Nodes.AsEnumerable()));
 
     [Theory]
     [InlineData("", "There is no address")]
@@ -35,20 +35,20 @@ public sealed class ClientSettingsTests
     {
         static string? Variable(string name) => name switch { "KEVA_TOKEN" => "main", "KEVA_ADDRESS" => "http://main:3800", _ => null };
 
-        var unnamed = ClientSettings.Of(new KevaClientOptions { Token = "" }, Variable);
-        var named = ClientSettings.Of(new KevaClientOptions { Name = "orders", Addresses = "http://orders:3800" }, Variable);
+        var unnamed = ClientSettings.Resolve(new KevaClientOptions { Token = "" }, Variable);
+        var named = ClientSettings.Resolve(new KevaClientOptions { Name = "orders", Addresses = "http://orders:3800" }, Variable);
 
         Assert.Equal(("main", "main", null), (unnamed.Nodes[0].Host, unnamed.Token, named.Token));
-        Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { Name = "orders" }, Variable));
+        Assert.Throws<ArgumentException>(() => ClientSettings.Resolve(new KevaClientOptions { Name = "orders" }, Variable));
     }
 
     [Fact]
     public void A_token_is_trimmed_of_its_line_break_and_never_appears_in_errors()
     {
-        Assert.Equal("keva_1", ClientSettings.Of(new KevaClientOptions { Token = "keva_1\r\n" }).Token);
+        Assert.Equal("keva_1", ClientSettings.Resolve(new KevaClientOptions { Token = "keva_1\r\n" }).Token);
         Assert.DoesNotContain(
             "se cret",
-            Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { Token = "se cret" })).Message,
+            Assert.Throws<ArgumentException>(() => ClientSettings.Resolve(new KevaClientOptions { Token = "se cret" })).Message,
             StringComparison.Ordinal);
     }
 
@@ -60,11 +60,12 @@ public sealed class ClientSettingsTests
         {
             Assert.Contains(
                 file,
-                Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { AuthorityFile = file })).Message,
+                Assert.Throws<ArgumentException>(() => ClientSettings.Resolve(new KevaClientOptions { AuthorityFile = file })).Message,
                 StringComparison.Ordinal);
             Assert.Contains(
                 file,
-                Assert.Throws<ArgumentException>(() => ClientSettings.Of(new KevaClientOptions { AuthorityFile = file + "x" })).Message,
+                Assert.Throws<ArgumentException>(
+                    () => ClientSettings.Resolve(new KevaClientOptions { AuthorityFile = file + "x" })).Message,
                 StringComparison.Ordinal);
         }
         finally

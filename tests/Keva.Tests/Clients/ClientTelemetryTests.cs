@@ -44,7 +44,7 @@ public sealed class ClientTelemetryTests
     public async Task Renewals_are_not_in_the_trace_of_the_call_that_opened_a_session_or_acquired_a_lease()
     {
         var clock = new ManualTime();
-        using var cluster = new StandInCluster(clock);
+        using var cluster = new FakeLockCluster(clock);
         await using var keva = new KevaClient(new KevaClientOptions { Handler = cluster }, clock);
         using var owner = new LeaseOwner(cluster, clock);
         using var mine = new RecordedTrace();

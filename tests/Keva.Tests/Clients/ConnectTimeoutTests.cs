@@ -10,7 +10,7 @@ namespace Keva.Tests.Clients;
 public sealed class ConnectTimeoutTests : IDisposable
 {
     private readonly Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-    private readonly HttpClient http = new(ClientSettings.Of(new KevaClientOptions()).CreateHandler());
+    private readonly HttpClient http = new(ClientSettings.Resolve(new KevaClientOptions()).CreateHandler());
 
     public ConnectTimeoutTests()
     {

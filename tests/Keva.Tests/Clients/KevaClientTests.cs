@@ -44,7 +44,7 @@ public sealed class KevaClientTests : IAsyncLifetime
     public async Task Connections_are_renewed_without_cutting_a_watch_or_failing_a_request()
     {
         const int Writes = 100;
-        var connections = ClientSettings.Of(new KevaClientOptions()).CreateHandler();
+        var connections = ClientSettings.Resolve(new KevaClientOptions()).CreateHandler();
         Assert.InRange(connections.PooledConnectionLifetime, TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5));
         connections.PooledConnectionLifetime = TimeSpan.FromMilliseconds(1);
         using var handler = new WatchCounter(connections);
@@ -67,15 +67,15 @@ public sealed class KevaClientTests : IAsyncLifetime
     public async Task Every_request_of_a_lock_waiter_asks_to_keep_its_queue_position()
     {
         var places = new List<string>();
-        using var nodes = new StandIn((request, _) =>
+        using var nodes = new FakeNodeHandler((request, _) =>
         {
             if (!request.RequestUri!.AbsolutePath.StartsWith("/v1/locks/", StringComparison.Ordinal))
             {
-                return Task.FromResult(StandIn.Json("""{"id":"0123456789abcdef0123456789abcdef"}"""));
+                return Task.FromResult(FakeNodeHandler.Json("""{"id":"0123456789abcdef0123456789abcdef"}"""));
             }
 
             places.Add(request.Headers.GetValues("Keva-Lock-Place").Single());
-            var answer = StandIn.Json(
+            var answer = FakeNodeHandler.Json(
                 places.Count < 3 ? """{"error":"Another session holds the lock.","code":"locked"}""" : """{"fence":7}""");
             answer.StatusCode = places.Count < 3 ? HttpStatusCode.Conflict : HttpStatusCode.OK;
             return Task.FromResult(answer);
@@ -199,17 +199,17 @@ public sealed class KevaClientTests : IAsyncLifetime
             await keva.SetAsync("a", "v");
         }
 
-        Assert.InRange(gateway.Service.KeptAnswers, 1, 130);
+        Assert.InRange(gateway.Service.IdempotencyRecords, 1, 130);
     }
 
     [Fact]
     public async Task An_unconditional_read_only_transaction_leaves_no_idempotency_record()
     {
         await keva.TransactAsync(new KevaTransaction { Then = [KevaCommand.Get("a"), KevaCommand.Get("b")] });
-        Assert.Equal(0, gateway.Service.KeptAnswers);
+        Assert.Equal(0, gateway.Service.IdempotencyRecords);
 
         await keva.TransactAsync(new KevaTransaction { If = [KevaCondition.IsMissing("a")], Then = [KevaCommand.Get("a")] });
-        Assert.Equal(1, gateway.Service.KeptAnswers);
+        Assert.Equal(1, gateway.Service.IdempotencyRecords);
     }
 
     [Fact]

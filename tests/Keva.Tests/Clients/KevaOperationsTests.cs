@@ -48,20 +48,20 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var kept = new List<KevaClusterEvent>();
-        await foreach (var told in Operations.WatchEventsAsync(since: 0, deadline.Token))
+        await foreach (var received in Operations.WatchEventsAsync(since: 0, deadline.Token))
         {
-            kept.Add(told);
-            if (told.Kind == "node_ready")
+            kept.Add(received);
+            if (received.Kind == "node_ready")
             {
                 break;
             }
         }
 
-        Assert.Contains(kept, told => told is { Kind: "leader_elected", Member: Alone, Term: > 0 });
-        Assert.Equal(kept.Select(told => told.Id).Order(), kept.Select(told => told.Id));
-        await foreach (var told in Operations.WatchEventsAsync(kept[0].Id, deadline.Token))
+        Assert.Contains(kept, received => received is { Kind: "leader_elected", Member: Alone, Term: > 0 });
+        Assert.Equal(kept.Select(received => received.Id).Order(), kept.Select(received => received.Id));
+        await foreach (var received in Operations.WatchEventsAsync(kept[0].Id, deadline.Token))
         {
-            Assert.Equal(kept[1], told);
+            Assert.Equal(kept[1], received);
             break;
         }
     }
@@ -90,12 +90,12 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
         await Operations.SetAnonymousRightsAsync(["read:open/*", "metrics"]);
         Assert.Equal(["read:open/*", "metrics"], await Operations.GetAnonymousRightsAsync());
 
-        await using var stranger = new KevaClient(node.Alone.Node.Addresses[0].ToString());
-        Assert.Null(await stranger.GetAsync("open/a"));
-        Assert.Equal("unauthenticated", (await Assert.ThrowsAsync<KevaException>(() => stranger.SetAsync("open/a", "1"))).Code);
+        await using var outsider = new KevaClient(node.Alone.Node.Addresses[0].ToString());
+        Assert.Null(await outsider.GetAsync("open/a"));
+        Assert.Equal("unauthenticated", (await Assert.ThrowsAsync<KevaException>(() => outsider.SetAsync("open/a", "1"))).Code);
 
         await Operations.SetAnonymousRightsAsync([]);
-        Assert.Equal("unauthenticated", (await Assert.ThrowsAsync<KevaException>(() => stranger.GetAsync("open/a"))).Code);
+        Assert.Equal("unauthenticated", (await Assert.ThrowsAsync<KevaException>(() => outsider.GetAsync("open/a"))).Code);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class LeaderRoutingTests : IDisposable
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly string[] Keys = [.. Enumerable.Range(0, 60).SelectMany(n => new[] { $"user:{n}", $"shop/{n}", $"app/{n}" })];
 
-    private readonly SpreadNodes nodes = new();
+    private readonly FakeSpreadCluster nodes = new();
 
     public void Dispose() => nodes.Dispose();
 
@@ -25,7 +25,7 @@ public sealed class LeaderRoutingTests : IDisposable
         Assert.DoesNotContain(nodes.Requests, seen => seen.IsBatch);
         await AtOnceAsync(key => keva.GetAsync(key));
 
-        await keva.SearchForLeaders;
+        await keva.LatestDiscovery;
         Assert.Equal(0, nodes.Searches);
         Assert.Contains(nodes.Calls, call => call.Keys.Length > 1);
         Assert.All(nodes.Requests, seen => Assert.Equal("door", seen.Host));
@@ -152,7 +152,7 @@ public sealed class LeaderRoutingTests : IDisposable
 
         await keva.SetAsync("shop/1", "2").WaitAsync(Deadline);
         nodes.Time.Advance(5 * Second);
-        await keva.SearchForLeaders.WaitAsync(Deadline);
+        await keva.LatestDiscovery.WaitAsync(Deadline);
         await keva.SetAsync("shop/1", "3").WaitAsync(Deadline);
 
         Assert.Equal("door door door", Hosts());
@@ -182,7 +182,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [InlineData("host2", "ours")]
     public async Task The_client_skips_a_leader_address_at_which_a_different_node_answers(string node, string cluster)
     {
-        nodes.Before = (seen, _) => Answer(seen.Host == "host3" ? SpreadNodes.Cluster(node, cluster) : null);
+        nodes.Before = (seen, _) => Answer(seen.Host == "host3" ? FakeSpreadCluster.Cluster(node, cluster) : null);
         await using var keva = await ConnectAsync();
 
         await keva.SetAsync("shop/1", "1");
@@ -228,7 +228,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [InlineData(HttpStatusCode.OK)]
     public async Task Without_a_readable_layout_no_batch_is_marked_and_every_write_succeeds(HttpStatusCode status)
     {
-        nodes.Before = (seen, _) => Answer(seen.Path == "/v1/spread" ? StandIn.Refusal(status, "\"") : null);
+        nodes.Before = (seen, _) => Answer(seen.Path == "/v1/spread" ? FakeNodeHandler.Refusal(status, "\"") : null);
         await using var keva = await ConnectAsync();
 
         Assert.All(await AtOnceAsync(key => keva.SetAsync(key, "1")), revision => Assert.Equal(7, revision));
@@ -241,11 +241,11 @@ public sealed class LeaderRoutingTests : IDisposable
     public async Task A_refused_batch_starts_leader_discovery_and_its_writes_go_singly_with_new_idempotency_keys()
     {
         // Only the refusal can tell the client of the layout, because no other answer is marked as routed.
-        nodes.Before = (seen, _) => Answer(seen.Method == HttpMethod.Put ? StandIn.Json("""{"revision":7}""") : null);
+        nodes.Before = (seen, _) => Answer(seen.Method == HttpMethod.Put ? FakeNodeHandler.Json("""{"revision":7}""") : null);
         await using var keva = nodes.CreateClient();
 
         await AtOnceAsync(key => keva.SetAsync(key, "1"));
-        await keva.SearchForLeaders.WaitAsync(Deadline);
+        await keva.LatestDiscovery.WaitAsync(Deadline);
 
         var singles = nodes.Calls.Where(call => call.Method == HttpMethod.Put).Select(call => call.Keys[0]);
         Assert.Equal(Keys.Order(StringComparer.Ordinal), singles.Order(StringComparer.Ordinal), StringComparer.Ordinal);
@@ -301,7 +301,7 @@ public sealed class LeaderRoutingTests : IDisposable
     {
         var keva = nodes.CreateClient();
         await keva.GetAsync("shop/0");
-        await keva.SearchForLeaders.WaitAsync(Deadline);
+        await keva.LatestDiscovery.WaitAsync(Deadline);
         var others = nodes.Requests.Except(nodes.Calls).ToList();
         nodes.Requests.Clear();
         others.ForEach(nodes.Requests.Enqueue);
@@ -313,7 +313,7 @@ public sealed class LeaderRoutingTests : IDisposable
     {
         nodes.Time.Advance(Second);
         await keva.SetAsync("shop/1", "1").WaitAsync(Deadline);
-        await keva.SearchForLeaders.WaitAsync(Deadline);
+        await keva.LatestDiscovery.WaitAsync(Deadline);
     }
 
     /// <summary>Makes a call for each key. No node answers before all calls have begun, so the calls share requests.</summary>

@@ -67,7 +67,7 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task A_bare_socket_error_counts_as_no_answer()
     {
-        using var nodes = new StandIn((_, _) => throw new SocketException((int)SocketError.NotConnected));
+        using var nodes = new FakeNodeHandler((_, _) => throw new SocketException((int)SocketError.NotConnected));
         await using var keva = nodes.CreateClient(timeout: Short);
 
         Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Code);
@@ -80,12 +80,12 @@ public sealed class NodeFailureTests
     {
         var asked = new ConcurrentQueue<string>();
         var isDead = false;
-        using var nodes = new StandIn((request, _) =>
+        using var nodes = new FakeNodeHandler((request, _) =>
         {
             asked.Enqueue(request.RequestUri!.GetLeftPart(UriPartial.Authority));
             return isDead && request.RequestUri.Host == "host1"
                 ? throw new HttpRequestException("dead")
-                : Task.FromResult(StandIn.Json("""{"revision":1}"""));
+                : Task.FromResult(FakeNodeHandler.Json("""{"revision":1}"""));
         });
         await using var keva = nodes.CreateClient();
         if (listsNoneAtFirst)
@@ -109,7 +109,7 @@ public sealed class NodeFailureTests
     {
         var time = new ManualTime();
         var isAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var nodes = new StandIn(async (request, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (request, cancellation) =>
         {
             if (request.RequestUri!.Host == "host1")
             {
@@ -117,7 +117,7 @@ public sealed class NodeFailureTests
                 await Task.Delay(Timeout.Infinite, cancellation);
             }
 
-            return StandIn.Json("""{"revision":1}""");
+            return FakeNodeHandler.Json("""{"revision":1}""");
         });
 
         // With a longer timeout, the first attempt would end after 3 s in any case.
@@ -133,7 +133,7 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task Queued_reads_time_out_together_instead_of_in_sequence()
     {
-        using var nodes = new StandIn(async (_, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (_, cancellation) =>
         {
             await Task.Delay(Timeout.Infinite, cancellation);
             throw new InvalidOperationException();
@@ -166,9 +166,9 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task A_response_from_a_server_other_than_Keva_is_rejected()
     {
-        using var stranger = new StandIn((_, _) =>
+        using var outsider = new FakeNodeHandler((_, _) =>
             Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent("<html>") }));
-        await using var keva = stranger.CreateClient(timeout: Short);
+        await using var keva = outsider.CreateClient(timeout: Short);
 
         Assert.Contains(
             "is not a Keva node", (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Message, StringComparison.Ordinal);
@@ -179,8 +179,8 @@ public sealed class NodeFailureTests
     {
         // The reason is known only if a real connection attempt ends by itself. So the time runs out, but no timer fires.
         var time = new ManualTime();
-        using var real = new HttpMessageInvoker(ClientSettings.Of(new KevaClientOptions { Addresses = Nobody }).CreateHandler());
-        using var network = new StandIn((request, cancellation) =>
+        using var real = new HttpMessageInvoker(ClientSettings.Resolve(new KevaClientOptions { Addresses = Nobody }).CreateHandler());
+        using var network = new FakeNodeHandler((request, cancellation) =>
         {
             time.Skip(Short);
             return real.SendAsync(request, cancellation);
@@ -198,13 +198,13 @@ public sealed class NodeFailureTests
     public async Task After_a_refusal_and_a_broken_connection_a_read_throws_the_refusal_and_a_write_NoAnswer()
     {
         var time = new ManualTime();
-        using var nodes = new StandIn((request, _) =>
+        using var nodes = new FakeNodeHandler((request, _) =>
         {
             // Each call has time for exactly two attempts.
             time.Skip(Short / 2);
             return request.RequestUri!.Host == "host2"
                 ? throw new HttpRequestException("the connection broke")
-                : Task.FromResult(StandIn.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));
+                : Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));
         });
         foreach (var addresses in new[] { "http://host1:3800,http://host2:3800", "http://host2:3800,http://host1:3800" })
         {
@@ -218,7 +218,7 @@ public sealed class NodeFailureTests
     [Fact]
     public async Task A_key_that_is_too_long_for_a_url_is_refused_at_once()
     {
-        using var nodes = new StandIn((_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.RequestUriTooLong)));
+        using var nodes = new FakeNodeHandler((_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.RequestUriTooLong)));
         await using var keva = nodes.CreateClient();
 
         Assert.Equal("key_too_large", (await Assert.ThrowsAsync<KevaException>(() => keva.GetAsync("a"))).Code);
@@ -231,10 +231,10 @@ public sealed class NodeFailureTests
     public async Task All_reads_of_a_batch_fail_if_the_response_is_incomplete(string answer)
     {
         var gate = new TaskCompletionSource();
-        using var nodes = new StandIn(async (request, _) =>
+        using var nodes = new FakeNodeHandler(async (request, _) =>
         {
             await gate.Task;
-            return request.Method == HttpMethod.Get ? StandIn.Node(new StringContent("1")) : StandIn.Json(answer);
+            return request.Method == HttpMethod.Get ? FakeNodeHandler.Node(new StringContent("1")) : FakeNodeHandler.Json(answer);
         });
         await using var keva = nodes.CreateClient();
         var reads = Enumerable.Range(0, 30).Select(_ => keva.GetAsync("a")).ToArray();
@@ -252,7 +252,7 @@ public sealed class NodeFailureTests
         await using var gateway = await TestGateway.StartAsync();
         using var real = new HttpMessageInvoker(new SocketsHttpHandler { UseProxy = false });
         var isLost = true;
-        using var network = new StandIn(async (request, cancellation) =>
+        using var network = new FakeNodeHandler(async (request, cancellation) =>
         {
             var answer = await real.SendAsync(request, cancellation);
             isLost = !isLost;
@@ -273,7 +273,8 @@ public sealed class NodeFailureTests
     public async Task The_pause_between_attempts_ends_with_the_timeout()
     {
         var time = new ManualTime();
-        using var nodes = new StandIn((_, _) => Task.FromResult(StandIn.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader")));
+        using var nodes =
+            new FakeNodeHandler((_, _) => Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader")));
         await using var keva = nodes.CreateClient(clock: time, timeout: TimeSpan.FromSeconds(1.2));
 
         // Without the test's synchronization context, each attempt runs inside Advance. The pause after 1.12 s would last 0.5 s.
@@ -292,9 +293,9 @@ public sealed class NodeFailureTests
     {
         var time = new ManualTime();
         var isCutOff = false;
-        using var nodes = new StandIn((_, _) => isCutOff
+        using var nodes = new FakeNodeHandler((_, _) => isCutOff
             ? throw new HttpRequestException("cut off")
-            : Task.FromResult(StandIn.Json("""{"id":"00000000000000000000000000000001","ttl":10}""")));
+            : Task.FromResult(FakeNodeHandler.Json("""{"id":"00000000000000000000000000000001","ttl":10}""")));
         await using var keva = nodes.CreateClient(clock: time);
         await using var session = await keva.OpenSessionAsync(TimeSpan.FromSeconds(10));
 
@@ -315,8 +316,8 @@ public sealed class NodeFailureTests
     public async Task A_lock_has_no_time_left_immediately_after_a_long_process_pause()
     {
         var time = new ManualTime();
-        using var nodes = new StandIn((request, _) =>
-            Task.FromResult(StandIn.Json(
+        using var nodes = new FakeNodeHandler((request, _) =>
+            Task.FromResult(FakeNodeHandler.Json(
                 request.RequestUri!.AbsolutePath.StartsWith("/v1/locks/", StringComparison.Ordinal)
                     ? """{"fence":7}"""
                     : """{"id":"00000000000000000000000000000001"}""")));
@@ -358,10 +359,10 @@ public sealed class NodeFailureTests
             "id: 9\n\nid: 10\nevent: expire\ndata: {\"key\":\"c\",\"revision\":10}\n\n",
         ];
         var asked = new List<string>();
-        using var nodes = new StandIn((request, _) =>
+        using var nodes = new FakeNodeHandler((request, _) =>
         {
             asked.Add(request.RequestUri!.Query);
-            return Task.FromResult(StandIn.Node(new StreamContent(new Pieces(streams[asked.Count - 1].Split('|')))));
+            return Task.FromResult(FakeNodeHandler.Node(new StreamContent(new ChunkedBody(streams[asked.Count - 1].Split('|')))));
         });
         await using var keva = nodes.CreateClient();
 
@@ -374,12 +375,12 @@ public sealed class NodeFailureTests
     }
 
     /// <summary>Comes in pieces, as over a network.</summary>
-    private sealed class Pieces(string[] pieces) : MemoryStream
+    private sealed class ChunkedBody(string[] chunks) : MemoryStream
     {
         private int next;
 
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            ValueTask.FromResult(next < pieces.Length ? Encoding.UTF8.GetBytes(pieces[next++], buffer.Span) : 0);
+            ValueTask.FromResult(next < chunks.Length ? Encoding.UTF8.GetBytes(chunks[next++], buffer.Span) : 0);
     }
 
     /// <summary>Advances the clock in steps, so that tasks woken by one timer continue before the next timer fires.</summary>

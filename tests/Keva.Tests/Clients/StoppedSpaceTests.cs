@@ -11,14 +11,14 @@ public sealed class StoppedSpaceTests
     public async Task Other_keys_are_read_and_written_while_calls_for_a_stopped_space_fill_every_request()
     {
         var isOver = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var nodes = new StandIn(async (request, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (request, cancellation) =>
         {
             var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellation);
             await ($"{request.RequestUri}{body}".Contains("dead", StringComparison.Ordinal) ? isOver.Task : Task.CompletedTask);
             var results = body.Split("\"cmd\"").Skip(1).Select(_ => """{"val":"1","revision":7}""");
             return request.Method == HttpMethod.Get
                 ? new HttpResponseMessage(HttpStatusCode.NoContent) { Headers = { { "Keva-Node", "host1" } } }
-                : StandIn.Json($$"""{"revision":7,"results":[{{string.Join(',', results)}}]}""");
+                : FakeNodeHandler.Json($$"""{"revision":7,"results":[{{string.Join(',', results)}}]}""");
         });
         await using var keva = nodes.CreateClient(timeout: 2 * Deadline);
         var stuckReads = Enumerable.Range(0, 10).Select(number => keva.GetAsync($"dead/{number}")).ToArray();

@@ -18,7 +18,7 @@ public sealed class WatchTests
     public async Task A_quiet_watch_leaves_a_node_that_hangs_or_has_lost_the_cluster(bool hangs)
     {
         var clock = new ManualTime();
-        using var nodes = new StandIn(async (request, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (request, cancellation) =>
         {
             var isFirst = request.RequestUri!.Host == "host1";
             if (request.RequestUri.AbsolutePath == "/v1/storage/watch")
@@ -27,7 +27,9 @@ public sealed class WatchTests
             }
 
             await (isFirst && hangs ? Task.Delay(Timeout.Infinite, cancellation) : Task.CompletedTask);
-            return isFirst ? StandIn.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader") : StandIn.Json("""{"status":"ready"}""");
+            return isFirst
+                ? FakeNodeHandler.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader")
+                : FakeNodeHandler.Json("""{"status":"ready"}""");
         });
         await using var keva = nodes.CreateClient("http://host1:3800,http://host2:3800", clock);
         await using var changes = keva.WatchAsync("a").GetAsyncEnumerator();
@@ -45,7 +47,7 @@ public sealed class WatchTests
     [Fact]
     public async Task Disposing_of_the_client_ends_its_watches_and_long_waits()
     {
-        using var nodes = new StandIn(async (request, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (request, cancellation) =>
         {
             if (request.RequestUri!.AbsolutePath == "/v1/storage/watch")
             {
@@ -54,7 +56,7 @@ public sealed class WatchTests
 
             if (request.RequestUri.AbsolutePath == "/v1/sessions")
             {
-                return StandIn.Json("""{"id":"00000000000000000000000000000001"}""");
+                return FakeNodeHandler.Json("""{"id":"00000000000000000000000000000001"}""");
             }
 
             await Task.Delay(Timeout.Infinite, cancellation);
@@ -82,6 +84,6 @@ public sealed class WatchTests
     {
         var pipe = new Pipe();
         _ = pipe.Writer.WriteAsync(Encoding.UTF8.GetBytes(events)).AsTask();
-        return StandIn.Node(new StreamContent(pipe.Reader.AsStream()));
+        return FakeNodeHandler.Node(new StreamContent(pipe.Reader.AsStream()));
     }
 }

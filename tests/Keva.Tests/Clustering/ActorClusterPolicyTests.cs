@@ -55,7 +55,7 @@ public sealed class ActorClusterPolicyTests
         Assert.Null(Next(14));
         Assert.NotNull(Next(15));
 
-        policy.Forget();
+        policy.Reset();
         view = view with { HasApplication = false };
         Assert.Null(Next(20));
         Assert.NotNull(Next(23));
@@ -121,7 +121,7 @@ public sealed class ActorClusterPolicyTests
         Form();
         connected.Remove(Run(2).Node);
         Next(0);
-        policy.Forget();
+        policy.Reset();
 
         Assert.Null(Next(20));
         Assert.NotNull(Next(35));
@@ -148,7 +148,7 @@ public sealed class ActorClusterPolicyTests
         var members = Enumerable.Range(1, 3).Select(node => new RaftMember(Run(node).Node, $"n{node}", "a:1", "a:2")).ToArray();
         var configuration = ClusterConfiguration.Create(members, members.Select(member => member.Id), actors: recorded);
         return policy.Next(
-            new MembershipPicture(
+            new AutopilotState(
                 configuration,
                 LogIndex.Zero,
                 peers,

@@ -12,22 +12,22 @@ internal sealed class FakeActorCluster(NodeRun self) : IActorCluster
     public bool HasApplication => true;
 
     /// <summary>The calls since a test last cleared this list.</summary>
-    public List<string> Asked { get; } = [];
+    public List<string> Calls { get; } = [];
 
     /// <summary>The members at which the node repeats its request to join.</summary>
-    public string[] AskedAgain { get; private set; } = [];
+    public string[] RepeatedCalls { get; private set; } = [];
 
     public void Watch(Action<IReadOnlyList<ActorClusterMember>> changed)
     {
         // The tests report the members to the node directly.
     }
 
-    public void JoinItself() => Asked.Add("join itself");
+    public void JoinItself() => Calls.Add("join itself");
 
     public void Join(IReadOnlyList<(string Name, NodeId Node)> nodes) =>
-        Asked.Add("join " + string.Join(", ", nodes.Select(node => node.Name)));
+        Calls.Add("join " + string.Join(", ", nodes.Select(node => node.Name)));
 
-    public void RepeatJoin(IReadOnlyList<(string Name, NodeId Node)> members) => AskedAgain = [.. members.Select(member => member.Name)];
+    public void RepeatJoin(IReadOnlyList<(string Name, NodeId Node)> members) => RepeatedCalls = [.. members.Select(member => member.Name)];
 
-    public void Down(NodeRun run) => Asked.Add($"down {run.Node.Value}");
+    public void Down(NodeRun run) => Calls.Add($"down {run.Node.Value}");
 }

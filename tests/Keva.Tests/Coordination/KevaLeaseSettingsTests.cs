@@ -45,9 +45,9 @@ public sealed class KevaLeaseSettingsTests
         using var system = ActorSystem.Create("app", "akka.stdout-loglevel = off\nakka.loggers = []");
         var warning = new TaskCompletionSource<string>();
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Listener(warning))), typeof(Warning));
-        using var refusing = new StandIn((_, _) =>
+        using var refusing = new FakeNodeHandler((_, _) =>
         {
-            var answer = StandIn.Json("""{"error":"The cluster asks for a token.","code":"unauthenticated"}""");
+            var answer = FakeNodeHandler.Json("""{"error":"The cluster asks for a token.","code":"unauthenticated"}""");
             answer.StatusCode = System.Net.HttpStatusCode.Unauthorized;
             return Task.FromResult(answer);
         });

@@ -9,13 +9,13 @@ public sealed class KevaLeaseTests : IDisposable
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
     private readonly ManualTime clock = new();
-    private readonly StandInCluster cluster;
+    private readonly FakeLockCluster cluster;
     private readonly LeaseOwner first;
     private readonly LeaseOwner second;
 
     public KevaLeaseTests()
     {
-        cluster = new StandInCluster(clock);
+        cluster = new FakeLockCluster(clock);
         first = new LeaseOwner(cluster, clock, "app@a:1");
         second = new LeaseOwner(cluster, clock, "app@b:1");
     }
@@ -123,7 +123,7 @@ public sealed class KevaLeaseTests : IDisposable
         using var wire = new Wire(cluster, seed: 1);
         using var owner = new LeaseOwner(wire, slow);
         Assert.True(await owner.AcquireAsync());
-        wire.Trouble = 1;
+        wire.LossRate = 1;
         var passed = TimeSpan.Zero;
         while (!await second.AcquireAsync())
         {
@@ -214,7 +214,7 @@ public sealed class KevaLeaseTests : IDisposable
     [Fact]
     public async Task A_refused_lease_request_throws_instead_of_returning_false()
     {
-        using var refusing = new Refusing();
+        using var refusing = new UnauthorizedHandler();
         using var owner = new LeaseOwner(refusing, clock);
         var failure = await Assert.ThrowsAsync<LeaseException>(owner.AcquireAsync);
         Assert.Contains("token", failure.Message, StringComparison.Ordinal);
@@ -254,16 +254,16 @@ public sealed class KevaLeaseTests : IDisposable
     public async Task No_two_owners_hold_the_lease_at_once_under_random_faults(int seed)
     {
         // Each owner has its own connections and its own clock. Some clocks run slower than the cluster's, and some faster.
-        var dice = new Random(seed);
-        var places = Enumerable.Range(0, 3)
-            .Select(number => new Place($"owner{number}", new ManualTime(), 0.95 + (number * 0.05), new Wire(cluster, seed + number)))
+        var random = new Random(seed);
+        var hosts = Enumerable.Range(0, 3)
+            .Select(number => new OwnerHost($"owner{number}", new ManualTime(), 0.95 + (number * 0.05), new Wire(cluster, seed + number)))
             .ToArray();
-        var running = places.Select(place => place.Start()).ToArray();
+        var running = hosts.Select(host => host.Start()).ToArray();
         var believed = 0;
         for (var moment = 0; moment < 5000; moment++)
         {
-            var chosen = dice.Next(places.Length);
-            switch (dice.Next(100))
+            var chosen = random.Next(hosts.Length);
+            switch (random.Next(100))
             {
                 case < 60:
                     _ = running[chosen].AcquireAsync();
@@ -273,17 +273,17 @@ public sealed class KevaLeaseTests : IDisposable
                     break;
                 case 61:
                     running[chosen].Dispose();
-                    running[chosen] = places[chosen].Start();
+                    running[chosen] = hosts[chosen].Start();
                     break;
                 case < 66:
-                    places[chosen].Wire.Trouble = new[] { 0, 0.2, 0.9, 1 }[dice.Next(4)];
+                    hosts[chosen].Wire.LossRate = new[] { 0, 0.2, 0.9, 1 }[random.Next(4)];
                     break;
             }
 
             clock.Advance(Step);
-            foreach (var place in places)
+            foreach (var host in hosts)
             {
-                place.Clock.Advance(Step * place.Rate);
+                host.Clock.Advance(Step * host.Rate);
             }
 
             await Task.Yield();
@@ -316,7 +316,7 @@ public sealed class KevaLeaseTests : IDisposable
     }
 
     /// <summary>A cluster that asks for a token.</summary>
-    private sealed class Refusing : HttpMessageHandler
+    private sealed class UnauthorizedHandler : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
             Task.FromResult(new HttpResponseMessage(HttpStatusCode.Unauthorized)
@@ -350,7 +350,7 @@ public sealed class KevaLeaseTests : IDisposable
             time.CreateTimer(callback, state, dueTime, period);
     }
 
-    private sealed record Place(string Name, ManualTime Clock, double Rate, Wire Wire)
+    private sealed record OwnerHost(string Name, ManualTime Clock, double Rate, Wire Wire)
     {
         public LeaseOwner Start() => new(Wire, Clock, Name);
     }
@@ -358,24 +358,24 @@ public sealed class KevaLeaseTests : IDisposable
     /// <summary>One owner's connection to the cluster. The connection loses requests and answers.</summary>
     private sealed class Wire(HttpMessageHandler cluster, int seed) : DelegatingHandler(cluster)
     {
-        private readonly Random dice = new(seed);
+        private readonly Random random = new(seed);
 
         /// <summary>The loss rate, from 0 to 1.</summary>
-        public double Trouble { get; set; }
+        public double LossRate { get; set; }
 
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            ThrowPerhaps();
+            MaybeThrow();
             var answer = await base.SendAsync(request, cancellationToken);
-            ThrowPerhaps();
+            MaybeThrow();
             return answer;
         }
 
-        private void ThrowPerhaps()
+        private void MaybeThrow()
         {
-            lock (dice)
+            lock (random)
             {
-                if (dice.NextDouble() < Trouble)
+                if (random.NextDouble() < LossRate)
                 {
                     throw new HttpRequestException("lost");
                 }

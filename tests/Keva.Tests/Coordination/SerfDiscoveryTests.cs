@@ -30,23 +30,23 @@ public sealed class SerfDiscoveryTests
             new ServiceDiscovery.ResolvedTarget("host2.example", 3801, IPAddress.Parse("10.0.0.2")),
             new ServiceDiscovery.ResolvedTarget("::1", 3800, IPAddress.IPv6Loopback),
         ],
-        SerfTargets.Of(Members, new Lookup("keva")));
+        SerfTargets.Resolve(Members, new Lookup("keva")));
 
     [Fact]
     public void A_port_name_selects_a_gossip_tag_and_members_without_the_tag_have_no_port()
     {
-        Assert.Equal([3700, 3700, null], SerfTargets.Of(Members, new Lookup("keva", "keva")).Select(target => target.Port));
-        Assert.Equal([new("10.0.0.8", 8558, IPAddress.Parse("10.0.0.8"))], SerfTargets.Of(Members, new Lookup("shop", "management")));
-        Assert.Equal([new("10.0.0.7", null, IPAddress.Parse("10.0.0.7"))], SerfTargets.Of(Members, new Lookup("shop", "cluster")));
+        Assert.Equal([3700, 3700, null], SerfTargets.Resolve(Members, new Lookup("keva", "keva")).Select(target => target.Port));
+        Assert.Equal([new("10.0.0.8", 8558, IPAddress.Parse("10.0.0.8"))], SerfTargets.Resolve(Members, new Lookup("shop", "management")));
+        Assert.Equal([new("10.0.0.7", null, IPAddress.Parse("10.0.0.7"))], SerfTargets.Resolve(Members, new Lookup("shop", "cluster")));
     }
 
     [Fact]
-    public void A_lookup_of_an_unknown_cluster_name_finds_no_targets() => Assert.Empty(SerfTargets.Of(Members, new Lookup("kev")));
+    public void A_lookup_of_an_unknown_cluster_name_finds_no_targets() => Assert.Empty(SerfTargets.Resolve(Members, new Lookup("kev")));
 
     [Fact]
     public async Task A_lookup_throws_after_its_timeout()
     {
-        using var silent = new StandIn(async (_, cancellation) =>
+        using var silent = new FakeNodeHandler(async (_, cancellation) =>
         {
             await Task.Delay(Timeout.Infinite, cancellation);
             throw new InvalidOperationException();

@@ -15,7 +15,7 @@ public sealed class BackupSourceTests
     private readonly List<bool> holds = [];
     private Layout? layout;
 
-    public BackupSourceTests() => Add("", new ListedSnapshot(["a"], chunk: 1, revision: 3));
+    public BackupSourceTests() => Add("", new FakeSnapshot(["a"], chunk: 1, revision: 3));
 
     [Fact]
     public async Task A_backup_from_a_lagging_node_includes_a_newly_created_space()
@@ -23,7 +23,7 @@ public sealed class BackupSourceTests
         // The node lags behind, and catches up when it reads.
         service.Before = () =>
         {
-            Add("b/", new ListedSnapshot(["b/1"], chunk: 1, revision: 4));
+            Add("b/", new FakeSnapshot(["b/1"], chunk: 1, revision: 4));
             return Task.CompletedTask;
         };
 
@@ -37,7 +37,7 @@ public sealed class BackupSourceTests
     [InlineData(true)]
     public async Task If_one_group_cannot_be_read_there_is_no_backup_and_no_snapshot_stays_open(bool skipsUnavailable)
     {
-        var opened = new ListedSnapshot(["b/1"], chunk: 1, revision: 4);
+        var opened = new FakeSnapshot(["b/1"], chunk: 1, revision: 4);
         var failure = new KevaFailure(KevaError.NotReady, "no");
         Add("b/", opened);
         groups.Add(new BackupGroup("c/"u8.ToArray(), (_, _) => Task.FromResult(new BackupOpening(null, failure))));
@@ -50,7 +50,7 @@ public sealed class BackupSourceTests
     public async Task A_backup_includes_a_busy_group_that_serves_reads_although_its_majority_is_unknown()
     {
         var openings = new Queue<BackupOpening>(
-            [new(null, new KevaFailure(KevaError.Busy, "busy")), new(new ListedSnapshot(["b/1"], chunk: 1, revision: 4), null)]);
+            [new(null, new KevaFailure(KevaError.Busy, "busy")), new(new FakeSnapshot(["b/1"], chunk: 1, revision: 4), null)]);
         groups.Add(new BackupGroup("b/"u8.ToArray(), (_, _) => Task.FromResult(openings.Dequeue()))
         {
             ProbeAsync = () => Task.FromResult<KevaFailure?>(null),
@@ -64,12 +64,12 @@ public sealed class BackupSourceTests
     [Fact]
     public async Task A_backup_pauses_a_move_and_restarts_if_a_slice_changed_its_owner_meanwhile()
     {
-        var first = new ListedSnapshot([], chunk: 1, revision: 4);
+        var first = new FakeSnapshot([], chunk: 1, revision: 4);
         var moving = Moving().Closing(new Slice(KeyInterval.UserKeys, Home.Main, Home.Spread(1)));
         layout = moving;
         groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) =>
         {
-            var snapshot = layout == moving ? first : new ListedSnapshot(["a"], chunk: 1, revision: 8);
+            var snapshot = layout == moving ? first : new FakeSnapshot(["a"], chunk: 1, revision: 8);
             layout = layout == moving ? moving.Switched(keys: 1) : layout;
             return Task.FromResult(new BackupOpening(snapshot, null));
         }));
@@ -101,7 +101,7 @@ public sealed class BackupSourceTests
     [Fact]
     public async Task There_is_no_backup_during_a_restore_or_while_the_layout_is_in_doubt()
     {
-        layout = Moving().Closing(Slice.OfRestore);
+        layout = Moving().Closing(Slice.ForRestore);
         Assert.Contains("being restored", (await OpenAsync()).Failure!.Message, StringComparison.Ordinal);
 
         layout = Moving() with { IsInDoubt = true };
@@ -120,6 +120,6 @@ public sealed class BackupSourceTests
         return Task.CompletedTask;
     }
 
-    private void Add(string prefix, ListedSnapshot snapshot) =>
+    private void Add(string prefix, FakeSnapshot snapshot) =>
         groups.Add(new BackupGroup(Encoding.UTF8.GetBytes(prefix), (_, _) => Task.FromResult(new BackupOpening(snapshot, null))));
 }

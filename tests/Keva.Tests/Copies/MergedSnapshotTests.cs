@@ -20,7 +20,7 @@ public sealed class MergedSnapshotTests
         {
             using var snapshot = new MergedSnapshot(
                 [
-                    ("", new ListedSnapshot(Split(cluster, ' '), chunk, revision: 3)),
+                    ("", new FakeSnapshot(Split(cluster, ' '), chunk, revision: 3)),
                     .. Split(spaces, ' ').Select(space => space.Split(':')).Select(space => Group(space[0], Split(space[1], ','), chunk)),
                 ],
                 layout: null);
@@ -45,7 +45,7 @@ public sealed class MergedSnapshotTests
     }
 
     private static (string Name, ICheckpointSnapshot Snapshot) Group(string name, string[] keys, int chunk) =>
-        (name, new ListedSnapshot(keys, chunk, revision: 9));
+        (name, new FakeSnapshot(keys, chunk, revision: 9));
 
     private static List<string> KeysOf(MergedSnapshot snapshot)
     {

@@ -25,13 +25,13 @@ public sealed class RewoundSnapshotTests
             var random = new Random(seed);
             var then = Enumerable.Range(0, keyCount).Where(_ => random.Next(2) == 0).Select(KeyOf).ToArray();
             var present = then.ToDictionary(key => key, key => RecordOf(key, revision: 1, version: 1), StringComparer.Ordinal);
-            var earlier = new EarlierRecords(Revision, Applied);
+            var earlier = new UndoRecords(Revision, Applied);
             for (var revision = Revision + 1; revision <= Revision + keyCount; revision++)
             {
                 earlier.Add([Change(present, KeyOf(random.Next(keyCount)), revision, deletes: random.Next(2) == 0)]);
             }
 
-            var later = new ListedSnapshot([.. present.Keys.Order(StringComparer.Ordinal)], chunk, Revision + keyCount);
+            var later = new FakeSnapshot([.. present.Keys.Order(StringComparer.Ordinal)], chunk, Revision + keyCount);
             using var snapshot = new RewoundSnapshot(later, earlier);
 
             var records = await RecordsOfAsync(snapshot);
@@ -45,7 +45,7 @@ public sealed class RewoundSnapshotTests
     [Fact]
     public void A_rewind_is_incomplete_if_a_change_lacks_its_previous_record()
     {
-        var earlier = new EarlierRecords(Revision, Applied);
+        var earlier = new UndoRecords(Revision, Applied);
 
         earlier.Add([new KeyChange(KeyChangeKind.Set, Revision + 1, RecordOf("a", Revision + 1, version: 2))]);
 

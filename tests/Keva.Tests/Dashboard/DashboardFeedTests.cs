@@ -22,7 +22,7 @@ public sealed class DashboardFeedTests
     [Fact]
     public async Task A_watcher_gets_an_update_at_once_and_then_every_second()
     {
-        using var watch = feed.TryWatch()!;
+        using var watch = feed.TrySubscribe()!;
 
         var first = await NextAsync(watch);
         var second = watch.NextAsync(CancellationToken.None);
@@ -35,10 +35,10 @@ public sealed class DashboardFeedTests
     [Fact]
     public async Task Watchers_share_one_source_that_closes_when_the_last_watcher_leaves()
     {
-        var one = feed.TryWatch()!;
-        var pictureOfOne = await NextAsync(one);
-        var other = feed.TryWatch()!;
-        Assert.Same(pictureOfOne, await NextAsync(other));
+        var one = feed.TrySubscribe()!;
+        var viewOfOne = await NextAsync(one);
+        var other = feed.TrySubscribe()!;
+        Assert.Same(viewOfOne, await NextAsync(other));
         var source = Assert.Single(sources);
 
         one.Dispose();
@@ -48,7 +48,7 @@ public sealed class DashboardFeedTests
         other.Dispose();
 
         await source.Closed.WaitAsync(Deadline);
-        using var late = feed.TryWatch()!;
+        using var late = feed.TrySubscribe()!;
         Assert.Equal(1, NumberOf(await NextAsync(late)));
         Assert.Equal(2, sources.Count);
     }
@@ -59,8 +59,8 @@ public sealed class DashboardFeedTests
     [Fact]
     public async Task A_slow_watcher_skips_to_the_latest_update()
     {
-        using var slow = feed.TryWatch()!;
-        using var quick = feed.TryWatch()!;
+        using var slow = feed.TrySubscribe()!;
+        using var quick = feed.TrySubscribe()!;
         await NextAsync(slow);
         await NextAsync(quick);
         for (var i = 0; i < 3; i++)
@@ -75,11 +75,11 @@ public sealed class DashboardFeedTests
     [Fact]
     public async Task Watchers_beyond_the_limit_are_refused_until_a_watcher_leaves()
     {
-        var watches = Enumerable.Range(0, DashboardFeed.MaxWatchers).Select(_ => feed.TryWatch()!).ToArray();
-        Assert.Null(feed.TryWatch());
+        var watches = Enumerable.Range(0, DashboardFeed.MaxViewers).Select(_ => feed.TrySubscribe()!).ToArray();
+        Assert.Null(feed.TrySubscribe());
 
         watches[0].Dispose();
-        using (var next = feed.TryWatch())
+        using (var next = feed.TrySubscribe())
         {
             Assert.NotNull(next);
             await NextAsync(next);
@@ -91,7 +91,7 @@ public sealed class DashboardFeedTests
     [Fact]
     public async Task A_watcher_gets_the_exception_of_a_failing_source()
     {
-        using var watch = feed.TryWatch()!;
+        using var watch = feed.TrySubscribe()!;
         await NextAsync(watch);
         sources[0].Failure = new InvalidOperationException("no film");
 
@@ -104,7 +104,7 @@ public sealed class DashboardFeedTests
     [Fact]
     public async Task A_wait_for_the_next_update_can_be_cancelled()
     {
-        using var watch = feed.TryWatch()!;
+        using var watch = feed.TrySubscribe()!;
         await NextAsync(watch);
         using var leaving = new CancellationTokenSource();
 
@@ -114,9 +114,10 @@ public sealed class DashboardFeedTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
     }
 
-    private static Task<DashboardPicture> NextAsync(DashboardWatch watch) => watch.NextAsync(CancellationToken.None).WaitAsync(Deadline);
+    private static Task<DashboardSample> NextAsync(DashboardSubscription watch) =>
+        watch.NextAsync(CancellationToken.None).WaitAsync(Deadline);
 
-    private static long NumberOf(DashboardPicture picture) => picture.Store.Revision;
+    private static long NumberOf(DashboardSample view) => view.Store.Revision;
 
     // The feed sets its timer shortly after it has published a picture.
     private async Task AdvanceAsync(TimeSpan step)

@@ -13,8 +13,8 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     private TestGateway gateway = null!;
 
     public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(
-        moreRoutes: DashboardRoutes.Of(
-            new DashboardFeed(() => source, time), events, new ListedStore().ListAsync, new ScriptedKeyValueService()));
+        moreRoutes: DashboardRoutes.Create(
+            new DashboardFeed(() => source, time), events, new FakeDashboardStore().ListAsync, new ScriptedKeyValueService()));
 
     public async Task DisposeAsync() => await gateway.DisposeAsync();
 
@@ -24,8 +24,8 @@ public sealed class DashboardStreamTests : IAsyncLifetime
         using var reader = await OpenAsync("/v1/dashboard");
 
         Assert.Equal("event: picture", await reader.ReadLineAsync());
-        using var picture = await ReadPictureAsync(reader);
-        var root = picture.RootElement;
+        using var view = await ReadSnapshotAsync(reader);
+        var root = view.RootElement;
         Assert.Equal(("host1", "demo", "host1", 4L, 17L, 16L), (
             root.GetProperty("node").GetString(),
             root.GetProperty("cluster").GetString(),
@@ -54,12 +54,12 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     public async Task The_first_update_has_all_past_events_and_the_next_only_new_events()
     {
         using var reader = await OpenAsync("/v1/dashboard");
-        Assert.Equal(["host3 has failed; 2 of 3 voters serve, 2 are needed", "host2 leads in term 4"], await ReadHappeningsAsync(reader));
+        Assert.Equal(["host3 has failed; 2 of 3 voters serve, 2 are needed", "host2 leads in term 4"], await ReadEventsAsync(reader));
 
         events.Events.TryWrite(ScriptedClusterEvents.EventOf(9, ClusterEventKind.MemberRecovered, "host3", "host3 answers"));
         time.Advance(DashboardFeed.Interval);
 
-        Assert.Equal(["host3 answers"], await ReadHappeningsAsync(reader));
+        Assert.Equal(["host3 answers"], await ReadEventsAsync(reader));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     {
         using var reader = await OpenAsync($"/v1/dashboard?since={ScriptedClusterEvents.Failed.Id}");
 
-        Assert.Equal(["host2 leads in term 4"], await ReadHappeningsAsync(reader));
+        Assert.Equal(["host2 leads in term 4"], await ReadEventsAsync(reader));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class DashboardStreamTests : IAsyncLifetime
     {
         using (var reader = await OpenAsync("/v1/dashboard"))
         {
-            await ReadHappeningsAsync(reader);
+            await ReadEventsAsync(reader);
         }
 
         await source.Closed.WaitAsync(TimeSpan.FromSeconds(20));
@@ -117,13 +117,13 @@ public sealed class DashboardStreamTests : IAsyncLifetime
         return new StreamReader(await response.Content.ReadAsStreamAsync());
     }
 
-    private static async Task<string[]> ReadHappeningsAsync(StreamReader reader)
+    private static async Task<string[]> ReadEventsAsync(StreamReader reader)
     {
-        using var picture = await ReadPictureAsync(reader);
-        return [.. picture.RootElement.GetProperty("events").EnumerateArray().Select(item => item.GetProperty("sentence").GetString()!)];
+        using var view = await ReadSnapshotAsync(reader);
+        return [.. view.RootElement.GetProperty("events").EnumerateArray().Select(item => item.GetProperty("sentence").GetString()!)];
     }
 
-    private static async Task<JsonDocument> ReadPictureAsync(StreamReader reader)
+    private static async Task<JsonDocument> ReadSnapshotAsync(StreamReader reader)
     {
         const string Data = "data: ";
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));

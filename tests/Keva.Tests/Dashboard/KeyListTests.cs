@@ -6,10 +6,10 @@ namespace Keva.Tests.Dashboard;
 
 public sealed class KeyListTests : IAsyncLifetime
 {
-    private readonly ListedStore store = new();
+    private readonly FakeDashboardStore store = new();
     private TestGateway gateway = null!;
 
-    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: DashboardRoutes.Of(
+    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync(moreRoutes: DashboardRoutes.Create(
         new DashboardFeed(() => new ScriptedDashboardSource(), new ManualTime()),
         new ScriptedClusterEvents(),
         store.ListAsync,
@@ -101,7 +101,7 @@ public sealed class KeyListTests : IAsyncLifetime
     [Fact]
     public async Task A_node_without_a_store_answers_503_joining()
     {
-        store.IsThere = false;
+        store.IsAvailable = false;
 
         var response = await gateway.SendAsync("GET", "/v1/dashboard/keys");
 

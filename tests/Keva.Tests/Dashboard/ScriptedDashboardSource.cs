@@ -22,7 +22,7 @@ internal sealed class ScriptedDashboardSource : IDashboardSource
     /// <summary>Thrown instead of a picture.</summary>
     public Exception? Failure { get; set; }
 
-    public DashboardPicture Take()
+    public DashboardSample Capture()
     {
         if (Failure is not null)
         {
@@ -30,10 +30,10 @@ internal sealed class ScriptedDashboardSource : IDashboardSource
         }
 
         Taken++;
-        return new DashboardPicture(
+        return new DashboardSample(
             Noon.AddSeconds(Taken),
             "0.1.0",
-            Views.Leading("host1").Judged(),
+            Views.Leading("host1").WithHealth(),
             TimeSpan.FromMilliseconds(12.5),
             new StoreSize(Keys: 2, Bytes: 30, Revision: Taken, CheckpointIndex: 9, UnsavedKeys: 1, UnsavedBytes: 15),
             new DiskUsage(FreeBytes: 100, SizeBytes: 1000, JournalBytes: 40, CheckpointBytes: 20),

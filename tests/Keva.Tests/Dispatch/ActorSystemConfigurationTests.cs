@@ -56,6 +56,6 @@ public sealed class ActorSystemConfigurationTests : IDisposable
     {
         var loaded = SettingsLoader.Load(options);
         Assert.Empty(loaded.Problems);
-        return ActorSystemConfiguration.Of(loaded.Settings!).WithFallback(ConfigurationFactory.Default());
+        return ActorSystemConfiguration.Create(loaded.Settings!).WithFallback(ConfigurationFactory.Default());
     }
 }

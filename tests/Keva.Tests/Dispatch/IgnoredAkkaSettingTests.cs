@@ -42,7 +42,8 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
             ],
             ignored
                 .Select(one =>
-                    (one.Place.StartsWith("--set", StringComparison.Ordinal) ? $" {one.Place}" : $"{one.Place} {one.Setting}", one.Instead))
+                    (one.Origin.StartsWith("--set", StringComparison.Ordinal) ? $" {one.Origin}" : $"{one.Origin} {one.Setting}",
+                        one.Instead))
                 .Order());
     }
 
@@ -79,7 +80,7 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
         var settings = Load(options);
         return [.. IgnoredAkkaSettings.Find(
             settings.Akka,
-            OwnActorSystem.ConfigurationOf(settings, Config.Empty).WithFallback(ConfigurationFactory.Default()),
+            StandaloneActorSystem.CreateConfiguration(settings, Config.Empty).WithFallback(ConfigurationFactory.Default()),
             isInApplication: false)];
     }
 

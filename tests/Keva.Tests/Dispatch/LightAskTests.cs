@@ -18,8 +18,8 @@ public sealed class LightAskTests : IDisposable
     {
         var late = new TaskCompletionSource<object>();
         actors.System.EventStream.Subscribe(
-            actors.Puppet((_, message) => late.TrySetResult(((Akka.Event.DeadLetter)message).Message)), typeof(Akka.Event.DeadLetter));
-        var actor = actors.Puppet((self, question) =>
+            actors.Spawn((_, message) => late.TrySetResult(((Akka.Event.DeadLetter)message).Message)), typeof(Akka.Event.DeadLetter));
+        var actor = actors.Spawn((self, question) =>
         {
             self.From.Tell(question + " yes");
             self.From.Tell(question + " no");
@@ -32,7 +32,7 @@ public sealed class LightAskTests : IDisposable
     [Fact]
     public void An_ask_that_times_out_returns_the_fallback_value()
     {
-        var actor = actors.Puppet((_, _) => { });
+        var actor = actors.Spawn((_, _) => { });
 
         Assert.Equal("no answer to 7", NodeActors.Wait(actor.AskLightly(7, TimeSpan.FromMilliseconds(1), inTurn: false, Late)));
     }
@@ -40,7 +40,7 @@ public sealed class LightAskTests : IDisposable
     [Fact]
     public void An_ask_throws_on_a_failure_or_a_reply_of_the_wrong_type()
     {
-        var actor = actors.Puppet((self, message) =>
+        var actor = actors.Spawn((self, message) =>
             self.From.Tell(message is "fail" ? new Status.Failure(new IOException("no disk")) : 7));
 
         Assert.Equal(

@@ -10,9 +10,9 @@ internal sealed class NodeActors : IDisposable
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
 
     public ActorSystem System { get; } = ActorSystem.Create(
-        "test", ActorSystemConfiguration.Of(SettingsLoader.Load(new StartOptions()).Settings!));
+        "test", ActorSystemConfiguration.Create(SettingsLoader.Load(new StartOptions()).Settings!));
 
-    public IActorRef Puppet(Action<Puppet, object> handle) => System.ActorOf(Tests.Puppet.Props(handle));
+    public IActorRef Spawn(Action<ScriptedActor, object> handle) => System.ActorOf(Tests.ScriptedActor.Props(handle));
 
     public static T Wait<T>(Task<T> task)
     {

@@ -16,7 +16,7 @@ public sealed class SleepingSchedulerTests : IDisposable
     [Fact]
     public void Actions_run_in_order_of_due_time_unless_cancelled()
     {
-        var dice = new Random(1);
+        var random = new Random(1);
         var happened = new BlockingCollection<int>();
         var expected = new SortedDictionary<int, (TimeSpan Earliest, TimeSpan Latest)>();
         for (var number = 0; number < 400; number++)
@@ -24,11 +24,11 @@ public sealed class SleepingSchedulerTests : IDisposable
             var (name, cancelable) = (number, new Cancelable(actors.System.Scheduler));
 
             // The delays are long, so that no action is due before all are scheduled. The machine may stall between two calls.
-            var delay = TimeSpan.FromMilliseconds(500 + (dice.Next(200) * 10));
+            var delay = TimeSpan.FromMilliseconds(500 + (random.Next(200) * 10));
             var before = actors.System.Scheduler.MonotonicClock;
             actors.System.Scheduler.Advanced.ScheduleOnce(delay, () => happened.Add(name), cancelable);
             var after = actors.System.Scheduler.MonotonicClock;
-            if (dice.Next(3) == 0)
+            if (random.Next(3) == 0)
             {
                 cancelable.Cancel();
             }

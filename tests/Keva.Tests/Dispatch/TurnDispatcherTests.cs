@@ -12,11 +12,11 @@ public sealed class TurnDispatcherTests
         using var actors = new NodeActors();
         var threads = new List<int>();
         var end = new TaskCompletionSource<bool>();
-        var first = actors.Puppet((_, message) => Note(() =>
+        var first = actors.Spawn((_, message) => RecordThread(() =>
         {
             // Create the actors here, so that no other thread is still starting them when their messages arrive.
-            var third = actors.Puppet((_, _) => Note(() => end.SetResult(true)));
-            var second = actors.Puppet((_, passedOn) => Note(() => third.Tell(passedOn)));
+            var third = actors.Spawn((_, _) => RecordThread(() => end.SetResult(true)));
+            var second = actors.Spawn((_, passedOn) => RecordThread(() => third.Tell(passedOn)));
             second.Tell(message);
         }));
 
@@ -26,7 +26,7 @@ public sealed class TurnDispatcherTests
         Assert.Equal(3, threads.Count);
         Assert.Single(threads.Distinct());
 
-        void Note(Action then)
+        void RecordThread(Action then)
         {
             threads.Add(Environment.CurrentManagedThreadId);
             then();
@@ -38,10 +38,10 @@ public sealed class TurnDispatcherTests
     {
         using var actors = new NodeActors();
         using var queued = new ManualResetEventSlim();
-        using var told = new ManualResetEventSlim();
+        using var received = new ManualResetEventSlim();
         var end = new TaskCompletionSource<bool>();
-        var second = actors.Puppet((_, _) => told.Set());
-        var first = actors.Puppet((_, message) =>
+        var second = actors.Spawn((_, _) => received.Set());
+        var first = actors.Spawn((_, message) =>
         {
             switch (message)
             {
@@ -50,7 +50,7 @@ public sealed class TurnDispatcherTests
                     second.Tell("go");
                     break;
                 case "go on for long":
-                    end.SetResult(told.Wait(NodeActors.Deadline));
+                    end.SetResult(received.Wait(NodeActors.Deadline));
                     break;
             }
         });
@@ -69,14 +69,14 @@ public sealed class TurnDispatcherTests
         using var actors = new NodeActors();
         using var meeting = new Barrier(2);
         var met = new TaskCompletionSource<bool>();
-        var others = Enumerable.Range(0, 8).Select(_ => actors.Puppet((_, message) =>
+        var others = Enumerable.Range(0, 8).Select(_ => actors.Spawn((_, message) =>
         {
             if (message is "meet" && meeting.SignalAndWait(NodeActors.Deadline))
             {
                 met.TrySetResult(true);
             }
         })).ToArray();
-        var first = actors.Puppet((_, _) =>
+        var first = actors.Spawn((_, _) =>
         {
             // The first actor stays on this thread. The last actor exceeds the thread's limit and runs on another thread.
             others[0].Tell("meet");
@@ -95,12 +95,12 @@ public sealed class TurnDispatcherTests
         using var actors = new NodeActors();
         var thread = 0;
         var ran = new CountdownEvent(1);
-        var second = actors.Puppet((_, _) =>
+        var second = actors.Spawn((_, _) =>
         {
             thread = Environment.CurrentManagedThreadId;
             ran.Signal();
         });
-        var first = actors.Puppet((_, message) => second.Tell(message));
+        var first = actors.Spawn((_, message) => second.Tell(message));
 
         // During the first attempts, another thread may still be starting the actors.
         Assert.True(SpinWait.SpinUntil(RunsHere, NodeActors.Deadline), "the actors run on the thread that brings a message");
@@ -128,7 +128,7 @@ public sealed class TurnDispatcherTests
         using var actors = new NodeActors();
         var answeredBy = 0;
         var isTurnOver = false;
-        var actor = actors.Puppet((self, _) =>
+        var actor = actors.Spawn((self, _) =>
         {
             answeredBy = Environment.CurrentManagedThreadId;
             isTurnOver = false;
@@ -143,7 +143,7 @@ public sealed class TurnDispatcherTests
 
         async Task<bool> AskAsync()
         {
-            await actor.AskLightly("?", TimeSpan.FromMinutes(1), inTurn: true, late: _ => "").ConfigureAwait(false);
+            await actor.AskLightly("?", TimeSpan.FromMinutes(1), inTurn: true, onTimeout: _ => "").ConfigureAwait(false);
             return isTurnOver && answeredBy == Environment.CurrentManagedThreadId;
         }
     }
@@ -204,7 +204,7 @@ public sealed class TurnDispatcherTests
         for (var i = 0; i < players.Length; i++)
         {
             var partner = i ^ 1;
-            players[i] = actors.Puppet((_, message) =>
+            players[i] = actors.Spawn((_, message) =>
             {
                 if (!Volatile.Read(ref stop))
                 {
@@ -215,7 +215,7 @@ public sealed class TurnDispatcherTests
 
         Array.ForEach(players, player => player.Tell("ball"));
         var done = new TaskCompletionSource<bool>();
-        actors.Puppet((_, _) => done.SetResult(true)).Tell("run");
+        actors.Spawn((_, _) => done.SetResult(true)).Tell("run");
 
         NodeActors.Wait(done.Task);
         Volatile.Write(ref stop, true);

@@ -13,13 +13,13 @@ public sealed class DistributedLockTests : IDisposable
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private readonly ManualTime clock = new();
-    private readonly StandInCluster cluster;
+    private readonly FakeLockCluster cluster;
     private readonly KevaClient client;
     private readonly IDistributedLockProvider provider;
 
     public DistributedLockTests()
     {
-        cluster = new StandInCluster(clock);
+        cluster = new FakeLockCluster(clock);
         client = new KevaClient(new KevaClientOptions { Handler = cluster }, clock);
         provider = new KevaDistributedSynchronizationProvider(client);
     }
@@ -179,7 +179,7 @@ public sealed class DistributedLockTests : IDisposable
     [Fact]
     public async Task Every_string_names_a_distinct_lock()
     {
-        var most = new string('a', 5000);
+        var max = new string('a', 5000);
         string[] names =
         [
             "",
@@ -196,9 +196,9 @@ public sealed class DistributedLockTests : IDisposable
             "\ud800",
             "\udfff",
             "\ud800a",
-            most,
-            most + "a",
-            most + "A",
+            max,
+            max + "a",
+            max + "A",
             "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
         ];
         var handles = new List<IDistributedSynchronizationHandle>();
@@ -220,7 +220,7 @@ public sealed class DistributedLockTests : IDisposable
     {
         var thread = new Thread(() =>
         {
-            SynchronizationContext.SetSynchronizationContext(new NobodyRuns());
+            SynchronizationContext.SetSynchronizationContext(new BlockedContext());
             using var handle = provider.CreateLock("a").Acquire();
             Assert.Null(provider.CreateLock("a").TryAcquire());
         })
@@ -256,7 +256,7 @@ public sealed class DistributedLockTests : IDisposable
     }
 
     /// <summary>The context of a busy thread: it never runs a callback.</summary>
-    private sealed class NobodyRuns : SynchronizationContext
+    private sealed class BlockedContext : SynchronizationContext
     {
         public override void Post(SendOrPostCallback d, object? state)
         {

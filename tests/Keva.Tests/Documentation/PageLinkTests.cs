@@ -19,12 +19,12 @@ public sealed partial class PageLinkTests
         var path = Repository.PathOf(page);
         var broken = Link().Matches(File.ReadAllText(path))
             .Select(match => match.Groups["target"].Value)
-            .Where(target => !target.Contains("://", StringComparison.Ordinal) && !LeadsSomewhere(path, target));
+            .Where(target => !target.Contains("://", StringComparison.Ordinal) && !TargetExists(path, target));
 
         Assert.Empty(broken);
     }
 
-    private static bool LeadsSomewhere(string page, string target)
+    private static bool TargetExists(string page, string target)
     {
         var (file, heading) = target.IndexOf('#', StringComparison.Ordinal) is var mark and >= 0
             ? (target[..mark], target[(mark + 1)..])

@@ -54,15 +54,15 @@ public sealed class CacheOutageTests
     public async Task Cache_reads_succeed_while_the_cluster_refuses_writes()
     {
         var writes = 0;
-        using var nodes = new StandIn((request, _) =>
+        using var nodes = new FakeNodeHandler((request, _) =>
         {
             if (request.Method == HttpMethod.Get)
             {
-                return Task.FromResult(StandIn.Node(new ByteArrayContent([0, 1])));
+                return Task.FromResult(FakeNodeHandler.Node(new ByteArrayContent([0, 1])));
             }
 
             Interlocked.Increment(ref writes);
-            return Task.FromResult(StandIn.Refusal(HttpStatusCode.InsufficientStorage, "disk_full"));
+            return Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.InsufficientStorage, "disk_full"));
         });
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(100) }, clock);
@@ -81,15 +81,15 @@ public sealed class CacheOutageTests
     public async Task Cache_removals_are_still_sent_to_a_full_cluster(string code)
     {
         var removals = 0;
-        using var nodes = new StandIn((request, _) =>
+        using var nodes = new FakeNodeHandler((request, _) =>
         {
             if (request.Method != HttpMethod.Delete)
             {
-                return Task.FromResult(StandIn.Refusal(HttpStatusCode.InsufficientStorage, code));
+                return Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.InsufficientStorage, code));
             }
 
             Interlocked.Increment(ref removals);
-            return Task.FromResult(StandIn.Json("""{"revision":1}"""));
+            return Task.FromResult(FakeNodeHandler.Json("""{"revision":1}"""));
         });
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(500) }, clock);
@@ -104,8 +104,9 @@ public sealed class CacheOutageTests
     public async Task A_write_refused_as_busy_does_not_block_later_writes()
     {
         var isBusy = true;
-        using var nodes = new StandIn((_, _) =>
-            Task.FromResult(isBusy ? StandIn.Refusal(HttpStatusCode.TooManyRequests, "busy") : StandIn.Json("""{"revision":1}""")));
+        using var nodes = new FakeNodeHandler((_, _) =>
+            Task.FromResult(
+                isBusy ? FakeNodeHandler.Refusal(HttpStatusCode.TooManyRequests, "busy") : FakeNodeHandler.Json("""{"revision":1}""")));
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(100) }, clock);
         await FailsAsync(() => cache.SetAsync("a", [1], new()), "busy");
@@ -118,7 +119,7 @@ public sealed class CacheOutageTests
     [Fact]
     public async Task A_timeout_of_a_large_write_does_not_block_later_calls()
     {
-        using var nodes = new StandIn(async (request, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (request, cancellation) =>
         {
             if (request.Content?.Headers.ContentLength > 100_000)
             {
@@ -126,7 +127,7 @@ public sealed class CacheOutageTests
                 await Task.Delay(Timeout.Infinite, cancellation);
             }
 
-            return StandIn.Json("""{"revision":1}""");
+            return FakeNodeHandler.Json("""{"revision":1}""");
         });
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromSeconds(1) }, clock);
@@ -141,10 +142,10 @@ public sealed class CacheOutageTests
     [Fact]
     public async Task Cache_reads_resume_if_only_writes_time_out()
     {
-        using var nodes = new StandIn(async (request, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (request, cancellation) =>
         {
             await (request.Method == HttpMethod.Get ? Task.CompletedTask : Task.Delay(Timeout.Infinite, cancellation));
-            return StandIn.Node(new ByteArrayContent([0, 1]));
+            return FakeNodeHandler.Node(new ByteArrayContent([0, 1]));
         });
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(100) }, clock);
@@ -160,12 +161,12 @@ public sealed class CacheOutageTests
     [Fact]
     public async Task A_read_timeout_does_not_block_later_reads_if_other_reads_succeeded_meanwhile()
     {
-        using var nodes = new StandIn(async (request, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (request, cancellation) =>
         {
             await (request.RequestUri!.AbsolutePath.EndsWith("slow", StringComparison.Ordinal)
                 ? Task.Delay(Timeout.Infinite, cancellation)
                 : Task.CompletedTask);
-            return StandIn.Node(new ByteArrayContent([0, 1]));
+            return FakeNodeHandler.Node(new ByteArrayContent([0, 1]));
         });
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromSeconds(1) }, clock);
@@ -180,10 +181,10 @@ public sealed class CacheOutageTests
     [Fact]
     public async Task The_cache_timeout_does_not_apply_to_other_calls_of_the_client()
     {
-        using var nodes = new StandIn(async (_, cancellation) =>
+        using var nodes = new FakeNodeHandler(async (_, cancellation) =>
         {
             await Task.Delay(TimeSpan.FromMilliseconds(100), cancellation);
-            return StandIn.Node(new ByteArrayContent([0, 1]));
+            return FakeNodeHandler.Node(new ByteArrayContent([0, 1]));
         });
         await using var keva = nodes.CreateClient();
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(1) }, clock);
@@ -209,11 +210,11 @@ public sealed class CacheOutageTests
         Assert.Single(mine.Spans);
     }
 
-    private StandIn FrozenNodes() => new(async (_, cancellation) =>
+    private FakeNodeHandler FrozenNodes() => new(async (_, cancellation) =>
     {
         Interlocked.Increment(ref asked);
         await (isFrozen ? Task.Delay(Timeout.Infinite, cancellation) : Task.CompletedTask);
-        return StandIn.Node(new ByteArrayContent([0, 1]));
+        return FakeNodeHandler.Node(new ByteArrayContent([0, 1]));
     });
 
     private async Task ReturnsAsync(KevaCache cache)

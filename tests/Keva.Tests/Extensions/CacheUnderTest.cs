@@ -31,7 +31,7 @@ internal sealed class CacheUnderTest : IAsyncDisposable
     {
         clock.Advance(time);
         Store.Now += time;
-        Store.EndWhatIsDue();
+        Store.ExpireKeys();
     }
 
     public async ValueTask DisposeAsync()

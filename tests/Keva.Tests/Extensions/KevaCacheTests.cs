@@ -223,7 +223,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     public void Blocking_calls_do_not_deadlock_on_a_stalled_synchronization_context()
     {
         var before = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(new StandingContext());
+        SynchronizationContext.SetSynchronizationContext(new BlockedContext());
         try
         {
             var cache = place.Cache;
@@ -241,7 +241,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     }
 
     /// <summary>A context whose only thread is blocked in a wait.</summary>
-    private sealed class StandingContext : SynchronizationContext
+    private sealed class BlockedContext : SynchronizationContext
     {
         public override void Post(SendOrPostCallback d, object? state)
         {

@@ -50,7 +50,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     {
         await SetAsync("app/a", "1");
         using var configuration = Build(new ConfigurationBuilder());
-        using var reloads = new ReloadCount(configuration);
+        using var reloads = new ReloadCounter(configuration);
 
         await SetAsync("app/a", "1");
         await SetAsync("other", "1");
@@ -73,7 +73,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
         configuration.Reload();
         Assert.Equal("1", configuration["a"]);
 
-        using var reloads = new ReloadCount(configuration);
+        using var reloads = new ReloadCounter(configuration);
         await SetAsync("app/a", "2");
         await reloads.NextAsync();
         Assert.Equal("2", configuration["a"]);
@@ -95,7 +95,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
         Assert.Equal("1", configuration["a"]);
         Assert.Contains("keeps the old ones", Assert.Single(warnings), StringComparison.Ordinal);
 
-        using var reloads = new ReloadCount(configuration);
+        using var reloads = new ReloadCounter(configuration);
         gateway.Service.Failure = null;
         await SetAsync("app/a", "2");
         await reloads.NextAsync();
@@ -113,7 +113,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
 
         configuration.Sources.Insert(0, new MemoryConfigurationSource());
         Assert.Equal("1", configuration["a"]);
-        using var reloads = new ReloadCount(configuration);
+        using var reloads = new ReloadCounter(configuration);
         await SetAsync("app/a", "2");
         await reloads.NextAsync();
         await SetAsync("app/a", "3");
@@ -125,7 +125,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     public async Task Watching_continues_after_a_change_callback_throws_or_reloads()
     {
         using var configuration = Build(new ConfigurationBuilder());
-        using var reloads = new ReloadCount(configuration);
+        using var reloads = new ReloadCounter(configuration);
         using var failing = configuration.GetReloadToken()
             .RegisterChangeCallback(_ => throw new InvalidOperationException("I fail."), null);
         await SetAsync("app/a", "1");
@@ -160,15 +160,15 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     public async Task A_load_timeout_reports_the_last_refusal_of_a_node()
     {
         var (clientClock, watchClock, timeout) = (new ManualTime(), new ManualTime(), TimeSpan.FromSeconds(15));
-        var node = new StandIn((_, _) =>
+        var node = new FakeNodeHandler((_, _) =>
         {
             // The client's time for retries is over.
             clientClock.Skip(timeout);
-            return Task.FromResult(StandIn.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));
+            return Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));
         });
         using var watch = new SettingsWatch(node.CreateClient(clock: clientClock), "app/", (_, _) => { }, warnings.Enqueue, watchClock);
         var loading = Task.Factory.StartNew(
-            () => watch.Begin(timeout), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => watch.Start(timeout), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
         // One timer limits the loading. The other one is the pause after a refusal.
         await GuardedNode.UntilAsync(() => Task.FromResult(watchClock.TimersSet >= 2));
@@ -194,7 +194,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
         Assert.Null(configuration["a"]);
         Assert.Single(warnings);
 
-        using var reloads = new ReloadCount(configuration);
+        using var reloads = new ReloadCounter(configuration);
         gateway.Service.Failure = null;
         await reloads.NextAsync();
         Assert.Equal("1", configuration["a"]);
@@ -257,7 +257,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
         using var configuration = (ConfigurationRoot)builder.Build();
 
         Assert.Equal(("1", "from a stream"), (configuration["a"], configuration["text"]));
-        using var reloads = new ReloadCount(host);
+        using var reloads = new ReloadCounter(host);
         ((IConfigurationRoot)host).Reload();
         Assert.Equal(1, reloads.Left);
     }

@@ -26,6 +26,6 @@ internal static class FuzzTargets
         .. CheckpointBlockTargets.All(),
         .. SqliteTargets.All(),
         .. CertificateTargets.All(),
-        .. CopyTargets.All(),
+        .. BackupTargets.All(),
     ];
 }

@@ -20,7 +20,7 @@ public sealed class ClusterAndHealthTests
                 view.Members[1],
                 view.Members[2] with { Role = MemberRole.Learner, Status = MemberStatus.Joining, Version = null },
             ],
-        }).Judged();
+        }).WithHealth();
 
         var response = await gateway.SendAsync("GET", "/v1/cluster");
 
@@ -94,7 +94,7 @@ public sealed class ClusterAndHealthTests
             .ToDictionary(route => route.Name, route => route.Value.GetString()!);
         Assert.Equal("GET, HEAD, DELETE", listed["/v1/added/{name}"]);
         Assert.Equal(
-            gateway.Server.Served
+            gateway.Server.ServedRoutes
                 .Where(route => !route.Path.StartsWith("/dashboard/", StringComparison.Ordinal))
                 .OrderBy(route => route.Path, StringComparer.Ordinal),
             listed.Select(route => (route.Key, route.Value)));

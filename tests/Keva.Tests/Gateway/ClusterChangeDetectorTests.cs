@@ -170,7 +170,7 @@ public sealed class ClusterChangeDetectorTests
 
     private void Expect(ClusterView view, ClusterEventKind kind, string? member, string sentence)
     {
-        var change = Assert.Single(detector.Observe(view.Judged()));
+        var change = Assert.Single(detector.Observe(view.WithHealth()));
         Assert.Equal((kind, member, sentence), (change.Kind, change.Member, change.Sentence));
     }
 }

@@ -20,11 +20,11 @@ public sealed class ClusterEventLogTests
     [Fact]
     public void A_new_watcher_gets_only_later_events()
     {
-        Happen();
+        AddEvent();
         var channel = Channel.CreateUnbounded<ClusterEvent>();
         Assert.Empty(log.TryWatch(since: null, channel.Writer)!.Events);
         time = time.AddSeconds(1);
-        Happen();
+        AddEvent();
 
         Assert.True(channel.Reader.TryRead(out var item));
         Assert.Equal((2_000, "host2 leads in term 12"), (item.Id, item.Change.Sentence));
@@ -35,9 +35,9 @@ public sealed class ClusterEventLogTests
     [Fact]
     public void A_watcher_gets_the_past_events_after_a_given_id()
     {
-        Happen();
-        Happen();
-        Happen();
+        AddEvent();
+        AddEvent();
+        AddEvent();
 
         var all = log.TryWatch(since: 0, Channel.CreateUnbounded<ClusterEvent>().Writer)!;
         Assert.Equal(
@@ -51,10 +51,10 @@ public sealed class ClusterEventLogTests
     [Fact]
     public void Event_ids_grow_even_if_the_clock_stops_or_goes_back()
     {
-        Happen();
-        Happen();
+        AddEvent();
+        AddEvent();
         time = time.AddHours(-1);
-        Happen();
+        AddEvent();
 
         var all = log.TryWatch(since: 0, Channel.CreateUnbounded<ClusterEvent>().Writer)!.Events;
         Assert.Equal([1_000, 1_001, 1_002], all.Select(item => item.Id));
@@ -63,11 +63,11 @@ public sealed class ClusterEventLogTests
     [Fact]
     public void The_log_keeps_the_latest_events_and_reports_a_gap_to_a_lagging_watcher()
     {
-        Happen();
+        AddEvent();
         var first = log.TryWatch(since: 0, Channel.CreateUnbounded<ClusterEvent>().Writer)!.Events[0].Id;
         for (var i = 0; i < ClusterEventLog.Kept + 1; i++)
         {
-            Happen();
+            AddEvent();
         }
 
         var missed = log.TryWatch(first, Channel.CreateUnbounded<ClusterEvent>().Writer)!;
@@ -81,8 +81,8 @@ public sealed class ClusterEventLogTests
     {
         var channel = Channel.CreateBounded<ClusterEvent>(1);
         log.TryWatch(since: null, channel.Writer);
-        Happen();
-        Happen();
+        AddEvent();
+        AddEvent();
 
         Assert.True(channel.Reader.TryRead(out _));
         Assert.False(channel.Reader.TryRead(out _));
@@ -107,5 +107,5 @@ public sealed class ClusterEventLogTests
 
     private static ClusterView ViewOf(long term) => Views.Leading("host2") with { Term = new Term(term) };
 
-    private void Happen() => log.OnView(ViewOf(++term));
+    private void AddEvent() => log.OnView(ViewOf(++term));
 }

@@ -32,11 +32,11 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
         Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.ToString());
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
 
-        Assert.Equal(": watching\n\n" + FailedText.ReplaceLineEndings("\n"), await ReadAsync(reader, pieces: 2));
-        Assert.Contains("\"sentence\":\"host2 leads in term 4\"", await ReadAsync(reader, pieces: 1), StringComparison.Ordinal);
+        Assert.Equal(": watching\n\n" + FailedText.ReplaceLineEndings("\n"), await ReadAsync(reader, chunks: 2));
+        Assert.Contains("\"sentence\":\"host2 leads in term 4\"", await ReadAsync(reader, chunks: 1), StringComparison.Ordinal);
         events.Events.TryWrite(
             ScriptedClusterEvents.EventOf(9, ClusterEventKind.TermChanged, member: null, "term 5 has begun; nobody leads yet"));
-        var next = await ReadAsync(reader, pieces: 1, skip: ": nothing new");
+        var next = await ReadAsync(reader, chunks: 1, skip: ": nothing new");
         Assert.Contains("event: term_changed\n", next, StringComparison.Ordinal);
         Assert.Contains("\"member\":null", next, StringComparison.Ordinal);
         events.Events.Complete();
@@ -49,7 +49,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
         using (var response = await gateway.Client.GetAsync("/v1/cluster/events", HttpCompletionOption.ResponseHeadersRead))
         using (var reader = new StreamReader(await response.Content.ReadAsStreamAsync()))
         {
-            Assert.Equal(": watching\n\n: nothing new\n\n: nothing new\n\n", await ReadAsync(reader, pieces: 3));
+            Assert.Equal(": watching\n\n: nothing new\n\n: nothing new\n\n", await ReadAsync(reader, chunks: 3));
         }
 
         await events.WatcherGone.Task.WaitAsync(TimeSpan.FromSeconds(20));
@@ -111,25 +111,25 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
     }
 
     /// <summary>Reads the given number of pieces, not counting skipped pieces. Each piece ends at an empty line.</summary>
-    private static async Task<string> ReadAsync(StreamReader reader, int pieces, string? skip = null)
+    private static async Task<string> ReadAsync(StreamReader reader, int chunks, string? skip = null)
     {
         var text = "";
-        for (var piece = ""; pieces > 0;)
+        for (var chunk = ""; chunks > 0;)
         {
             var line = await reader.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(20));
-            piece += line + "\n";
+            chunk += line + "\n";
             if (line is { Length: > 0 })
             {
                 continue;
             }
 
-            if (skip is null || !piece.StartsWith(skip, StringComparison.Ordinal))
+            if (skip is null || !chunk.StartsWith(skip, StringComparison.Ordinal))
             {
-                text += piece;
-                pieces--;
+                text += chunk;
+                chunks--;
             }
 
-            piece = "";
+            chunk = "";
         }
 
         return text;

@@ -15,7 +15,7 @@ public sealed class CommandFuzzTests
         """{"cmd":"incr","key":"n","val":"-5"}""",
     ];
 
-    private static readonly string[] Pieces =
+    private static readonly string[] Fragments =
     [
         "{", "}", "[", "]", "\"", ":", ",", "\\", "\\u", "\\ud800", "null", "true", "-1e999", "0", "\"cmd\"", "\"key\"", "\"val\"",
         "\"val64\"", "\"set\"", "\"get\"", "\u0000", "\uFEFF", " ", "\n", "//", "/*", "é", "𝄞",
@@ -77,7 +77,7 @@ public sealed class CommandFuzzTests
                     json.RemoveRange(at, Math.Min(random.Next(1, 8), json.Count - at));
                     break;
                 case 2:
-                    json.InsertRange(at, Encoding.UTF8.GetBytes(Pieces[random.Next(Pieces.Length)]));
+                    json.InsertRange(at, Encoding.UTF8.GetBytes(Fragments[random.Next(Fragments.Length)]));
                     break;
                 case 3:
                     json.InsertRange(at, json.GetRange(0, random.Next(json.Count)));

@@ -29,7 +29,7 @@ public sealed class HttpDocumentTests
             ["127.0.0.1:3800"] = $"127.0.0.1:{leader.Port}",
             ["127.0.0.1:3801"] = $"127.0.0.1:{follower.Port}",
         };
-        leader.Service.View = Views.Leading("host1", addresses["127.0.0.1:3800"]).Judged();
+        leader.Service.View = Views.Leading("host1", addresses["127.0.0.1:3800"]).WithHealth();
         follower.Service.View = leader.Service.View;
         follower.Service.IsFollower = true;
         var examples = Examples(await File.ReadAllTextAsync(Repository.PathOf("docs", page))).ToList();

@@ -16,7 +16,7 @@ public sealed class JsonBodyTests
         var values = Enumerable.Range(0, 60).Select(_ => random.Next(1 << random.Next(1, 17))).Select(length => random.Next(3) == 0
             ? [0xff, .. random.GetItems<byte>([0, 1, 200], length)]
             : Encoding.UTF8.GetBytes(string.Concat(random.GetItems(characters, length)))).ToList();
-        var body = new JsonBody { IsOfStream = isOfStream };
+        var body = new JsonBody { IsStreaming = isOfStream };
         var json = body.BeginValue();
         json.WriteStartArray();
         foreach (var value in values)
@@ -62,7 +62,7 @@ public sealed class JsonBodyTests
         {
             for (var rest = part; !rest.Bytes.IsEmpty;)
             {
-                var slice = new byte[random.Next(BodySegment.MinRoom, 500)];
+                var slice = new byte[random.Next(BodySegment.MinBufferBytes, 500)];
                 rest = rest.Encode(slice, out var written);
                 sent.Write(slice, 0, written);
             }

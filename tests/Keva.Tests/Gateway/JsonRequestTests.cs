@@ -18,7 +18,7 @@ public sealed class JsonRequestTests
         foreach (var broken in (string[])["\u00ff", "\u00c3", @"\ud800"])
         {
             var bytes = Encoding.Latin1.GetBytes(body.Replace("?", broken, StringComparison.Ordinal));
-            var request = JsonRequest.Parse(bytes, new JsonForm(MaxBytes: 100));
+            var request = JsonRequest.Parse(bytes, new JsonBodyRules(MaxBytes: 100));
 
             request.Text("text");
             request.Object("object")?.Text("text");

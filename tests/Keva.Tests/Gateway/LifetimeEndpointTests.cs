@@ -23,10 +23,10 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
         Assert.Equal((200, """{"revision":1}"""), (touched.Status, touched.Text));
 
         gateway.Service.Now += TimeSpan.FromMinutes(90);
-        gateway.Service.EndWhatIsDue();
+        gateway.Service.ExpireKeys();
         Assert.Equal(["a"], gateway.Service.Keys);
         gateway.Service.Now += TimeSpan.FromMinutes(30);
-        gateway.Service.EndWhatIsDue();
+        gateway.Service.ExpireKeys();
         Assert.Equal(204, (await gateway.SendAsync("GET", Key)).Status);
         Assert.Equal(204, (await gateway.SendAsync("PATCH", Key + "?ttl=2h")).Status);
     }

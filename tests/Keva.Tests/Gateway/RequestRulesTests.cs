@@ -8,7 +8,7 @@ using Keva.Tests.Gateway.OpenApi;
 namespace Keva.Tests.Gateway;
 
 /// <summary>No request of an embedding application stops the node, or stores what other nodes cannot receive.</summary>
-public sealed class RequestRulesTests(NodeAlone node) : IClassFixture<NodeAlone>
+public sealed class RequestRulesTests(SingleNode node) : IClassFixture<SingleNode>
 {
     private static readonly byte[] Key = [.. "key"u8];
     private static readonly byte[] NoText = [0xc3, 0x28];

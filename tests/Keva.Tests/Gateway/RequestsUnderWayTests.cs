@@ -12,20 +12,20 @@ public sealed class RequestsUnderWayTests
     {
         var requests = new RequestsUnderWay();
         requests.Begin();
-        Assert.True(requests.AreFew);
+        Assert.True(requests.IsLowLoad);
 
         for (var i = 0; i < 10; i++)
         {
             requests.Begin();
         }
 
-        Assert.False(requests.AreFew);
+        Assert.False(requests.IsLowLoad);
         for (var i = 0; i < 10; i++)
         {
             requests.End();
         }
 
-        Assert.True(SpinWait.SpinUntil(() => requests.AreFew, TimeSpan.FromSeconds(30)), "they are few again");
+        Assert.True(SpinWait.SpinUntil(() => requests.IsLowLoad, TimeSpan.FromSeconds(30)), "they are few again");
     }
 
     [Fact]
@@ -40,14 +40,14 @@ public sealed class RequestsUnderWayTests
             exchange.StartStream("text/plain");
         }
 
-        Assert.True(SpinWait.SpinUntil(() => requests.AreFew, TimeSpan.FromSeconds(30)), "they are few");
+        Assert.True(SpinWait.SpinUntil(() => requests.IsLowLoad, TimeSpan.FromSeconds(30)), "they are few");
         foreach (var exchange in exchanges)
         {
             exchange.End();
             exchange.Begin(FeaturesOfARequest());
         }
 
-        Assert.False(requests.AreFew);
+        Assert.False(requests.IsLowLoad);
     }
 
     private static FeatureCollection FeaturesOfARequest()

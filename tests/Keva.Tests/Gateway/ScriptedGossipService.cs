@@ -26,7 +26,7 @@ internal sealed class ScriptedGossipService : IGossipService
     public List<QueryProgress> Progress { get; } =
         [new QueryAcknowledgement("host1"), new QueryAnswer("host1", "3 days"u8.ToArray()), new QueryEnded(1, 1)];
 
-    public List<GossipNews> News { get; } =
+    public List<GossipNews> Events { get; } =
     [
         new MemberNews(MemberEventKind.Failed, Agent),
         new UserEventNews(1, "deploy", "1.4.2"u8.ToArray(), Coalesce: true),
@@ -35,13 +35,13 @@ internal sealed class ScriptedGossipService : IGossipService
     ];
 
     /// <summary>Whether a watcher's stream ends after the watcher has read all news.</summary>
-    public bool EndsNews { get; set; } = true;
+    public bool EndsStream { get; set; } = true;
 
     public TaskCompletionSource WatcherGone { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Task<GossipView> GetViewAsync(CancellationToken cancellation = default)
     {
-        Note("view");
+        Record("view");
         Member[] members =
         [
             Agent,
@@ -53,7 +53,7 @@ internal sealed class ScriptedGossipService : IGossipService
 
     public Task SendEventAsync(string name, ReadOnlyMemory<byte> payload, bool coalesce = false, CancellationToken cancellation = default)
     {
-        Note($"event {name} {coalesce}");
+        Record($"event {name} {coalesce}");
         LastPayload = payload.ToArray();
         return Task.CompletedTask;
     }
@@ -64,7 +64,7 @@ internal sealed class ScriptedGossipService : IGossipService
         QueryParameters parameters,
         [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        Note($"query {name}");
+        Record($"query {name}");
         (LastParameters, LastPayload) = (parameters, payload.ToArray());
         foreach (var item in Progress)
         {
@@ -75,14 +75,14 @@ internal sealed class ScriptedGossipService : IGossipService
 
     public Task<bool> ForceLeaveAsync(string member, bool prune, CancellationToken cancellation = default)
     {
-        Note($"force-leave {member} {prune}");
+        Record($"force-leave {member} {prune}");
         return Task.FromResult(member == "agent");
     }
 
     public Task<GossipJoinOutcome> JoinAsync(
         IReadOnlyList<string> addresses, bool ignoreOldEvents, CancellationToken cancellation = default)
     {
-        Note($"join {string.Join(' ', addresses)}");
+        Record($"join {string.Join(' ', addresses)}");
         return Task.FromResult(addresses[0].EndsWith(":9", StringComparison.Ordinal)
             ? new GossipJoinOutcome(0, [new GossipJoinFailure(addresses[0], "Connection refused")])
             : new GossipJoinOutcome(1, []));
@@ -98,14 +98,14 @@ internal sealed class ScriptedGossipService : IGossipService
 
     public Task<KeyOperationResult> ListKeysAsync(CancellationToken cancellation = default)
     {
-        Note("list");
+        Record("list");
         var keys = new Dictionary<string, int> { [Convert.ToBase64String(Key)] = 2 };
         return Task.FromResult(new KeyOperationResult(2, 2, new Dictionary<string, string>(), keys, keys));
     }
 
     public Task<TimeSpan?> EstimateRoundTripAsync(string from, string to, CancellationToken cancellation = default)
     {
-        Note($"rtt {from} {to}");
+        Record($"rtt {from} {to}");
         return Task.FromResult<TimeSpan?>(from is "agent" || to is "agent" ? null : TimeSpan.FromMilliseconds(0.56));
     }
 
@@ -113,10 +113,10 @@ internal sealed class ScriptedGossipService : IGossipService
 
     public Task<GossipWatch> StartWatchingAsync(CancellationToken cancellation = default)
     {
-        Note("watch");
+        Record("watch");
         var channel = Channel.CreateUnbounded<GossipNews>();
-        News.ForEach(news => channel.Writer.TryWrite(news));
-        if (EndsNews)
+        Events.ForEach(update => channel.Writer.TryWrite(update));
+        if (EndsStream)
         {
             channel.Writer.Complete();
         }
@@ -132,12 +132,12 @@ internal sealed class ScriptedGossipService : IGossipService
 
     private Task<KeyOperationResult> Change(string operation, ReadOnlyMemory<byte> key)
     {
-        Note($"{operation} {Convert.ToHexString(key.Span)}");
+        Record($"{operation} {Convert.ToHexString(key.Span)}");
         var none = new Dictionary<string, int>();
         return Task.FromResult(new KeyOperationResult(2, 2, new Dictionary<string, string> { ["host2"] = "the disk is full" }, none, none));
     }
 
-    private void Note(string call)
+    private void Record(string call)
     {
         Calls.Add(call);
         if (Refusal is not null)

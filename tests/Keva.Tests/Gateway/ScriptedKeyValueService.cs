@@ -58,7 +58,7 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     }
 
     /// <summary>Answers of writes that a client could send again.</summary>
-    public int KeptAnswers
+    public int IdempotencyRecords
     {
         get
         {
@@ -142,7 +142,7 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
     }
 
     /// <summary>Expires everything that is due, as the leader would.</summary>
-    public void EndWhatIsDue()
+    public void ExpireKeys()
     {
         lock (gate)
         {
@@ -178,7 +178,7 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
         var payload = CommandCodec.WithTime(command.Encode(default), Now.ToUnixTimeMilliseconds());
         var result = state.Apply(state.AppliedIndex + 1, 1, payload, changes);
         history.Add(changes, state.Revision);
-        watchers.Tell(changes, state.Revision);
+        watchers.Notify(changes, state.Revision);
         return result;
     }
 
@@ -232,7 +232,7 @@ internal static class Views
     public static ClusterView Leaderless { get; } = Leading("nobody") with { Leader = NodeId.None };
 
     /// <summary>The view, with its health derived from the statuses of its members.</summary>
-    public static ClusterView Judged(this ClusterView view) => view with
+    public static ClusterView WithHealth(this ClusterView view) => view with
     {
         Members = [.. view.Members.Select(member => member with { Standing = StandingOf(member) })],
         Health = new ClusterHealth(
@@ -246,7 +246,7 @@ internal static class Views
             ],
             [],
             !view.Leader.IsNone)
-        { Judge = view.Leader },
+        { EvaluatedBy = view.Leader },
     };
 
     private static MemberStanding StandingOf(MemberView member) => member.Status switch

@@ -71,7 +71,7 @@ public sealed class TransactionEndpointTests
     public async Task An_unknown_command_is_refused_with_the_names_of_all_commands()
     {
         await using var gateway = await TestGateway.StartAsync();
-        var names = CommandForm.Names.ToArray();
+        var names = CommandSpec.Names.ToArray();
 
         var response = await gateway.SendAsync("POST", TransactionEndpoint.Path, body: """{"then":[{"cmd":"?","key":"a"}]}""");
 

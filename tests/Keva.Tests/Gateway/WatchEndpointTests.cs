@@ -20,7 +20,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
             body: """{"then":[{"cmd":"set","key":"a1","val":"x","ttl":"1s"},{"cmd":"set","key":"a2","val64":"/w=="}]}""");
         await gateway.SendAsync("DELETE", "/v1/storage/key/a2");
         gateway.Service.Now += TimeSpan.FromSeconds(1);
-        gateway.Service.EndWhatIsDue();
+        gateway.Service.ExpireKeys();
 
         Assert.Equal(
             [

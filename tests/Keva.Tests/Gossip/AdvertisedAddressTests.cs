@@ -17,5 +17,5 @@ public sealed class AdvertisedAddressTests
     public void A_node_advertises_its_most_widely_reachable_listening_address(string listening, string advertised) =>
         Assert.Equal(
             new IPEndPoint(IPAddress.Parse(advertised), 3700),
-            AdvertisedAddress.Of([.. listening.Split(' ').Select(address => new IPEndPoint(IPAddress.Parse(address), 3700))]));
+            AdvertisedAddress.Choose([.. listening.Split(' ').Select(address => new IPEndPoint(IPAddress.Parse(address), 3700))]));
 }

@@ -198,7 +198,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     [Fact]
     public async Task A_monitor_stream_ends_when_its_client_disconnects()
     {
-        gossip.EndsNews = false;
+        gossip.EndsStream = false;
         using (var answer = await gateway.Client.GetAsync("/v1/monitor", HttpCompletionOption.ResponseHeadersRead))
         using (var reader = new StreamReader(await answer.Content.ReadAsStreamAsync()))
         {

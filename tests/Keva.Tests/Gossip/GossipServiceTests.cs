@@ -60,8 +60,8 @@ public sealed class GossipServiceTests : IAsyncLifetime
     public async Task Watchers_receive_events_and_queries_and_a_query_streams_all_acknowledgements()
     {
         using var enough = new CancellationTokenSource(Deadline);
-        await using var news = two.Service.WatchAsync(enough.Token).GetAsyncEnumerator(enough.Token);
-        var first = news.MoveNextAsync();
+        await using var update = two.Service.WatchAsync(enough.Token).GetAsyncEnumerator(enough.Token);
+        var first = update.MoveNextAsync();
         await one.Service.GetViewAsync();
         await UntilAsync(async () =>
         {
@@ -70,7 +70,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
         });
 
         Assert.True(await first);
-        var received = Assert.IsType<UserEventNews>(news.Current);
+        var received = Assert.IsType<UserEventNews>(update.Current);
         Assert.Equal("deploy", received.Name);
         Assert.Equal("v1"u8.ToArray(), received.Payload.ToArray());
 
@@ -83,12 +83,12 @@ public sealed class GossipServiceTests : IAsyncLifetime
 
         Assert.Equal(["one", "two"], progress.OfType<QueryAcknowledgement>().Select(ack => ack.From).Order(StringComparer.Ordinal));
         Assert.Equal(new QueryEnded(2, 0), progress[^1]);
-        while (news.Current is not QueryNews)
+        while (update.Current is not QueryNews)
         {
-            Assert.True(await news.MoveNextAsync());
+            Assert.True(await update.MoveNextAsync());
         }
 
-        Assert.Equal("one", ((QueryNews)news.Current).From);
+        Assert.Equal("one", ((QueryNews)update.Current).From);
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
         (await one.Service.GetViewAsync()).Members.SingleOrDefault(member => member.Name == "two")?.Status;
 
     private static Task UntilAsync(Func<Task<bool>> condition) =>
-        Keva.Tests.Serf.Interop.MaxWait.UntilAsync(condition, "it comes true", Deadline);
+        Keva.Tests.Serf.Interop.InteropWait.UntilAsync(condition, "it comes true", Deadline);
 
     private sealed class RealNode : IAsyncDisposable
     {
@@ -161,7 +161,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
                 Keys = KeyringFile.Open(directory, key),
             };
             var actors = ActorRegistry.For(system);
-            actors.Register<SerfActor>(system.ActorOf(ActorProps.Of(() => new SerfActor(setup, ActorRefs.Nobody)), "serf"));
+            actors.Register<SerfActor>(system.ActorOf(ActorProps.Create(() => new SerfActor(setup, ActorRefs.Nobody)), "serf"));
             Service = new GossipService(actors, Deadline);
         }
 

@@ -82,8 +82,8 @@ internal sealed class GossipMember
         this.host = host;
         this.network = network;
         var system = host.StartSystem("keva");
-        node = system.ActorOf(ActorProps.Of(() => new Recorder(Told)), "node");
-        Membership = system.ActorOf(ActorProps.Of(() => new SerfActor(setup, node)), "membership");
+        node = system.ActorOf(ActorProps.Create(() => new Recorder(Received)), "node");
+        Membership = system.ActorOf(ActorProps.Create(() => new SerfActor(setup, node)), "membership");
         Name = setup.Name;
     }
 
@@ -91,11 +91,11 @@ internal sealed class GossipMember
 
     public IActorRef Membership { get; }
 
-    public List<object> Told { get; } = [];
+    public List<object> Received { get; } = [];
 
     public MemoryGossipNetwork Network => network;
 
-    public IReadOnlyList<GossipPeer> Peers => Told.OfType<GossipPeersChanged>().LastOrDefault()?.Peers ?? [];
+    public IReadOnlyList<GossipPeer> Peers => Received.OfType<GossipPeersChanged>().LastOrDefault()?.Peers ?? [];
 
     public void Tell(object message) => world.Time.Execute(() => Membership.Tell(message, node));
 
@@ -107,9 +107,9 @@ internal sealed class GossipMember
         host.Abort();
     }
 
-    private sealed class Recorder(List<object> told) : UntypedActor
+    private sealed class Recorder(List<object> received) : UntypedActor
     {
-        protected override void OnReceive(object message) => told.Add(message);
+        protected override void OnReceive(object message) => received.Add(message);
     }
 }
 

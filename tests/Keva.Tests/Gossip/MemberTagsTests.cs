@@ -18,7 +18,7 @@ public sealed class MemberTagsTests
     [Fact]
     public void The_tags_of_a_node_survive_a_round_trip()
     {
-        var tags = MemberTags.Of(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: true);
+        var tags = MemberTags.Create(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: true);
 
         Assert.Equal("keva/00000000000000c1", tags["cluster"]);
         Assert.Equal(
@@ -29,7 +29,7 @@ public sealed class MemberTagsTests
     [Fact]
     public void A_node_without_a_cluster_advertises_only_the_cluster_name()
     {
-        var tags = MemberTags.Of(GossipWorld.SetupFor("n1", "keva", ClusterId.None), ClusterId.None, isJoining: false);
+        var tags = MemberTags.Create(GossipWorld.SetupFor("n1", "keva", ClusterId.None), ClusterId.None, isJoining: false);
 
         Assert.Equal("keva", tags["cluster"]);
         Assert.DoesNotContain("status", tags.Keys);
@@ -55,10 +55,11 @@ public sealed class MemberTagsTests
     [InlineData("role", "web")]
     public void A_member_with_malformed_tags_is_not_read_as_a_Keva_node(string tag, string value)
     {
-        var tags = MemberTags.Of(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: false);
+        var tags = MemberTags.Create(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: false);
         tags[tag] = value;
         Assert.Null(MemberTags.Read(MemberOf("n1", tags)));
-        Assert.NotNull(MemberTags.Read(MemberOf("n1", MemberTags.Of(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: false))));
+        Assert.NotNull(
+            MemberTags.Read(MemberOf("n1", MemberTags.Create(GossipWorld.SetupFor("n1", "keva", Ours), Ours, isJoining: false))));
     }
 
     [Theory]
@@ -71,7 +72,8 @@ public sealed class MemberTagsTests
     [InlineData("web", "other", true)]
     [InlineData("", "", true)]
     public void Nodes_of_other_clusters_are_kept_out_and_agents_are_not(string role, string cluster, bool isIn) =>
-        Assert.Equal(isIn, MemberTags.IsOfCluster("keva", Ours, new Dictionary<string, string> { ["role"] = role, ["cluster"] = cluster }));
+        Assert.Equal(
+            isIn, MemberTags.MatchesCluster("keva", Ours, new Dictionary<string, string> { ["role"] = role, ["cluster"] = cluster }));
 
     [Fact]
     public void The_settings_accept_a_host_name_exactly_if_the_gossip_tags_fit_their_size_limit()
@@ -89,11 +91,11 @@ public sealed class MemberTagsTests
                 Version = NodeVersion.Text,
             };
 
-            Assert.Equal(loaded.IsValid, SerfNode.ExcessOf(MemberTags.Of(setup, Ours, isJoining: false, run)) == 0);
+            Assert.Equal(loaded.IsValid, SerfNode.ExcessOf(MemberTags.Create(setup, Ours, isJoining: false, run)) == 0);
             if (loaded.IsValid)
             {
-                Assert.Equal(0, SerfNode.ExcessOf(MemberTags.Of(setup, Ours, isJoining: true, run)));
-                Assert.Equal(0, SerfNode.ExcessOf(MemberTags.Of(setup, Ours, isJoining: true)));
+                Assert.Equal(0, SerfNode.ExcessOf(MemberTags.Create(setup, Ours, isJoining: true, run)));
+                Assert.Equal(0, SerfNode.ExcessOf(MemberTags.Create(setup, Ours, isJoining: true)));
             }
 
             return loaded.IsValid;

@@ -27,13 +27,13 @@ public sealed class SerfActorTests
     {
         var nodes = StartThree();
         AssertAllAlive(nodes);
-        var told = nodes[2].Told.Count;
+        var received = nodes[2].Received.Count;
 
         nodes[0].Tell(new OwnTagsChanged(Ours, IsJoining: true));
 
         Assert.True(world.Time.RunUntil(() => nodes[2].Peers[0] is { IsJoining: true } peer && peer.Cluster == Ours, Soon));
         world.Time.AdvanceBy(TimeSpan.FromMinutes(2));
-        Assert.Equal(told + 1, nodes[2].Told.Count);
+        Assert.Equal(received + 1, nodes[2].Received.Count);
     }
 
     [Fact]
@@ -156,12 +156,12 @@ public sealed class SerfActorTests
 
         nodes[1].Tell(LeaveGossip.Instance);
 
-        Assert.True(world.Time.RunUntil(() => nodes[1].Told.Contains(GossipLeft.Instance), Soon));
+        Assert.True(world.Time.RunUntil(() => nodes[1].Received.Contains(GossipLeft.Instance), Soon));
         Assert.Equal(MemberStatus.Left, nodes[0].StatusOf("n2"));
         Assert.Equal(MemberStatus.Left, nodes[2].StatusOf("n2"));
         nodes[1].Tell(LeaveGossip.Instance);
         world.Time.RunUntilIdle();
-        Assert.Equal(2, nodes[1].Told.Count(message => message is GossipLeft));
+        Assert.Equal(2, nodes[1].Received.Count(message => message is GossipLeft));
     }
 
     [Fact]
@@ -171,7 +171,8 @@ public sealed class SerfActorTests
         AssertAllAlive(nodes);
         nodes[1].Tell(LeaveGossip.Instance);
         Assert.True(
-            world.Time.RunUntil(() => nodes[0].StatusOf("n2") == MemberStatus.Left && nodes[1].Told.Contains(GossipLeft.Instance), Soon));
+            world.Time.RunUntil(
+                () => nodes[0].StatusOf("n2") == MemberStatus.Left && nodes[1].Received.Contains(GossipLeft.Instance), Soon));
         nodes[1].Kill();
 
         world.Start("n2", address: "elsewhere").Tell(new JoinGossip(["n1:3700"]));
@@ -189,10 +190,10 @@ public sealed class SerfActorTests
         var second = world.Start("n2", address: "elsewhere");
         second.Tell(new JoinGossip(["n1:3700"]));
 
-        Assert.True(world.Time.RunUntil(() => second.Told.OfType<OwnNameLost>().Any(), TimeSpan.FromSeconds(30)));
+        Assert.True(world.Time.RunUntil(() => second.Received.OfType<OwnNameLost>().Any(), TimeSpan.FromSeconds(30)));
         Assert.Contains(
-            "another gossip node is also called 'n2'", second.Told.OfType<OwnNameLost>().Single().Reason, StringComparison.Ordinal);
-        Assert.Empty(nodes[1].Told.OfType<OwnNameLost>());
+            "another gossip node is also called 'n2'", second.Received.OfType<OwnNameLost>().Single().Reason, StringComparison.Ordinal);
+        Assert.Empty(nodes[1].Received.OfType<OwnNameLost>());
     }
 
     [Fact]

@@ -121,7 +121,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
         other.Connect((IPEndPoint)closed.LocalEndPoint!, new byte[] { 6 }, refused);
 
         await refused.Ended;
-        await Patiently(() => other.Dropped == 1);
+        await WaitUntilAsync(() => other.Dropped == 1);
         other.Send(new IPEndPoint(IPAddress.IPv6Loopback, 1), new byte[] { 0 });
         other.Send(Address, new byte[100_000]);
         Assert.Equal(3, other.Dropped);
@@ -152,9 +152,9 @@ public sealed class SocketGossipTests : IAsyncLifetime
         var held = new Queue<RawPeer>();
         for (var i = 0; i < 10_000; i++)
         {
-            var stranger = await RawPeer.DialAsync(network);
-            await stranger.SendAsync(new byte[] { 6 });
-            held.Enqueue(stranger);
+            var outsider = await RawPeer.DialAsync(network);
+            await outsider.SendAsync(new byte[] { 6 });
+            held.Enqueue(outsider);
             if (held.Count > 400)
             {
                 held.Dequeue().Dispose();
@@ -169,9 +169,9 @@ public sealed class SocketGossipTests : IAsyncLifetime
             last.Dispose();
         }
 
-        await Patiently(() => inbound.OpenStreams == 0);
+        await WaitUntilAsync(() => inbound.OpenStreams == 0);
         other.Connect(Address, new byte[] { 6, 7 }, new RecordingStream());
-        await Patiently(() => inbound.OpenStreams == 1);
+        await WaitUntilAsync(() => inbound.OpenStreams == 1);
     }
 
     [Fact]
@@ -207,8 +207,8 @@ public sealed class SocketGossipTests : IAsyncLifetime
         await events.Connected;
     }
 
-    private static Task Patiently(Func<bool> condition) =>
-        Keva.Tests.Serf.Interop.MaxWait.UntilAsync(condition, "it comes true", Deadline);
+    private static Task WaitUntilAsync(Func<bool> condition) =>
+        Keva.Tests.Serf.Interop.InteropWait.UntilAsync(condition, "it comes true", Deadline);
 
     private sealed class RecordingGossip : IInboundGossip
     {
@@ -238,14 +238,14 @@ public sealed class SocketGossipTests : IAsyncLifetime
         public async Task<(IPEndPoint From, byte[] Bytes)> NextDatagram()
         {
             (IPEndPoint, byte[]) next = default;
-            await Patiently(() => datagrams.TryDequeue(out next));
+            await WaitUntilAsync(() => datagrams.TryDequeue(out next));
             return next;
         }
 
         public async Task<(IGossipStream Stream, RecordingStream Events)> NextStream()
         {
             (IGossipStream, RecordingStream) next = default;
-            await Patiently(() => streams.TryDequeue(out next));
+            await WaitUntilAsync(() => streams.TryDequeue(out next));
             return next;
         }
     }
@@ -278,7 +278,7 @@ public sealed class SocketGossipTests : IAsyncLifetime
 
         public async Task<byte[]> TakeAsync(int count)
         {
-            await Patiently(() => Bytes().Length >= count);
+            await WaitUntilAsync(() => Bytes().Length >= count);
             return Bytes();
         }
 

@@ -151,7 +151,7 @@ public sealed class ClusterHealthTests
         for (var i = 0; i < RandomClusters; i++)
         {
             var health = new ClusterHealth(RandomMembers(random, isJoint: false), [], hasLeader: true);
-            var spare = health.Serving - health.Needed;
+            var spare = health.Serving - health.Quorum;
 
             Assert.Equal(spare >= 0, health.HasMajority == true);
             Assert.Equal(spare >= 0 ? spare : health.Spare, health.Spare);

@@ -41,13 +41,13 @@ public sealed class EmbeddedSettingsTests
             ["Keva:Token"] = "of the client",
         }).Build();
 
-        var ignored = LoadedSettings.IgnoredIn(configuration, new StartOptions { Set = ["raft.election-timeout=1s"] });
+        var ignored = EmbeddedSettings.FindIgnored(configuration, new StartOptions { Set = ["raft.election-timeout=1s"] });
 
         Assert.Equal(("Keva:Security:Tokens", "security.tokens"), Assert.Single(ignored));
     }
 
     private static SettingsLoadResult Load(StartOptions options, string variable) =>
-        SettingsLoader.Load(LoadedSettings.WithVariables(options, new Dictionary<string, string> { [variable] = "on" }));
+        SettingsLoader.Load(EmbeddedSettings.WithVariables(options, new Dictionary<string, string> { [variable] = "on" }));
 
     private static string TokensOf(SettingsLoadResult result) =>
         result.Effective.Values.Single(value => value.Path == "security.tokens").Value;

@@ -110,11 +110,11 @@ public sealed class CheckpointMergeTests
         merge.Begin([]);
         merge.Add([], [], new OrderedChanges(Many(1, 90)), 0, 1);
         Assert.True(merge.IsSmall);
-        Assert.InRange(merge.LongestNeighbour, 700, BlockBytes - 100);
+        Assert.InRange(merge.MaxNeighbourBytes, 700, BlockBytes - 100);
 
         merge.Begin([]);
         Assert.True(merge.IsSmall);
-        Assert.Equal(int.MaxValue, merge.LongestNeighbour);
+        Assert.Equal(int.MaxValue, merge.MaxNeighbourBytes);
     }
 
     [Fact]

@@ -70,7 +70,7 @@ public abstract class CheckpointStoreContract
         string[] keys = [.. Enumerable.Range(0, 3000).Select(i => $"{(i < 2900 ? 'a' : 'b')}{i:d4}"), "0", "d"];
         Assert.Null(harness.Write(At(1), [.. keys.Select(key => Put(key, new string('v', 50)))]));
 
-        var (start, end) = KeyInterval.OfPrefix(Encoding.UTF8.GetBytes(prefix));
+        var (start, end) = KeyInterval.ForPrefix(Encoding.UTF8.GetBytes(prefix));
         Assert.Null(harness.Write(At(2), new CheckpointChange(start, null) { RangeEnd = end.ToArray() }, Put(prefix + "new", "1")));
 
         harness.Reopen();

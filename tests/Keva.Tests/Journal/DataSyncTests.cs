@@ -31,8 +31,8 @@ public sealed class DataSyncTests
         new Random(length).NextBytes(content);
         File.WriteAllBytes(directory.File("log"), content);
 
-        DataSync.WriteAgain(directory.File("log"));
-        DataSync.WriteAgain(directory.File("no such file"));
+        DataSync.Rewrite(directory.File("log"));
+        DataSync.Rewrite(directory.File("no such file"));
 
         Assert.Equal(content, File.ReadAllBytes(directory.File("log")));
         Assert.False(File.Exists(directory.File("no such file")));

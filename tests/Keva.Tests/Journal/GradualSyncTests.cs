@@ -16,15 +16,15 @@ public sealed class GradualSyncTests : IDisposable
     public void A_large_transaction_and_its_WAL_checkpoint_are_synced_in_chunks()
     {
         using var database = Open();
-        database.SynchroniseGradually();
-        var before = GradualSync.Pieces;
+        database.EnableGradualSync();
+        var before = GradualSync.Chunks;
 
         Fill(database);
-        var written = GradualSync.Pieces;
+        var written = GradualSync.Chunks;
         database.CheckpointWal(truncate: true);
 
         Assert.InRange(written - before, Megabytes - 1, 2 * Megabytes);
-        Assert.InRange(GradualSync.Pieces - written, Megabytes - 1, 2 * Megabytes);
+        Assert.InRange(GradualSync.Chunks - written, Megabytes - 1, 2 * Megabytes);
         using var other = SqliteDatabase.OpenReadOnly(DatabasePath);
         Assert.Equal("ok", other.QueryText("PRAGMA integrity_check"));
         Assert.Equal(Megabytes, other.QueryInteger("SELECT sum(length(bytes)) / 1048576 FROM t"));
@@ -34,14 +34,14 @@ public sealed class GradualSyncTests : IDisposable
     public void Gradual_sync_does_not_affect_other_connections_to_the_file()
     {
         using var gradual = Open();
-        gradual.SynchroniseGradually();
-        gradual.SynchroniseGradually();
+        gradual.EnableGradualSync();
+        gradual.EnableGradualSync();
         using var other = SqliteDatabase.OpenOrCreate(DatabasePath);
-        var before = GradualSync.Pieces;
+        var before = GradualSync.Chunks;
 
         Fill(other);
 
-        Assert.Equal(before, GradualSync.Pieces);
+        Assert.Equal(before, GradualSync.Chunks);
     }
 
     private SqliteDatabase Open()

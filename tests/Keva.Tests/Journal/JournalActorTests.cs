@@ -16,7 +16,7 @@ public sealed class JournalActorTests
     private static readonly JournalStalled DiskIsFull = new(new StorageProblem(StorageProblemKind.DiskFull, "the disk is full"));
 
     private readonly DeterministicDispatcher world = new(seed: 1);
-    private readonly List<object> told = [];
+    private readonly List<object> received = [];
     private readonly IActorRef consensus;
     private readonly IActorRef journal;
     private long lastSequence;
@@ -24,18 +24,18 @@ public sealed class JournalActorTests
     public JournalActorTests()
     {
         var system = world.AddHost("n1").StartSystem("keva");
-        var plugin = new JournalPlugin("test", Puppet.Props(static (actor, message) =>
+        var plugin = new JournalPlugin("test", ScriptedActor.Props(static (actor, message) =>
         {
             if (message is Akka.Persistence.ReplayMessages replay)
             {
                 replay.PersistentActor.Tell(new Akka.Persistence.RecoverySuccess(0));
             }
         }));
-        consensus = system.ActorOf(Puppet.Props((_, message) => told.Add(message)));
-        journal = system.ActorOf(ActorProps.Of(() => new JournalActor(new NodeId(1), plugin, NullLogger.Instance)));
+        consensus = system.ActorOf(ScriptedActor.Props((_, message) => received.Add(message)));
+        journal = system.ActorOf(ActorProps.Create(() => new JournalActor(new NodeId(1), plugin, NullLogger.Instance)));
 
         // As in a node, the actor that loads the log is not the actor that writes it.
-        Tell(new RecoverJournal(GroupId.Zero), system.ActorOf(Puppet.Props(static (_, _) => { })));
+        Tell(new RecoverJournal(GroupId.Zero), system.ActorOf(ScriptedActor.Props(static (_, _) => { })));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class JournalActorTests
         Write();
         Tell(JournalResumed.Instance);
 
-        Assert.Equal([DiskIsFull, JournalResumed.Instance], told);
+        Assert.Equal([DiskIsFull, JournalResumed.Instance], received);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class JournalActorTests
         Write();
         Write();
 
-        Assert.Equal([DiskIsFull], told);
+        Assert.Equal([DiskIsFull], received);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class JournalActorTests
         Tell(JournalResumed.Instance);
         Write();
 
-        Assert.Empty(told);
+        Assert.Empty(received);
     }
 
     private void Write()

@@ -378,10 +378,10 @@ public abstract class OwnJournalContract : JournalContract
 
         Assert.Equal(20, harness.Events.Commits.Sum(commit => commit.Writes));
         Assert.All(harness.Events.Commits, commit => Assert.True(commit.Writes > 0));
-        var told = harness.Events.Told.ToArray();
+        var received = harness.Events.Received.ToArray();
         Assert.All(
-            Enumerable.Range(1, told.Length - 1).Where(i => told[i] == "committed"),
-            i => Assert.StartsWith("persisted", told[i - 1], StringComparison.Ordinal));
+            Enumerable.Range(1, received.Length - 1).Where(i => received[i] == "committed"),
+            i => Assert.StartsWith("persisted", received[i - 1], StringComparison.Ordinal));
     }
 
     [Fact]

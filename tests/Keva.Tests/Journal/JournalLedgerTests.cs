@@ -70,7 +70,7 @@ public sealed class JournalLedgerTests
             {
                 // All groups write in turn.
                 rowsLeft -= (deletion.EndRow - deletion.FirstRow + Groups - 1) / Groups;
-                many.Deleted(deletion);
+                many.MarkDeleted(deletion);
             }
         }
 
@@ -131,7 +131,7 @@ public sealed class JournalLedgerTests
         while (ledger.NextDeletion(slice) is { } next)
         {
             slices.Add(next);
-            ledger.Deleted(next);
+            ledger.MarkDeleted(next);
         }
 
         return slices;

@@ -87,7 +87,7 @@ public sealed class SimulatedJournalTests
     private LogJournal Open(int seed)
     {
         events = new RecordingEvents();
-        return new LogJournal(told => new SimulatedJournal(disk, told, schedule.After, new Random(seed)), events);
+        return new LogJournal(listener => new SimulatedJournal(disk, listener, schedule.After, new Random(seed)), events);
     }
 
     private RecoveredLog RecoverFrom(LogJournal journal)

@@ -28,7 +28,7 @@ public sealed class SqliteJournalTests : IDisposable
             BeforeCommit = () => allHandedOver.Wait(Deadline),
         };
         using var journal = new LogJournal(
-            told => new SqliteJournal(storage, JournalPath, told, SqliteJournalHarness.Options), events, JournalPath);
+            listener => new SqliteJournal(storage, JournalPath, listener, SqliteJournalHarness.Options), events, JournalPath);
         Recover(journal, Group);
         Recover(journal, OtherGroup);
         for (var i = 1; i <= 100; i++)
@@ -38,7 +38,7 @@ public sealed class SqliteJournalTests : IDisposable
         }
 
         allHandedOver.Set();
-        Assert.True(events.Wait(told => told.PersistedWrites.Count == 200, Deadline));
+        Assert.True(events.Wait(listener => listener.PersistedWrites.Count == 200, Deadline));
 
         // The first transaction took what was there when the thread woke up, the second one the rest.
         Assert.InRange(events.Commits.Count, 1, 2);
@@ -52,7 +52,7 @@ public sealed class SqliteJournalTests : IDisposable
         var options = SqliteJournalHarness.Options with { MaxTransactionBytes = 1000 };
         using var allHandedOver = new ManualResetEventSlim();
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, options)) { BeforeCommit = () => allHandedOver.Wait(Deadline) };
-        using var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, options), events, JournalPath);
+        using var journal = new LogJournal(listener => new SqliteJournal(storage, JournalPath, listener, options), events, JournalPath);
         Recover(journal, Group);
         for (var i = 1; i <= 100; i++)
         {
@@ -60,7 +60,7 @@ public sealed class SqliteJournalTests : IDisposable
         }
 
         allHandedOver.Set();
-        Assert.True(events.Wait(told => told.PersistedWrites.Count == 100, Deadline));
+        Assert.True(events.Wait(listener => listener.PersistedWrites.Count == 100, Deadline));
 
         Assert.All(events.Commits, commit => Assert.True(commit.PayloadBytes <= 1000 || commit.Writes == 1));
     }
@@ -70,24 +70,24 @@ public sealed class SqliteJournalTests : IDisposable
     {
         for (var round = 1; round <= 3; round++)
         {
-            var told = new RecordingEvents();
-            using var journal = LogJournal.Open(JournalPath, told, SqliteJournalHarness.Options);
+            var listener = new RecordingEvents();
+            using var journal = LogJournal.Open(JournalPath, listener, SqliteJournalHarness.Options);
             journal.Recover(Group);
             journal.Recover(OtherGroup);
-            Assert.True(told.Wait(all => all.RecoveredLogs.Count == 2 || all.Failure is not null, Deadline));
-            Assert.Null(told.Failure);
-            Assert.Empty(told.RecoveredLogs[Group].Entries);
-            Assert.Equal(2 * (round - 1), told.RecoveredLogs[OtherGroup].Entries.Count);
+            Assert.True(listener.Wait(all => all.RecoveredLogs.Count == 2 || all.Failure is not null, Deadline));
+            Assert.Null(listener.Failure);
+            Assert.Empty(listener.RecoveredLogs[Group].Entries);
+            Assert.Equal(2 * (round - 1), listener.RecoveredLogs[OtherGroup].Entries.Count);
             for (var i = 1; i <= 2; i++)
             {
                 journal.Enqueue(Append(i, Batch(1, 1, 1)));
                 journal.Enqueue(Append(i, Batch((2 * (round - 1)) + i, 1, 1), OtherGroup));
-                Assert.True(told.Wait(all => all.PersistedWrites.Count == 2 * i, Deadline));
+                Assert.True(listener.Wait(all => all.PersistedWrites.Count == 2 * i, Deadline));
                 journal.End(Group);
-                Assert.True(told.Wait(
-                    all => all.Told.Count(what => what.StartsWith($"deleted {Group}/", StringComparison.Ordinal)) == i, Deadline));
+                Assert.True(listener.Wait(
+                    all => all.Received.Count(what => what.StartsWith($"deleted {Group}/", StringComparison.Ordinal)) == i, Deadline));
                 journal.Recover(Group);
-                Assert.True(told.Wait(all => all.Told.Count(what => what == "recovered") == 2 + i, Deadline));
+                Assert.True(listener.Wait(all => all.Received.Count(what => what == "recovered") == 2 + i, Deadline));
             }
         }
     }
@@ -99,7 +99,7 @@ public sealed class SqliteJournalTests : IDisposable
         var options = SqliteJournalHarness.Options with { MaxTransactionBytes = 1 };
         using var allHandedOver = new ManualResetEventSlim();
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, options)) { BeforeCommit = () => allHandedOver.Wait(Deadline) };
-        using (var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, options), events, JournalPath))
+        using (var journal = new LogJournal(listener => new SqliteJournal(storage, JournalPath, listener, options), events, JournalPath))
         {
             Recover(journal, Group);
             for (var i = 1; i <= 4; i++)
@@ -109,13 +109,14 @@ public sealed class SqliteJournalTests : IDisposable
 
             journal.End(Group);
             allHandedOver.Set();
-            Assert.True(events.Wait(told => told.Told.Any(what => what.StartsWith("deleted", StringComparison.Ordinal)), Deadline));
+            Assert.True(
+                events.Wait(listener => listener.Received.Any(what => what.StartsWith("deleted", StringComparison.Ordinal)), Deadline));
         }
 
         var reopened = new RecordingEvents();
         using var next = LogJournal.Open(JournalPath, reopened, options);
         next.Recover(Group);
-        Assert.True(reopened.Wait(told => told.RecoveredLogs.Count == 1 || told.Failure is not null, Deadline));
+        Assert.True(reopened.Wait(listener => listener.RecoveredLogs.Count == 1 || listener.Failure is not null, Deadline));
         Assert.Null(reopened.Failure);
         Assert.Empty(reopened.RecoveredLogs[Group].Entries);
     }
@@ -128,7 +129,7 @@ public sealed class SqliteJournalTests : IDisposable
         var storage =
             new FaultyStorage(file) { BeforeCommit = () => file.Database.Execute($"PRAGMA max_page_count={Volatile.Read(ref pages)}") };
         using (var journal = new LogJournal(
-            told => new SqliteJournal(storage, JournalPath, told, SqliteJournalHarness.Options), events, JournalPath))
+            listener => new SqliteJournal(storage, JournalPath, listener, SqliteJournalHarness.Options), events, JournalPath))
         {
             Recover(journal, Group);
             for (var i = 1; i <= 50; i++)
@@ -136,14 +137,14 @@ public sealed class SqliteJournalTests : IDisposable
                 journal.Enqueue(Append(i, Batch(i, 1, 1, new string('z', 3000))));
             }
 
-            Assert.True(events.Wait(told => told.StallCount == 1, Deadline));
+            Assert.True(events.Wait(listener => listener.StallCount == 1, Deadline));
             Assert.Equal(StorageProblemKind.DiskFull, events.Stall!.Kind);
             Assert.Contains(JournalPath + ": the disk is full", events.Stall.Message, StringComparison.Ordinal);
             Assert.True(events.PersistedWrites.Count < 50);
 
             Volatile.Write(ref pages, 1_000_000);
-            Assert.True(events.Wait(told => told.ResumeCount == 1, Deadline));
-            Assert.True(events.Wait(told => told.PersistedWrites.Count == 50, Deadline));
+            Assert.True(events.Wait(listener => listener.ResumeCount == 1, Deadline));
+            Assert.True(events.Wait(listener => listener.PersistedWrites.Count == 50, Deadline));
         }
 
         Assert.Equal(Enumerable.Range(1, 50).Select(i => (long)i), events.PersistedWrites.Select(write => write.Sequence));
@@ -156,7 +157,7 @@ public sealed class SqliteJournalTests : IDisposable
         var options = SqliteJournalHarness.Options with { ReserveBytes = 64 << 10 };
         var reserve = new FileInfo(JournalPath + "-reserve");
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, options));
-        using var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, options), events, JournalPath);
+        using var journal = new LogJournal(listener => new SqliteJournal(storage, JournalPath, listener, options), events, JournalPath);
         Recover(journal, Group);
         reserve.Refresh();
         Assert.Equal(64 << 10, reserve.Length);
@@ -165,8 +166,8 @@ public sealed class SqliteJournalTests : IDisposable
         storage.BeforeCommit = () => storage.IsFull = File.Exists(reserve.FullName);
         journal.Enqueue(Append(1, Batch(1, 1, 1)));
 
-        Assert.True(events.Wait(told => told.ResumeCount == 1, Deadline));
-        Assert.Equal(["recovered", "stalled", "persisted 0/1", "committed", "resumed"], events.Told);
+        Assert.True(events.Wait(listener => listener.ResumeCount == 1, Deadline));
+        Assert.Equal(["recovered", "stalled", "persisted 0/1", "committed", "resumed"], events.Received);
         reserve.Refresh();
         Assert.Equal(64 << 10, reserve.Length);
     }
@@ -175,16 +176,16 @@ public sealed class SqliteJournalTests : IDisposable
     public void An_idle_journal_detects_a_full_disk()
     {
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, Probing));
-        using var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, Probing), events, JournalPath);
+        using var journal = new LogJournal(listener => new SqliteJournal(storage, JournalPath, listener, Probing), events, JournalPath);
         Recover(journal, Group);
 
         storage.IsFull = true;
-        Assert.True(events.Wait(told => told.StallCount == 1, Deadline));
+        Assert.True(events.Wait(listener => listener.StallCount == 1, Deadline));
         Assert.Equal(StorageProblemKind.DiskFull, events.Stall!.Kind);
         Assert.Equal(0, events.ResumeCount);
 
         storage.IsFull = false;
-        Assert.True(events.Wait(told => told.ResumeCount == 1, Deadline));
+        Assert.True(events.Wait(listener => listener.ResumeCount == 1, Deadline));
         Assert.Equal(1, events.StallCount);
     }
 
@@ -193,7 +194,7 @@ public sealed class SqliteJournalTests : IDisposable
     {
         using var answers = new ManualResetEventSlim();
         var storage = new FaultyStorage(JournalFile.Open(JournalPath, Probing)) { BeforeProbe = () => answers.Wait(Deadline) };
-        using var journal = new LogJournal(told => new SqliteJournal(storage, JournalPath, told, Probing), events, JournalPath);
+        using var journal = new LogJournal(listener => new SqliteJournal(storage, JournalPath, listener, Probing), events, JournalPath);
 
         Assert.True(SpinWait.SpinUntil(() => journal.Statistics.BusyFor > TimeSpan.FromMilliseconds(50), Deadline));
 
@@ -214,7 +215,7 @@ public sealed class SqliteJournalTests : IDisposable
             if (i % 50 == 0)
             {
                 journal.Trim(Group, Id(i - 20, 1), ConfigurationOf(1));
-                Assert.True(events.Wait(told => told.PersistedWrites.Count == i, Deadline));
+                Assert.True(events.Wait(listener => listener.PersistedWrites.Count == i, Deadline));
             }
         }
 
@@ -283,7 +284,7 @@ public sealed class SqliteJournalTests : IDisposable
         using var journal = LogJournal.Open(JournalPath, events, SqliteJournalHarness.Options);
         journal.Enqueue(Append(1, Batch(1, 1, 1)));
 
-        Assert.True(events.Wait(told => told.Failure is InvariantViolationException, Deadline));
+        Assert.True(events.Wait(listener => listener.Failure is InvariantViolationException, Deadline));
     }
 
     [Fact]
@@ -292,18 +293,18 @@ public sealed class SqliteJournalTests : IDisposable
         var journal = LogJournal.Open(JournalPath, events, SqliteJournalHarness.Options);
         Recover(journal, Group);
         journal.Dispose();
-        var told = events.Told.Count;
+        var listener = events.Received.Count;
 
         journal.Enqueue(Append(1, Batch(1, 1, 1)));
         journal.Dispose();
 
-        Assert.Equal(told, events.Told.Count);
+        Assert.Equal(listener, events.Received.Count);
     }
 
-    private void Recover(LogJournal journal, GroupId group, RecordingEvents? told = null)
+    private void Recover(LogJournal journal, GroupId group, RecordingEvents? listener = null)
     {
         journal.Recover(group);
-        Assert.True((told ?? events).Wait(recorded => recorded.RecoveredLogs.ContainsKey(group), Deadline));
+        Assert.True((listener ?? events).Wait(recorded => recorded.RecoveredLogs.ContainsKey(group), Deadline));
     }
 
     private RecoveredLog Recover()

@@ -38,7 +38,7 @@ internal static class FileReferences
     }
 
     /// <summary>The largest set of files that all use each other, directly or indirectly. A cycle needs at least two files.</summary>
-    public static IReadOnlyList<string> LargestCircle(IReadOnlySet<FileReference> references)
+    public static IReadOnlyList<string> LargestCycle(IReadOnlySet<FileReference> references)
     {
         var uses = references.ToLookup(reference => reference.From, reference => reference.To, StringComparer.Ordinal);
         var reachable = uses.ToDictionary(file => file.Key, file => Reachable(file.Key, uses), StringComparer.Ordinal);

@@ -5,7 +5,7 @@ namespace Keva.Tests.Layers;
 /// <summary>The top folders of Keva.Node are the layers in the first picture of ARCHITECTURE.md. Each uses only those below it.</summary>
 public sealed class LayerTests
 {
-    private const int MostFilesInCircle = 19;
+    private const int MaxFilesInCycle = 19;
 
     private static readonly string[] Layers =
     [
@@ -59,9 +59,9 @@ public sealed class LayerTests
     [Trait(Tier.Name, Tier.All)]
     public void Dependency_cycles_between_files_stay_within_the_size_limit()
     {
-        var circle = FileReferences.LargestCircle(References.Value);
+        var cycle = FileReferences.LargestCycle(References.Value);
 
-        Assert.True(circle.Count <= MostFilesInCircle, $"{circle.Count} files use each other in a circle: {string.Join(", ", circle)}");
+        Assert.True(cycle.Count <= MaxFilesInCycle, $"{cycle.Count} files use each other in a circle: {string.Join(", ", cycle)}");
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class LayerTests
         Assert.Equal(
             [("A.cs", "B.cs"), ("C.cs", "A.cs"), ("D.cs", "C.cs"), ("D.cs", "E.cs"), ("E.cs", "D.cs")],
             references.Select(reference => (reference.From, reference.To)).Order());
-        Assert.Equal(["D.cs", "E.cs"], FileReferences.LargestCircle(references));
+        Assert.Equal(["D.cs", "E.cs"], FileReferences.LargestCycle(references));
     }
 
     private static IEnumerable<(string Path, string Text)> Sources()

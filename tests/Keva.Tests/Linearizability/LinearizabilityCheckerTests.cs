@@ -17,7 +17,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
         for (var round = 0; round < 2_000; round++)
         {
             var history = SmallHistory(random, distinctValues);
-            var expected = BruteForce.IsLinearizable(history);
+            var expected = BruteForceChecker.IsLinearizable(history);
             var result = LinearizabilityChecker.Check(history);
             Assert.True(
                 result.Verdict == (expected ? Verdict.Ok : Verdict.Violation),
@@ -45,11 +45,11 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
             checkedCount++;
             var seen = violation.Conflict.Where(operation => operation.IsOutcomeKnown).ToArray();
             var others = history.Except(seen).Select(operation => operation with { Completed = null });
-            Assert.False(BruteForce.IsLinearizable([.. seen, .. others]), $"the conflict is none: {violation.Text}");
+            Assert.False(BruteForceChecker.IsLinearizable([.. seen, .. others]), $"the conflict is none: {violation.Text}");
             Assert.Contains(violation.Offender, seen);
             var answeredBefore = history.Where(operation => operation.Completed < violation.Offender.Completed).ToArray();
             var lost = history.Except(answeredBefore).Select(operation => operation with { Completed = null });
-            Assert.True(BruteForce.IsLinearizable([.. answeredBefore, .. lost]), $"the offender is not the first: {violation.Text}");
+            Assert.True(BruteForceChecker.IsLinearizable([.. answeredBefore, .. lost]), $"the offender is not the first: {violation.Text}");
             Assert.Empty(answeredBefore.Except(violation.Prefix));
         }
 

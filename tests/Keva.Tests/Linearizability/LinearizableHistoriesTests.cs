@@ -230,6 +230,6 @@ public sealed class LinearizableHistoriesTests
         var operations = HistoryNotation.Parse(history);
         var result = LinearizabilityChecker.Check(operations);
         Assert.True(result.Verdict == expected, $"{what}: {result}");
-        Assert.Equal(expected == Verdict.Ok, BruteForce.IsLinearizable(operations));
+        Assert.Equal(expected == Verdict.Ok, BruteForceChecker.IsLinearizable(operations));
     }
 }

@@ -117,14 +117,14 @@ public sealed class GrpcRunTests
         await context.Request.Body.CopyToAsync(body, context.RequestAborted);
         if (status == "0" && context.Request.Path == "/etcdserverpb.KV/Txn")
         {
-            NoteKeys(GrpcMessage.Unwrap(body.ToArray()));
+            RecordKeys(GrpcMessage.Unwrap(body.ToArray()));
         }
 
         context.Response.AppendTrailer("grpc-status", status);
         await context.Response.Body.WriteAsync(EtcdDialect.AnswerWith([]), context.RequestAborted);
     }
 
-    private void NoteKeys(ReadOnlySpan<byte> transaction)
+    private void RecordKeys(ReadOnlySpan<byte> transaction)
     {
         while (Protobuf.BytesOf(transaction, 2) is { IsEmpty: false } operation)
         {

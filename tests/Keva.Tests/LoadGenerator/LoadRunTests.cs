@@ -89,15 +89,15 @@ public sealed class LoadRunTests
     public void Each_port_gets_only_keys_with_its_own_prefixes()
     {
         ConcurrentDictionary<string, bool> atFirst = new(StringComparer.Ordinal), atSecond = new(StringComparer.Ordinal);
-        using var first = new ScriptedServer((_, request) => Note(atFirst, request));
-        using var second = new ScriptedServer((_, request) => Note(atSecond, request));
+        using var first = new ScriptedServer((_, request) => RecordPrefix(atFirst, request));
+        using var second = new ScriptedServer((_, request) => RecordPrefix(atSecond, request));
         JobRunner.Run(
             Job(first.Port) with { Kind = LoadKind.Fill, Threads = 1, Ports = [first.Port, second.Port], Prefixes = [["a/"], ["b/"]] });
 
         Assert.Equal("a", Assert.Single(atFirst.Keys));
         Assert.Equal("b", Assert.Single(atSecond.Keys));
 
-        static string Note(ConcurrentDictionary<string, bool> prefixes, string request)
+        static string RecordPrefix(ConcurrentDictionary<string, bool> prefixes, string request)
         {
             prefixes[request.Split('/')[4]] = true;
             return Response(200, "{\"revision\":1}");

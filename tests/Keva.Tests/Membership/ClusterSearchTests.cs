@@ -27,7 +27,7 @@ public sealed class ClusterSearchTests
     [InlineData(1, 1, true)]
     public void Forming_a_cluster_requires_a_majority_of_the_seeds(int expected, int seeds, bool forms)
     {
-        var search = new ClusterSearch("keva", "a", expected) { Seeds = seeds };
+        var search = new ClusterSearch("keva", "a", expected) { SeedCount = seeds };
         search.OnPeers([Self, Peer("b", cluster: 0)]);
 
         Assert.Equal(forms, search.Founders.Count > 0);

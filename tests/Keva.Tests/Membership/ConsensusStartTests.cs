@@ -53,12 +53,12 @@ public sealed class ConsensusStartTests
     private void Restart(int formerSeconds, int seconds, string? problem = null)
     {
         var system = world.AddHost("n1").StartSystem("keva");
-        var node = system.ActorOf(Puppet.Props((_, _) => events.Add("consensus starts")), "node");
+        var node = system.ActorOf(ScriptedActor.Props((_, _) => events.Add("consensus starts")), "node");
         ConsensusStart start = null!;
-        system.ActorOf(Puppet.Props((_, message) => Pass(message, start), Begin), "membership");
+        system.ActorOf(ScriptedActor.Props((_, message) => Pass(message, start), Begin), "membership");
         world.AdvanceBy(TimeSpan.FromMilliseconds(10));
 
-        void Begin(Puppet self)
+        void Begin(ScriptedActor self)
         {
             start = new ConsensusStart(TimeSpan.FromSeconds(seconds), new SlowDisk(world, events, problem), node, self.Me, self);
             start.Begin(new ClusterEntered(StandsFirst: false, "keva", TimeSpan.FromSeconds(formerSeconds)));
@@ -69,7 +69,7 @@ public sealed class ConsensusStartTests
     {
         if (message is not ElectionTimeoutSaved saved)
         {
-            start.OnFormerLeaseOver();
+            start.OnFormerLeaseExpired();
             return;
         }
 

@@ -19,7 +19,7 @@ public sealed class LeaveRequestsTests
 
     private readonly DeterministicDispatcher world = new(seed: 1);
     private readonly ActorSystem system;
-    private readonly List<(string Actor, object Message)> told = [];
+    private readonly List<(string Actor, object Message)> received = [];
     private readonly IActorRef consensus;
     private readonly IActorRef first;
     private readonly IActorRef second;
@@ -37,48 +37,48 @@ public sealed class LeaveRequestsTests
     [Fact]
     public void A_member_leaves_the_configuration_and_then_the_gossip_before_it_answers()
     {
-        var (asked, request) = Assert.Single(ToldBy(() => leaving.Add(first, consensus)));
+        var (asked, request) = Assert.Single(ReceivedBy(() => leaving.Add(first, consensus)));
         Assert.Equal("consensus", asked);
         Assert.Equal(Self, Assert.Single(Assert.IsType<ChangeConfiguration>(request).Change.Remove));
 
-        Assert.Equal([("serf", (object)LeaveGossip.Instance)], ToldBy(() => leaving.OnRemovalEnded(Removed)));
-        Assert.Equal([("first", (object)new LeaveEnded(Problem: null))], ToldBy(leaving.OnLeft));
+        Assert.Equal([("serf", (object)LeaveGossip.Instance)], ReceivedBy(() => leaving.OnRemovalEnded(Removed)));
+        Assert.Equal([("first", (object)new LeaveEnded(Problem: null))], ReceivedBy(leaving.OnLeft));
         Assert.True(leaving.IsLeaving);
     }
 
     [Fact]
     public void A_non_member_leaves_only_the_gossip()
     {
-        Assert.Equal([("serf", (object)LeaveGossip.Instance)], ToldBy(() => leaving.Add(first, consensus: null)));
+        Assert.Equal([("serf", (object)LeaveGossip.Instance)], ReceivedBy(() => leaving.Add(first, consensus: null)));
     }
 
     [Fact]
     public void Concurrent_leave_requests_get_the_same_answer()
     {
-        ToldBy(() => leaving.Add(first, consensus));
+        ReceivedBy(() => leaving.Add(first, consensus));
 
-        Assert.Empty(ToldBy(() => leaving.Add(second, consensus)));
+        Assert.Empty(ReceivedBy(() => leaving.Add(second, consensus)));
         var answer = new LeaveEnded(Refused);
-        Assert.Equal([("first", (object)answer), ("second", answer)], ToldBy(() => leaving.OnRemovalEnded(Refused)));
+        Assert.Equal([("first", (object)answer), ("second", answer)], ReceivedBy(() => leaving.OnRemovalEnded(Refused)));
     }
 
     [Fact]
     public void After_a_refusal_the_node_stays_and_can_be_asked_again()
     {
-        ToldBy(() => leaving.Add(first, consensus));
-        ToldBy(() => leaving.OnRemovalEnded(Refused));
+        ReceivedBy(() => leaving.Add(first, consensus));
+        ReceivedBy(() => leaving.OnRemovalEnded(Refused));
 
         Assert.False(leaving.IsLeaving);
-        Assert.Equal(["consensus"], ToldBy(() => leaving.Add(first, consensus)).Select(entry => entry.Actor));
+        Assert.Equal(["consensus"], ReceivedBy(() => leaving.Add(first, consensus)).Select(entry => entry.Actor));
     }
 
-    private IActorRef Recorder(string name) => system.ActorOf(Puppet.Props((_, message) => told.Add((name, message))), name);
+    private IActorRef Recorder(string name) => system.ActorOf(ScriptedActor.Props((_, message) => received.Add((name, message))), name);
 
-    private (string Actor, object Message)[] ToldBy(Action action)
+    private (string Actor, object Message)[] ReceivedBy(Action action)
     {
-        told.Clear();
+        received.Clear();
         world.Execute(action);
         world.RunUntilIdle();
-        return [.. told.OrderBy(entry => entry.Actor, StringComparer.Ordinal)];
+        return [.. received.OrderBy(entry => entry.Actor, StringComparer.Ordinal)];
     }
 }

@@ -112,7 +112,7 @@ public sealed class MembershipActorTests
             Keys = new NoKeys(),
         };
         var setup = new MembershipActorSetup(
-            MembershipOptionsFrom.Settings(Settings with { JoinAddresses = isToldToJoin ? [new HostAndPort("n2", 3700)] : [] }),
+            MembershipOptionsFactory.Create(Settings with { JoinAddresses = isToldToJoin ? [new HostAndPort("n2", 3700)] : [] }),
             identities,
             new SilentPeers(),
             NullLogger.Instance,
@@ -120,10 +120,10 @@ public sealed class MembershipActorTests
             inbound,
             ActorRefs.Nobody,
             views,
-            (_, self) => ActorProps.Of(() => new SerfActor(gossipSetup, self)));
+            (_, self) => ActorProps.Create(() => new SerfActor(gossipSetup, self)));
         var system = host.StartSystem("keva");
-        var props = ActorProps.Of(() => new MembershipActor(setup));
-        system.ActorOf(ActorProps.Of(() => new Parent(props, child => membership = child, cause => failure = cause)), "node");
+        var props = ActorProps.Create(() => new MembershipActor(setup));
+        system.ActorOf(ActorProps.Create(() => new Parent(props, child => membership = child, cause => failure = cause)), "node");
         world.Time.RunUntilIdle();
         Tell(new ConsensusStarted(GroupId.Zero));
     }
@@ -211,7 +211,7 @@ public sealed class MembershipActorTests
     {
         public void Listen(string host, int port, IInboundPeers inbound) => throw new NotSupportedException();
 
-        public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events) => this;
+        public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events) => this;
 
         public bool TrySend(GroupId group, Keva.Raft.Messages.RaftMessage message) => false;
 

@@ -74,10 +74,10 @@ public sealed class MembershipEndpointsTests
 
         public KevaFailure? Failure { get; set; }
 
-        public Task<KevaFailure?> LeaveAsync(bool force) => Note($"leave force={force}");
+        public Task<KevaFailure?> LeaveAsync(bool force) => Record($"leave force={force}");
 
         public Task<KevaFailure?> RemoveAsync(string member, bool onlyIfFailed, bool force) =>
-            Note($"remove {member} failed={onlyIfFailed} force={force}");
+            Record($"remove {member} failed={onlyIfFailed} force={force}");
 
         public async Task<RemovalEnded> RemoveAsync(RemoveMember request) =>
             new(await RemoveAsync(request.Name!, request.OnlyIfFailed, request.Force))
@@ -85,9 +85,9 @@ public sealed class MembershipEndpointsTests
                 SpacesAtStake = request.AbandonsSpaces ? ["cache/"] : [],
             };
 
-        public Task<KevaFailure?> TransferAsync(string? member) => Note($"transfer {member}");
+        public Task<KevaFailure?> TransferAsync(string? member) => Record($"transfer {member}");
 
-        private Task<KevaFailure?> Note(string call)
+        private Task<KevaFailure?> Record(string call)
         {
             Calls.Add(call);
             return Task.FromResult(Failure);

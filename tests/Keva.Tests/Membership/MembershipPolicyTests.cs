@@ -130,14 +130,14 @@ public sealed class MembershipPolicyTests
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.UnionWith([Id(2), Id(3), Id(5)]);
         GossipPeer[] namesake = [Peer(5, isJoining: true) with { Name = "n4" }];
-        var picture = new MembershipPicture(Voters(1, 2, 3, 4), new LogIndex(1000), namesake, followers, connected.Contains, TimeSpan.Zero)
+        var view = new AutopilotState(Voters(1, 2, 3, 4), new LogIndex(1000), namesake, followers, connected.Contains, TimeSpan.Zero)
         {
             IsNeededBySpace = member => member == Id(4),
         };
 
-        Assert.Null(policy.Next(picture));
-        Assert.Null(policy.Next(picture with { Now = TimeSpan.FromHours(1) }));
-        Assert.Equal(Id(4), Assert.Single(policy.Next(picture with { IsNeededBySpace = _ => false })!.Remove));
+        Assert.Null(policy.Next(view));
+        Assert.Null(policy.Next(view with { Now = TimeSpan.FromHours(1) }));
+        Assert.Equal(Id(4), Assert.Single(policy.Next(view with { IsNeededBySpace = _ => false })!.Remove));
     }
 
     [Fact]
@@ -207,9 +207,9 @@ public sealed class MembershipPolicyTests
         {
             // The log grows by a thousand entries a second. The learner lags half a second behind.
             Follow(2, match: 1000 * second);
-            var picture = new MembershipPicture(
+            var view = new AutopilotState(
                 learner, new LogIndex((1000 * second) + 500), [], followers, connected.Contains, TimeSpan.FromSeconds(second));
-            Assert.Equal(second == 1, policy.Next(picture) is { Promote: [var promoted] } && promoted == Id(2));
+            Assert.Equal(second == 1, policy.Next(view) is { Promote: [var promoted] } && promoted == Id(2));
         }
     }
 
@@ -219,7 +219,7 @@ public sealed class MembershipPolicyTests
         policy = new MembershipPolicy(Settings with { DeadServerCleanup = TimeSpan.FromMinutes(1) }, Id(1));
         connected.UnionWith([Id(2), Id(3)]);
         Next(Voters(1, 2, 3, 4), TimeSpan.Zero);
-        policy.Forget();
+        policy.Reset();
 
         Assert.Null(Next(Voters(1, 2, 3, 4), TimeSpan.FromHours(1)));
     }
@@ -228,5 +228,5 @@ public sealed class MembershipPolicyTests
         Next(configuration, TimeSpan.Zero, peers);
 
     private ConfigurationChange? Next(ClusterConfiguration configuration, TimeSpan now, params GossipPeer[] peers) =>
-        policy.Next(new MembershipPicture(configuration, new LogIndex(1000), peers, followers, connected.Contains, now));
+        policy.Next(new AutopilotState(configuration, new LogIndex(1000), peers, followers, connected.Contains, now));
 }

@@ -16,28 +16,28 @@ public sealed class ReturningMemberTests
     [InlineData(false, false)]
     public void A_node_removed_while_down_asks_to_rejoin_in_any_order_of_events(bool wasAdmitted, bool isToldFirst)
     {
-        var own = new OwnMembership(Self, isToldToJoin: true);
+        var own = new LocalMembership(Self, isJoinRequested: true);
         own.Begin(wasAdmitted, hasRunBefore: true);
         own.OnConfiguration(With, committed: false);
-        Assert.True(!isToldFirst || own.TryJoinAgain());
+        Assert.True(!isToldFirst || own.TryRejoin());
 
         own.OnConfiguration(With, committed: true);
         own.OnConfiguration(Without, committed: true);
 
-        Assert.True(own.TryJoinAgain());
+        Assert.True(own.TryRejoin());
         Assert.False(own.HasEnded || own.IsAdmitted);
     }
 
     [Fact]
     public void A_new_node_removed_during_its_first_run_does_not_rejoin()
     {
-        var own = new OwnMembership(Self, isToldToJoin: true);
+        var own = new LocalMembership(Self, isJoinRequested: true);
         own.Begin(isAdmitted: false, hasRunBefore: false);
 
         own.OnConfiguration(With, committed: true);
         own.OnConfiguration(Without, committed: true);
 
-        Assert.False(own.TryJoinAgain());
+        Assert.False(own.TryRejoin());
         Assert.True(own.HasEnded);
     }
 

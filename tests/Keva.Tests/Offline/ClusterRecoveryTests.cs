@@ -126,9 +126,9 @@ public sealed class ClusterRecoveryTests
     [Fact]
     public void A_node_that_no_configuration_ever_named_is_refused()
     {
-        var strangers = ClusterConfiguration.OfVoters([Host2, Host3]);
+        var outsiders = ClusterConfiguration.OfVoters([Host2, Host3]);
 
-        var refusal = Assert.Throws<ClusterRecoveryException>(() => Plan(LogOf(term: 4, strangers), first: ReadOnlyMemory<byte>.Empty));
+        var refusal = Assert.Throws<ClusterRecoveryException>(() => Plan(LogOf(term: 4, outsiders), first: ReadOnlyMemory<byte>.Empty));
 
         Assert.Contains("never been a member", refusal.Message, StringComparison.Ordinal);
     }

@@ -127,7 +127,7 @@ public sealed class ClusterRestoreTests : IDisposable
     {
         using var checkpoints = SqliteCheckpointStore.Open(Path.Combine(DirectoryPath, "checkpoint.db"));
         var loaded = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
-        checkpoints.Load(new CheckpointLoading(loaded.SetResult));
+        checkpoints.Load(new CheckpointLoader(loaded.SetResult));
         return Assert.IsType<CheckpointLoaded>(await loaded.Task).State;
     }
 }

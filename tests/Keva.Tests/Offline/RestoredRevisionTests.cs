@@ -89,8 +89,8 @@ public sealed class RestoredRevisionTests
     {
         var revision = RestoredRevision.After(7, Now);
 
-        Assert.True(RestoredRevision.After(revision, Now.AddHours(1), Now.AddDays(1)) >= revision + RestoredRevision.SmallestStep);
-        Assert.True(RestoredRevision.After(7, DateTimeOffset.UnixEpoch.AddMinutes(1)) >= 7 + RestoredRevision.SmallestStep);
+        Assert.True(RestoredRevision.After(revision, Now.AddHours(1), Now.AddDays(1)) >= revision + RestoredRevision.MinStep);
+        Assert.True(RestoredRevision.After(7, DateTimeOffset.UnixEpoch.AddMinutes(1)) >= 7 + RestoredRevision.MinStep);
     }
 
     [Fact]

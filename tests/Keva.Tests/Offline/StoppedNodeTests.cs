@@ -64,7 +64,7 @@ public sealed class StoppedNodeTests : IDisposable
         MakeMember();
         await RecoverAsync(New);
 
-        var survivor = await LookAsync();
+        var survivor = await InspectAsync();
 
         Assert.Equal(New, survivor.Cluster);
         Assert.True(survivor.IsOnlyVoter);
@@ -84,7 +84,7 @@ public sealed class StoppedNodeTests : IDisposable
 
         using var checkpoints = SqliteCheckpointStore.Open(Path.Combine(DirectoryPath, "checkpoint.db"));
         var loaded = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
-        checkpoints.Load(new CheckpointLoading(loaded.SetResult));
+        checkpoints.Load(new CheckpointLoader(loaded.SetResult));
         var state = Assert.IsType<CheckpointLoaded>(await loaded.Task).State;
         Assert.Equal(RestoredRevision.After(5, Now), state.Revision);
         Assert.Equal(4, state.Count);
@@ -107,7 +107,7 @@ public sealed class StoppedNodeTests : IDisposable
             await node.RecoverAsync(New, Now).WaitAsync(Deadline);
         }
 
-        Assert.Equal(2, Assert.Single((await LookAsync()).Spaces).Replica!.Keys);
+        Assert.Equal(2, Assert.Single((await InspectAsync()).Spaces).Replica!.Keys);
         Assert.Equal(replica, ReadJournal(Space));
     }
 
@@ -116,7 +116,7 @@ public sealed class StoppedNodeTests : IDisposable
     {
         MakeMember(isInSpace: false);
 
-        Assert.Equal(new SurvivingSpace("cache/", 1, Replica: null), Assert.Single((await LookAsync()).Spaces));
+        Assert.Equal(new SurvivingSpace("cache/", 1, Replica: null), Assert.Single((await InspectAsync()).Spaces));
     }
 
     [Fact]
@@ -124,14 +124,14 @@ public sealed class StoppedNodeTests : IDisposable
     {
         MakeMember(isInSpace: false);
         using (var checkpoints = SqliteCheckpointStore.Open(Path.Combine(DirectoryPath, "space-1.db")))
-        using (var arrived = await NewCheckpoint.BeginAsync(checkpoints))
+        using (var arrived = await CheckpointBuilder.BeginAsync(checkpoints))
         {
             await arrived.AddAsync(
                 [KeyValueRecord.Create(new RecordView("cache/a"u8, default, createRevision: 3, modRevision: 3, version: 1))]);
             await arrived.InstallAsync(Samples.Id(9, 3), revision: 3, Three);
         }
 
-        Assert.Equal(new SurvivingReplica(Samples.Id(9, 3), Keys: 1), Assert.Single((await LookAsync()).Spaces).Replica);
+        Assert.Equal(new SurvivingReplica(Samples.Id(9, 3), Keys: 1), Assert.Single((await InspectAsync()).Spaces).Replica);
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class StoppedNodeTests : IDisposable
             await Assert.ThrowsAnyAsync<IOException>(() => node.RecoverAsync(New, Now));
         }
 
-        Assert.Equal(Old, (await LookAsync()).Cluster);
+        Assert.Equal(Old, (await InspectAsync()).Cluster);
         Assert.Equal(journal, ReadJournal());
         obstacle.Delete();
         await AssertCanBeDoneAgainAsync(Samples.Id(6, 4));
@@ -163,7 +163,7 @@ public sealed class StoppedNodeTests : IDisposable
             await Assert.ThrowsAsync<ProcessDiedException>(() => node.RecoverAsync(New, Now));
         }
 
-        var survivor = await LookAsync();
+        var survivor = await InspectAsync();
         Assert.Equal(New, survivor.Cluster);
         Assert.Equal(Three, survivor.Configuration);
         Assert.Equal(journal, ReadJournal());
@@ -175,9 +175,9 @@ public sealed class StoppedNodeTests : IDisposable
     {
         MakeMember();
 
-        await DieAsync(isWritten: false);
+        await CrashAsync(isWritten: false);
 
-        var survivor = await LookAsync();
+        var survivor = await InspectAsync();
         Assert.Equal(New, survivor.Cluster);
         Assert.True(survivor.IsOnlyVoter);
         await AssertCanBeDoneAgainAsync(Samples.Id(7, 5));
@@ -188,9 +188,9 @@ public sealed class StoppedNodeTests : IDisposable
     {
         MakeMember();
 
-        await DieAsync(isWritten: true);
+        await CrashAsync(isWritten: true);
 
-        var survivor = await LookAsync();
+        var survivor = await InspectAsync();
         Assert.Equal(New, survivor.Cluster);
         Assert.True(survivor.IsOnlyVoter);
         await AssertCanBeDoneAgainAsync(Samples.Id(7, 5));
@@ -281,7 +281,7 @@ public sealed class StoppedNodeTests : IDisposable
         using (var journal = LogJournal.Open(directory.JournalPath, events, SqliteJournalHarness.Options))
         {
             journal.Recover(GroupId.Zero);
-            Assert.True(events.Wait(told => told.RecoveredLogs.Count == 1, Deadline));
+            Assert.True(events.Wait(received => received.RecoveredLogs.Count == 1, Deadline));
             journal.Enqueue(new JournalWrite(GroupId.Zero, 1, Samples.Vote(3, 2), new LogReset(EntryId.Zero, Three), Entries(
                 1,
                 term: 3,
@@ -291,11 +291,11 @@ public sealed class StoppedNodeTests : IDisposable
                 Set("d"),
                 Set("e"),
                 Set("f"))));
-            Assert.True(events.Wait(told => told.PersistedWrites.Count == 1, Deadline));
+            Assert.True(events.Wait(received => received.PersistedWrites.Count == 1, Deadline));
             if (isInSpace)
             {
                 journal.Recover(Space);
-                Assert.True(events.Wait(told => told.RecoveredLogs.Count == 2, Deadline));
+                Assert.True(events.Wait(received => received.RecoveredLogs.Count == 2, Deadline));
                 var begin = new LogReset(Samples.Id(2, 3), Three);
                 journal.Enqueue(new JournalWrite(
                     Space,
@@ -303,7 +303,7 @@ public sealed class StoppedNodeTests : IDisposable
                     Samples.Vote(4, 2),
                     begin,
                     Entries(3, term: 4, [.. Enumerable.Range(3, 5).Select(i => Set(i < 6 ? "cache/6" : $"cache/{i}"))])));
-                Assert.True(events.Wait(told => told.PersistedWrites.Count == 2, Deadline));
+                Assert.True(events.Wait(received => received.PersistedWrites.Count == 2, Deadline));
             }
         }
 
@@ -321,11 +321,11 @@ public sealed class StoppedNodeTests : IDisposable
         var events = new RecordingEvents();
         using var journal = LogJournal.Open(Path.Combine(DirectoryPath, "journal.db"), events, SqliteJournalHarness.Options);
         journal.Recover(group);
-        Assert.True(events.Wait(told => told.RecoveredLogs.Count == 1, Deadline));
+        Assert.True(events.Wait(received => received.RecoveredLogs.Count == 1, Deadline));
         return Samples.Describe(events.RecoveredLogs[group]);
     }
 
-    private async Task<Survivor> LookAsync()
+    private async Task<Survivor> InspectAsync()
     {
         using var node = await StoppedNode.OpenAsync(DirectoryPath);
         return node.Survivor;
@@ -337,10 +337,10 @@ public sealed class StoppedNodeTests : IDisposable
         await node.RecoverAsync(cluster, Now).WaitAsync(Deadline);
     }
 
-    private async Task DieAsync(bool isWritten)
+    private async Task CrashAsync(bool isWritten)
     {
         using var node = await StoppedNode.OpenAsync(
-            DirectoryPath, (path, events) => new DyingJournal(SqliteJournal.Open(path, events), isWritten));
+            DirectoryPath, (path, events) => new CrashingJournal(SqliteJournal.Open(path, events), isWritten));
         await Assert.ThrowsAsync<ProcessDiedException>(() => node.RecoverAsync(New, Now));
     }
 
@@ -348,7 +348,7 @@ public sealed class StoppedNodeTests : IDisposable
     {
         var again = new ClusterId(0xabba);
         await RecoverAsync(again);
-        var survivor = await LookAsync();
+        var survivor = await InspectAsync();
         Assert.Equal(again, survivor.Cluster);
         Assert.True(survivor.IsOnlyVoter);
         Assert.Equal(last, survivor.LastEntry);
@@ -357,7 +357,7 @@ public sealed class StoppedNodeTests : IDisposable
     private sealed class ProcessDiedException : Exception;
 
     /// <summary>The process dies during the write: either before the write reaches the disk, or before the disk confirms it.</summary>
-    private sealed class DyingJournal(IJournal inner, bool isWritten) : IJournal
+    private sealed class CrashingJournal(IJournal inner, bool isWritten) : IJournal
     {
         public JournalStatistics Statistics => inner.Statistics;
 

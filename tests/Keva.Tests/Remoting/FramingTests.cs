@@ -65,9 +65,9 @@ public sealed class FramingTests
             batch.Append(1, FrameType.Payload, payload);
         }
 
-        foreach (var pieceLength in new[] { 7, 20, 64 * 1024, int.MaxValue })
+        foreach (var chunkLength in new[] { 7, 20, 64 * 1024, int.MaxValue })
         {
-            using var reader = new FrameReader(new ChoppedStream(Samples.BytesOf(batch), pieceLength), bufferBytes: 256);
+            using var reader = new FrameReader(new ChunkedStream(Samples.BytesOf(batch), chunkLength), bufferBytes: 256);
             foreach (var payload in payloads)
             {
                 var frame = await reader.ReadAsync(1, Limit, CancellationToken.None);
@@ -100,8 +100,8 @@ public sealed class FramingTests
     {
         var other = RandomBytes(Small.Length);
         using var reader = new FrameReader(
-            new ChoppedStream(
-                [.. Samples.FrameOf(FrameType.Payload, Small, 1), .. Samples.FrameOf(FrameType.Payload, other, 1)], pieceLength: 90),
+            new ChunkedStream(
+                [.. Samples.FrameOf(FrameType.Payload, Small, 1), .. Samples.FrameOf(FrameType.Payload, other, 1)], chunkLength: 90),
             bufferBytes: 100);
 
         var first = await reader.ReadAsync(1, Limit, CancellationToken.None);
@@ -201,16 +201,16 @@ public sealed class FramingTests
         return bytes;
     }
 
-    private static async Task<FrameRead> ReadAsync(byte[] bytes)
+    private static async Task<FrameResult> ReadAsync(byte[] bytes)
     {
         using var reader = new FrameReader(new MemoryStream(bytes));
         return await reader.ReadAsync(1, Limit, CancellationToken.None);
     }
 
     /// <summary>Gives its bytes in pieces of at most a given length, as a socket may.</summary>
-    private sealed class ChoppedStream(byte[] bytes, int pieceLength) : MemoryStream(bytes)
+    private sealed class ChunkedStream(byte[] bytes, int chunkLength) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            base.ReadAsync(buffer[..Math.Min(buffer.Length, pieceLength)], cancellationToken);
+            base.ReadAsync(buffer[..Math.Min(buffer.Length, chunkLength)], cancellationToken);
     }
 }

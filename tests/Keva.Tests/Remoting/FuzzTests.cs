@@ -31,13 +31,13 @@ public sealed class FuzzTests
         {
             var random = new Random(seed);
             var (type, body) = Bodies[random.Next(Bodies.Length)];
-            var spoilt = Spoil(body, random);
+            var corrupted = Corrupt(body, random);
             if (random.Next(20) == 0)
             {
                 type = (byte)random.Next(256);
             }
 
-            AssertCheap(seed, spoilt.Length, () => DecodeOrRefuse(type, spoilt, seed));
+            AssertCheap(seed, corrupted.Length, () => DecodeOrRefuse(type, corrupted, seed));
         }
     }
 
@@ -58,16 +58,16 @@ public sealed class FuzzTests
     [Fact]
     public void Corrupted_greetings_are_decoded_or_refused_with_bounded_allocation()
     {
-        var body = GreetingCodec.Encode(Samples.Formed, PeerLane.Bulk);
+        var body = HandshakeCodec.Encode(Samples.Formed, PeerLane.Bulk);
         for (var seed = 0; seed < 10_000; seed++)
         {
-            var spoilt = Spoil(body, new Random(seed));
+            var corrupted = Corrupt(body, new Random(seed));
 
-            AssertCheap(seed, spoilt.Length, () =>
+            AssertCheap(seed, corrupted.Length, () =>
             {
-                var isGreeting = GreetingCodec.TryDecode(spoilt, out var hello, out _, out var problem);
-                Assert.True(isGreeting ? hello is not null : problem.Length > 0, $"seed {seed}");
-                GreetingCodec.DecodeRefusal(spoilt);
+                var isHandshake = HandshakeCodec.TryDecode(corrupted, out var hello, out _, out var problem);
+                Assert.True(isHandshake ? hello is not null : problem.Length > 0, $"seed {seed}");
+                HandshakeCodec.DecodeRefusal(corrupted);
             });
         }
     }
@@ -102,13 +102,13 @@ public sealed class FuzzTests
         for (var seed = 0; seed < 10_000; seed++)
         {
             var random = new Random(seed);
-            var spoilt = Spoil(good, random);
+            var corrupted = Corrupt(good, random);
             if (random.Next(2) == 0)
             {
-                RepairChecksums(spoilt);
+                RepairChecksums(corrupted);
             }
 
-            AssertCheap(seed, spoilt.Length, () => ReadToTheEnd(spoilt, seed));
+            AssertCheap(seed, corrupted.Length, () => ReadToTheEnd(corrupted, seed));
         }
     }
 
@@ -144,7 +144,7 @@ public sealed class FuzzTests
         Assert.True(frame.Length == body.Length, $"seed {seed}");
     }
 
-    private static byte[] Spoil(byte[] good, Random random)
+    private static byte[] Corrupt(byte[] good, Random random)
     {
         var bytes = good.ToList();
         for (var changes = random.Next(1, 4); changes > 0; changes--)

@@ -8,22 +8,22 @@ public sealed class HelloPolicyTests
 {
     private static readonly PeerHello Host1 = Samples.HelloOf(Samples.Host1);
     private static readonly PeerHello Host2 = Samples.HelloOf(Samples.Host2);
-    private static readonly PeerHello Stranger =
+    private static readonly PeerHello ForeignHello =
         Samples.HelloOf(new RaftMember(new NodeId(9), "host9", "localhost:3709", "localhost:3809"));
     private static readonly PeerHello FormedHost1 = Form(Host1);
 
     [Fact]
     public void Two_nodes_that_are_forming_a_cluster_may_connect() =>
-        Assert.Null(WhyRefused(Host1, configuration: null, Host2));
+        Assert.Null(Validate(Host1, configuration: null, Host2));
 
     [Fact]
     public void Two_members_of_one_cluster_may_connect() =>
-        Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, Form(Host2)));
+        Assert.Null(Validate(FormedHost1, Samples.Configuration, Form(Host2)));
 
     [Fact]
     public void Another_cluster_name_is_refused()
     {
-        var reason = WhyRefused(Host1, configuration: null, Host2 with { ClusterName = "other" });
+        var reason = Validate(Host1, configuration: null, Host2 with { ClusterName = "other" });
 
         Assert.Equal("other cluster: 'host1' is in 'keva', 'host2' in 'other'", reason);
     }
@@ -31,7 +31,7 @@ public sealed class HelloPolicyTests
     [Fact]
     public void Another_cluster_of_the_same_name_is_refused()
     {
-        var reason = WhyRefused(FormedHost1, Samples.Configuration, Form(Host2) with { Cluster = new ClusterId(0xc2) });
+        var reason = Validate(FormedHost1, Samples.Configuration, Form(Host2) with { Cluster = new ClusterId(0xc2) });
 
         Assert.Contains("00000000000000c1", reason, StringComparison.Ordinal);
         Assert.Contains("never merge", reason, StringComparison.Ordinal);
@@ -39,16 +39,16 @@ public sealed class HelloPolicyTests
 
     [Fact]
     public void A_node_without_an_id_is_refused() =>
-        Assert.Contains("no node id", WhyRefused(Host1, configuration: null, Host2 with { Node = NodeId.None }), StringComparison.Ordinal);
+        Assert.Contains("no node id", Validate(Host1, configuration: null, Host2 with { Node = NodeId.None }), StringComparison.Ordinal);
 
     [Fact]
     public void A_node_that_dials_itself_is_refused() =>
-        Assert.Contains("talks to itself", WhyRefused(Host1, configuration: null, Host1), StringComparison.Ordinal);
+        Assert.Contains("talks to itself", Validate(Host1, configuration: null, Host1), StringComparison.Ordinal);
 
     [Fact]
     public void The_refusal_of_a_duplicate_node_id_names_both_addresses()
     {
-        var reason = WhyRefused(Host1, configuration: null, Host1 with { PeerAddress = "elsewhere:3700" });
+        var reason = Validate(Host1, configuration: null, Host1 with { PeerAddress = "elsewhere:3700" });
 
         Assert.Contains("localhost:3700", reason, StringComparison.Ordinal);
         Assert.Contains("elsewhere:3700", reason, StringComparison.Ordinal);
@@ -59,7 +59,7 @@ public sealed class HelloPolicyTests
     public void Two_nodes_of_one_name_are_refused() =>
         Assert.Contains(
             "two nodes are called 'host1'",
-            WhyRefused(Host1, configuration: null, Stranger with { Name = "host1" }),
+            Validate(Host1, configuration: null, ForeignHello with { Name = "host1" }),
             StringComparison.Ordinal);
 
     [Fact]
@@ -67,8 +67,8 @@ public sealed class HelloPolicyTests
     {
         var wiped = Host2 with { Node = new NodeId(3) };
 
-        Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, wiped));
-        Assert.Null(WhyRefused(wiped, configuration: null, FormedHost1));
+        Assert.Null(Validate(FormedHost1, Samples.Configuration, wiped));
+        Assert.Null(Validate(wiped, configuration: null, FormedHost1));
     }
 
     [Fact]
@@ -95,18 +95,18 @@ public sealed class HelloPolicyTests
         var reason = HelloPolicy.WhyRefused(FormedHost1, Samples.Configuration, _ => Host2.PeerAddress, copy);
 
         Assert.Contains($"at {Host2.PeerAddress} and at elsewhere:3701", reason, StringComparison.Ordinal);
-        Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, copy));
+        Assert.Null(Validate(FormedHost1, Samples.Configuration, copy));
     }
 
     [Fact]
     public void A_new_node_may_connect_with_or_without_a_cluster_id()
     {
-        Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, Stranger));
-        Assert.Null(WhyRefused(FormedHost1, Samples.Configuration, Form(Stranger)));
-        Assert.Null(WhyRefused(Stranger, configuration: null, FormedHost1));
+        Assert.Null(Validate(FormedHost1, Samples.Configuration, ForeignHello));
+        Assert.Null(Validate(FormedHost1, Samples.Configuration, Form(ForeignHello)));
+        Assert.Null(Validate(ForeignHello, configuration: null, FormedHost1));
     }
 
-    private static string? WhyRefused(PeerHello own, ClusterConfiguration? configuration, PeerHello remote) =>
+    private static string? Validate(PeerHello own, ClusterConfiguration? configuration, PeerHello remote) =>
         HelloPolicy.WhyRefused(own, configuration, _ => null, remote);
 
     private static PeerHello Form(PeerHello hello) =>

@@ -12,22 +12,22 @@ namespace Keva.Tests.Remoting;
 /// <summary>Whatever a peer sends, the node closes only that peer's connection, and says why.</summary>
 public sealed class HostilePeerTests : IAsyncLifetime
 {
-    private static readonly PeerNetworkOptions Patient =
+    private static readonly PeerNetworkOptions LongTimeouts =
         TestNetwork.OptionsWith(settings => settings with { HandshakeTimeout = RecordingPeers.Deadline, MaxFrameBytes = 10_000 }) with
         {
             MaxPendingConnections = 4,
             MaxConnections = 8,
-            MaxGreetingBytes = 2000,
+            MaxHandshakeBytes = 2000,
         };
 
-    private static readonly PeerNetworkOptions Impatient =
-        Patient with { Settings = Patient.Settings with { HandshakeTimeout = TimeSpan.FromMilliseconds(200) } };
+    private static readonly PeerNetworkOptions ShortTimeouts =
+        LongTimeouts with { Settings = LongTimeouts.Settings with { HandshakeTimeout = TimeSpan.FromMilliseconds(200) } };
 
-    private static readonly PeerHello Stranger =
+    private static readonly PeerHello ForeignHello =
         Samples.HelloOf(new RaftMember(new NodeId(3), "host3", "localhost:3702", "localhost:3802"));
 
     private readonly RecordingPeers inbound = new(Samples.Formed);
-    private readonly TestNetwork server = new(Patient);
+    private readonly TestNetwork server = new(LongTimeouts);
     private readonly TestNetwork client = new();
     private IPeerConnection bystander = null!;
 
@@ -55,14 +55,14 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [InlineData("KEVA\u0003\u0002\u0000\u0000", "names no protocol version")]
     public async Task A_connection_with_another_protocol_is_rejected_with_the_reason(string bytes, string expectedReason)
     {
-        using var stranger = await RawPeer.DialAsync(server);
-        await stranger.SendAsync(Encoding.Latin1.GetBytes(bytes));
+        using var outsider = await RawPeer.DialAsync(server);
+        await outsider.SendAsync(Encoding.Latin1.GetBytes(bytes));
 
         var (remoteEndPoint, reason) = await inbound.NextRejection();
 
         Assert.Contains(expectedReason, reason, StringComparison.Ordinal);
-        Assert.Equal(stranger.LocalEndPoint.ToString(), remoteEndPoint);
-        Assert.Empty(await stranger.ReadToEndAsync());
+        Assert.Equal(outsider.LocalEndPoint.ToString(), remoteEndPoint);
+        Assert.Empty(await outsider.ReadToEndAsync());
         await AssertBystanderIsServedAsync();
     }
 
@@ -74,10 +74,10 @@ public sealed class HostilePeerTests : IAsyncLifetime
         {
             var bytes = new byte[5000];
             random.NextBytes(bytes);
-            using var stranger = await RawPeer.DialAsync(server);
-            await stranger.SendAsync(bytes);
+            using var outsider = await RawPeer.DialAsync(server);
+            await outsider.SendAsync(bytes);
             await inbound.NextRejection();
-            await stranger.ReadToEndAsync();
+            await outsider.ReadToEndAsync();
         }
 
         await AssertBystanderIsServedAsync();
@@ -86,14 +86,14 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [Fact]
     public async Task The_refusal_of_an_incompatible_peer_names_both_version_ranges()
     {
-        using var stranger = await RawPeer.DialAsync(server);
-        await stranger.SendAsync((byte[])[.. Samples.PrefaceBytes(new Preface(4, 5)), 1, 2, 3]);
-        stranger.EndSending();
+        using var outsider = await RawPeer.DialAsync(server);
+        await outsider.SendAsync((byte[])[.. Samples.PrefaceBytes(new Preface(4, 5)), 1, 2, 3]);
+        outsider.EndSending();
 
         const string Expected = "no common protocol version: this node speaks versions 2 to 3, the peer versions 4 to 5";
-        var answer = await stranger.ReadToEndAsync();
+        var answer = await outsider.ReadToEndAsync();
 
-        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, GreetingCodec.EncodeRefusal(Expected)), answer);
+        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal(Expected)), answer);
         Assert.Equal(Expected, (await inbound.NextRejection()).Reason);
     }
 
@@ -107,14 +107,14 @@ public sealed class HostilePeerTests : IAsyncLifetime
         await old.ReadToEndAsync();
         Assert.Contains(Advice, (await inbound.NextRejection()).Reason, StringComparison.Ordinal);
 
-        using var oldServer = new MuteServer();
+        using var oldServer = new SilentServer();
         var events = new RecordingEvents();
         client.Connect(oldServer.Address, PeerLane.Bulk, Samples.Unformed, events);
         using var accepted = await oldServer.AcceptAsync();
         await accepted.SendAsync((byte[])
         [
             .. Samples.PrefaceBytes(new Preface(1, 1)),
-            .. Samples.FrameOf(FrameType.Refusal, GreetingCodec.EncodeRefusal("no common protocol version"), FrameHeader.HandshakeVersion),
+            .. Samples.FrameOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal("no common protocol version"), FrameHeader.HandshakeVersion),
         ]);
         Assert.Contains(Advice, await events.Closed, StringComparison.Ordinal);
     }
@@ -123,7 +123,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     public async Task A_greeting_over_its_own_small_limit_is_refused_with_the_reason()
     {
         var huge = new byte[FrameHeader.Size];
-        new FrameHeader(FrameHeader.HandshakeVersion, FrameType.Greeting, 2001).Write(huge, default);
+        new FrameHeader(FrameHeader.HandshakeVersion, FrameType.Handshake, 2001).Write(huge, default);
 
         await AssertRefusedAsync(huge, "2001 bytes is larger than the limit of 2000");
     }
@@ -132,8 +132,8 @@ public sealed class HostilePeerTests : IAsyncLifetime
     public async Task A_malformed_greeting_is_refused_with_the_reason() =>
         await AssertRefusedAsync(
             Samples.FrameOf(
-                FrameType.Greeting,
-                GreetingCodec.Encode(Samples.Unformed with { Name = "" }, PeerLane.Control),
+                FrameType.Handshake,
+                HandshakeCodec.Encode(Samples.Unformed with { Name = "" }, PeerLane.Control),
                 FrameHeader.HandshakeVersion),
             "the node name is missing");
 
@@ -158,30 +158,30 @@ public sealed class HostilePeerTests : IAsyncLifetime
                 frame[FrameHeader.Size] ^= 1;
                 break;
             case "greeting again":
-                frame = Samples.FrameOf(FrameType.Greeting, GreetingCodec.Encode(Stranger, PeerLane.Control));
+                frame = Samples.FrameOf(FrameType.Handshake, HandshakeCodec.Encode(ForeignHello, PeerLane.Control));
                 break;
             default:
                 frame = frame[..^1];
                 break;
         }
 
-        using var stranger = await RawPeer.DialAsync(server);
-        await stranger.SendAsync((byte[])[.. Samples.GreetingOf(Stranger, PeerLane.Control), .. frame]);
-        stranger.EndSending();
+        using var outsider = await RawPeer.DialAsync(server);
+        await outsider.SendAsync((byte[])[.. Samples.GreetingOf(ForeignHello, PeerLane.Control), .. frame]);
+        outsider.EndSending();
 
         Assert.NotEmpty((await inbound.NextRejection()).Reason);
-        await stranger.ReadToEndAsync();
+        await outsider.ReadToEndAsync();
         await AssertBystanderIsServedAsync();
     }
 
     [Fact]
     public async Task An_invalid_Akka_payload_closes_only_its_own_connection()
     {
-        using var stranger = await RawPeer.DialAsync(server);
-        await stranger.SendAsync(
-            (byte[])[.. Samples.GreetingOf(Stranger, PeerLane.Control), .. Samples.FrameOf(FrameType.Payload, [1, 2, 3])]);
+        using var outsider = await RawPeer.DialAsync(server);
+        await outsider.SendAsync(
+            (byte[])[.. Samples.GreetingOf(ForeignHello, PeerLane.Control), .. Samples.FrameOf(FrameType.Payload, [1, 2, 3])]);
 
-        await stranger.ReadToEndAsync();
+        await outsider.ReadToEndAsync();
         await AssertBystanderIsServedAsync();
     }
 
@@ -200,7 +200,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     public async Task A_peer_that_sends_no_greeting_in_time_is_disconnected()
     {
         var impatientInbound = new RecordingPeers(Samples.Formed);
-        await using var impatient = new TestNetwork(Impatient);
+        await using var impatient = new TestNetwork(ShortTimeouts);
         impatient.Listen("127.0.0.1", 0, impatientInbound);
         using var silent = await RawPeer.DialAsync(impatient);
         using var slow = await RawPeer.DialAsync(impatient);
@@ -217,30 +217,30 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [Fact]
     public async Task Silent_connections_are_evicted_to_admit_a_peer()
     {
-        var strangers = new List<RawPeer>();
-        for (var i = 0; i < Impatient.MaxPendingConnections * 2; i++)
+        var outsiders = new List<RawPeer>();
+        for (var i = 0; i < ShortTimeouts.MaxPendingConnections * 2; i++)
         {
-            strangers.Add(await RawPeer.DialAsync(server));
+            outsiders.Add(await RawPeer.DialAsync(server));
         }
 
         // The node closed the connections that had waited longest, so there is room for a peer that sends a greeting.
         using var newcomer = await RawPeer.DialAsync(server);
-        await newcomer.SendAsync(Samples.GreetingOf(Stranger, PeerLane.Control));
+        await newcomer.SendAsync(Samples.GreetingOf(ForeignHello, PeerLane.Control));
         await newcomer.ReadAsync(Samples.GreetingOf(Samples.Formed, PeerLane.Control).Length);
 
         Assert.Contains("gave way", (await inbound.NextRejection()).Reason, StringComparison.Ordinal);
-        Assert.Empty(await strangers[0].ReadToEndAsync());
-        strangers.ForEach(stranger => stranger.Dispose());
+        Assert.Empty(await outsiders[0].ReadToEndAsync());
+        outsiders.ForEach(outsider => outsider.Dispose());
     }
 
     [Fact]
     public async Task A_peer_beyond_the_connection_limit_is_refused_with_the_reason()
     {
         var peers = new List<RawPeer>();
-        for (var i = 1; i < Impatient.MaxConnections; i++)
+        for (var i = 1; i < ShortTimeouts.MaxConnections; i++)
         {
             peers.Add(await RawPeer.DialAsync(server));
-            await peers[^1].SendAsync(Samples.GreetingOf(Stranger, PeerLane.Control));
+            await peers[^1].SendAsync(Samples.GreetingOf(ForeignHello, PeerLane.Control));
             await peers[^1].ReadAsync(Samples.GreetingOf(Samples.Formed, PeerLane.Control).Length);
         }
 
@@ -262,12 +262,12 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [InlineData("KEVA\u0001\u0001\u0000\u0000noise and more noise", "wrong checksum")]
     public async Task Dialling_a_server_of_another_protocol_fails_with_the_reason(string bytes, string expectedReason)
     {
-        using var mute = new MuteServer();
+        using var mute = new SilentServer();
         var events = new RecordingEvents();
         client.Connect(mute.Address, PeerLane.Control, Samples.Unformed, events);
-        using var stranger = await mute.AcceptAsync();
-        await stranger.SendAsync(Encoding.Latin1.GetBytes(bytes));
-        stranger.EndSending();
+        using var outsider = await mute.AcceptAsync();
+        await outsider.SendAsync(Encoding.Latin1.GetBytes(bytes));
+        outsider.EndSending();
 
         var reason = await events.Closed;
 
@@ -279,14 +279,14 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [Fact]
     public async Task A_dialled_peer_of_other_versions_is_reported_with_both_ranges()
     {
-        using var mute = new MuteServer();
+        using var mute = new SilentServer();
         var events = new RecordingEvents();
         client.Connect(mute.Address, PeerLane.Control, Samples.Unformed, events);
-        using var stranger = await mute.AcceptAsync();
-        await stranger.SendAsync((byte[])
+        using var outsider = await mute.AcceptAsync();
+        await outsider.SendAsync((byte[])
         [
             .. Samples.PrefaceBytes(new Preface(4, 5)),
-            .. Samples.FrameOf(FrameType.Greeting, GreetingCodec.Encode(Samples.Formed, PeerLane.Control), FrameHeader.HandshakeVersion),
+            .. Samples.FrameOf(FrameType.Handshake, HandshakeCodec.Encode(Samples.Formed, PeerLane.Control), FrameHeader.HandshakeVersion),
         ]);
 
         Assert.Equal(
@@ -296,8 +296,8 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [Fact]
     public async Task Dialling_a_silent_server_times_out()
     {
-        using var mute = new MuteServer();
-        await using var impatient = new TestNetwork(Impatient);
+        using var mute = new SilentServer();
+        await using var impatient = new TestNetwork(ShortTimeouts);
         var events = new RecordingEvents();
 
         impatient.Connect(mute.Address, PeerLane.Control, Samples.Unformed, events);
@@ -315,15 +315,15 @@ public sealed class HostilePeerTests : IAsyncLifetime
 
     private async Task AssertRefusedAsync(byte[] firstFrame, string expectedReason)
     {
-        using var stranger = await RawPeer.DialAsync(server);
-        await stranger.SendAsync((byte[])[.. Samples.PrefaceBytes(Preface.Own), .. firstFrame]);
-        stranger.EndSending();
+        using var outsider = await RawPeer.DialAsync(server);
+        await outsider.SendAsync((byte[])[.. Samples.PrefaceBytes(Preface.Own), .. firstFrame]);
+        outsider.EndSending();
 
-        var answer = await stranger.ReadToEndAsync();
+        var answer = await outsider.ReadToEndAsync();
         var (_, reason) = await inbound.NextRejection();
 
         Assert.Contains(expectedReason, reason, StringComparison.Ordinal);
-        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, GreetingCodec.EncodeRefusal(reason)), answer);
+        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal(reason)), answer);
         await AssertBystanderIsServedAsync();
     }
 

@@ -16,7 +16,7 @@ public sealed class PeerActorTests
 
     private readonly DeterministicDispatcher world = new(seed: 1);
     private readonly NetworkUnderTest network = new();
-    private readonly List<object> told = [];
+    private readonly List<object> received = [];
     private readonly SendBacklog backlog = new();
     private readonly ActorSystem system;
 
@@ -40,7 +40,7 @@ public sealed class PeerActorTests
         system.Stop(Connect());
         world.RunUntilIdle();
 
-        Assert.Equal(New, Assert.Single(told.OfType<PeerDown>()).Remote.Node);
+        Assert.Equal(New, Assert.Single(received.OfType<PeerDown>()).Remote.Node);
     }
 
     [Fact]
@@ -75,19 +75,20 @@ public sealed class PeerActorTests
         Assert.Equal(0, backlog.Bytes);
     }
 
-    private SendWhenThereIsRoom Batch(NodeId to, params RaftMessage[] messages)
+    private EnqueueInOutbox Batch(NodeId to, params RaftMessage[] messages)
     {
         Array.ForEach(messages, backlog.Add);
-        return new SendWhenThereIsRoom([.. messages.Select(message => new SendToPeer(to, new GroupId(1), message))], backlog);
+        return new EnqueueInOutbox([.. messages.Select(message => new SendToPeer(to, new GroupId(1), message))], backlog);
     }
 
     /// <param name="early">Messages that the actor gets before its connections are open.</param>
     private IActorRef Connect(params object[] early)
     {
         var settings = SettingsLoader.Load(new StartOptions()).Settings!.Transport;
-        var node = system.ActorOf(ActorProps.Of(() => new Recorder(told)), "node");
+        var node = system.ActorOf(ActorProps.Create(() => new Recorder(received)), "node");
         var peer = system.ActorOf(
-            ActorProps.Of(() => new PeerActor("host2:4000", New, Hello(new NodeId(1)), network, settings, new Random(1), _ => null, node)),
+            ActorProps.Create(
+                () => new PeerActor("host2:4000", New, Hello(new NodeId(1)), network, settings, new Random(1), _ => null, node)),
             "peer");
         Array.ForEach(early, message => peer.Tell(message));
         world.RunUntilIdle();
@@ -100,9 +101,9 @@ public sealed class PeerActorTests
     private static PeerHello Hello(NodeId node) =>
         new("keva", new ClusterId(1), node, $"host{node.Value}", "host2:4000", "host2:3800", "1.0", FirstConfiguration: null);
 
-    private sealed class Recorder(List<object> told) : UntypedActor
+    private sealed class Recorder(List<object> received) : UntypedActor
     {
-        protected override void OnReceive(object message) => told.Add(message);
+        protected override void OnReceive(object message) => received.Add(message);
     }
 
     private sealed class NetworkUnderTest : IPeerNetwork, IPeerConnection
@@ -115,7 +116,7 @@ public sealed class PeerActorTests
 
         public void Listen(string host, int port, IInboundPeers inbound) => throw new NotSupportedException();
 
-        public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
+        public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
         {
             Events.Add(events);
             return this;

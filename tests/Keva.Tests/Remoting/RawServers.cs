@@ -5,11 +5,11 @@ using Keva.Node.Remoting;
 namespace Keva.Tests.Remoting;
 
 /// <summary>A listener that takes connections and leaves them to the test.</summary>
-internal sealed class MuteServer : IDisposable
+internal sealed class SilentServer : IDisposable
 {
     private readonly Socket listening = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-    public MuteServer()
+    public SilentServer()
     {
         listening.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listening.Listen();
@@ -23,12 +23,12 @@ internal sealed class MuteServer : IDisposable
 }
 
 /// <summary>A peer that answers the greeting and then never reads again.</summary>
-internal sealed class DeafServer : IDisposable
+internal sealed class NonReadingServer : IDisposable
 {
-    private readonly MuteServer server = new();
+    private readonly SilentServer server = new();
     private readonly Task<RawPeer> peer;
 
-    public DeafServer() => peer = AnswerAsync();
+    public NonReadingServer() => peer = AnswerAsync();
 
     public string Address => server.Address;
 

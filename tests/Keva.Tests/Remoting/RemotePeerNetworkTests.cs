@@ -20,12 +20,12 @@ public sealed class RemotePeerNetworkTests
         await using var server = Serve(inbound);
         await using var client = new TestNetwork();
         var events = new RecordingEvents();
-        var greeting = Samples.HelloOf(Samples.Host2);
+        var handshake = Samples.HelloOf(Samples.Host2);
 
-        var connection = client.Connect(AddressOf(server), PeerLane.Bulk, greeting, events);
+        var connection = client.Connect(AddressOf(server), PeerLane.Bulk, handshake, events);
 
         Assert.Equal(Samples.Formed, await events.Connected);
-        Assert.Equal(greeting, await inbound.NextGreeting());
+        Assert.Equal(handshake, await inbound.NextHandshake());
         foreach (var (_, message) in Samples.Messages)
         {
             Assert.True(connection.TrySend(new GroupId(3), message));
@@ -34,7 +34,7 @@ public sealed class RemotePeerNetworkTests
         foreach (var (_, message) in Samples.Messages)
         {
             var received = await inbound.NextMessage();
-            Assert.Equal((greeting.Node, new GroupId(3)), (received.From, received.Group));
+            Assert.Equal((handshake.Node, new GroupId(3)), (received.From, received.Group));
             Samples.AssertSame(message, received.Message);
         }
 
@@ -239,7 +239,7 @@ public sealed class RemotePeerNetworkTests
     [Fact]
     public async Task TrySend_fails_once_a_stalled_peer_has_filled_the_send_buffer()
     {
-        using var deaf = new DeafServer();
+        using var deaf = new NonReadingServer();
         await using var client = new TestNetwork(TestNetwork.OptionsWith(settings => settings with { SendBufferBytes = 1_000_000 }));
         var (connection, _) = await ConnectAsync(client, deaf.Address);
         var bulk = new InstallSnapshotRequest(new Term(7), Samples.Id(40, 6), Samples.Configuration, 0, new byte[400_000], IsLast: false);
@@ -299,7 +299,7 @@ public sealed class RemotePeerNetworkTests
     [Fact]
     public async Task Close_aborts_a_pending_handshake()
     {
-        using var mute = new MuteServer();
+        using var mute = new SilentServer();
         await using var client = new TestNetwork();
         var events = new RecordingEvents();
 
@@ -324,7 +324,7 @@ public sealed class RemotePeerNetworkTests
             connections.Add(await ConnectAsync(client, AddressOf(server), lane));
         }
 
-        using var stranger = await RawPeer.DialAsync(server);
+        using var outsider = await RawPeer.DialAsync(server);
         await client.DisposeAsync();
         await server.DisposeAsync();
 
@@ -332,7 +332,7 @@ public sealed class RemotePeerNetworkTests
         Assert.All(connections, entry => Assert.True(entry.Events.HasClosed));
         Assert.All(connections, entry => Assert.False(entry.Connection.TrySend(GroupId.Zero, Ping)));
         Assert.Equal(0, client.HeldConnections + server.HeldConnections);
-        Assert.Empty(await stranger.ReadToEndAsync());
+        Assert.Empty(await outsider.ReadToEndAsync());
         await using var next = new TestNetwork();
         next.Listen("127.0.0.1", port, inbound);
     }

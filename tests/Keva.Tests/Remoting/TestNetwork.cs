@@ -18,7 +18,7 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
     private static readonly NodeSettings Defaults = SettingsLoader.Load(new StartOptions()).Settings!;
 
     private RemotePeerNetwork? network;
-    private OwnActorSystem? actors;
+    private StandaloneActorSystem? actors;
     private bool isDisposed;
 
     public SocketGossipNetwork? Gossip { get; init; }
@@ -47,11 +47,11 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
         Start();
     }
 
-    public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
+    public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
     {
         var connecting = NetworkOf(Samples.Host2);
         Start();
-        return connecting.Connect(address, lane, greeting, events);
+        return connecting.Connect(address, lane, handshake, events);
     }
 
     public async ValueTask DisposeAsync()
@@ -74,8 +74,8 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
     {
         if (actors is null && !isDisposed)
         {
-            actors = OwnActorSystem.Start(Settings, network!.Setup, Akka.Configuration.Config.Empty, NullLoggerFactory.Instance);
-            network.Use(actors.Actors);
+            actors = StandaloneActorSystem.Start(Settings, network!.Setup, Akka.Configuration.Config.Empty, NullLoggerFactory.Instance);
+            network.Attach(actors.Actors);
         }
     }
 }

@@ -16,8 +16,8 @@ public sealed class AuthorityTests : IDisposable
     private static readonly TestAuthority Root = TestAuthority.CreateRoot("Root");
     private static readonly TestAuthority Issuing = Root.CreateIssuer("Issuing");
     private static readonly TestAuthority Other = Root.CreateIssuer("Other");
-    private static readonly TestAuthority Ended = Root.CreateIssuer("Ended", hasEnded: true);
-    private static readonly TestAuthority OfEndedRoot = TestAuthority.CreateRoot("Ended root", hasEnded: true)
+    private static readonly TestAuthority Expired = Root.CreateIssuer("Ended", hasEnded: true);
+    private static readonly TestAuthority UnderExpiredRoot = TestAuthority.CreateRoot("Ended root", hasEnded: true)
         .CreateIssuer("Of ended root");
     private static readonly TestAuthority Impostor = TestAuthority.CreateRoot("Impostor").CreateIssuer("Issuing");
     private static readonly TestAuthority NoAuthority = Root.CreateIssuer("No authority", isAuthority: false);
@@ -30,11 +30,11 @@ public sealed class AuthorityTests : IDisposable
         ["an issuing authority alone while the whole chain is shown"] =
             ([Issuing.Certificate], Issuing.Issue("host1"), [Issuing.Certificate, Root.Certificate], null),
         ["an issuing authority and its root"] = ([Issuing.Certificate, Root.Certificate], Issuing.Issue("host1"), [], null),
-        ["an issuing authority whose root has ended"] = ([OfEndedRoot.Certificate], OfEndedRoot.Issue("host1"), [], null),
+        ["an issuing authority whose root has ended"] = ([UnderExpiredRoot.Certificate], UnderExpiredRoot.Issue("host1"), [], null),
         ["a root without what is between"] =
             ([Root.Certificate], Issuing.Issue("host1"), [], "it was issued by CN=Issuing, which is not in"),
         ["another authority of the same root"] = ([Other.Certificate], Issuing.Issue("host1"), [Issuing.Certificate], "which is not in"),
-        ["an issuing authority that has ended"] = ([Ended.Certificate], Ended.Issue("host1"), [], "and not now"),
+        ["an issuing authority that has ended"] = ([Expired.Certificate], Expired.Issue("host1"), [], "and not now"),
         ["another authority of the same name"] =
             ([Issuing.Certificate], Impostor.Issue("host1"), [], "it names CN=Issuing as its issuer, which has not signed it"),
         ["another authority of the same name, which is shown"] = (
@@ -60,7 +60,7 @@ public sealed class AuthorityTests : IDisposable
         var (file, shown, between, problem) = Cases[name];
         var ca = directory.Write("ca.pem", string.Concat(file.Select(certificate => certificate.ExportCertificatePem() + "\n")));
 
-        foreach (var reason in new[] { WhyRefusedByNode(ca, shown, between), WhyRefusedByClient(ca, shown, between) })
+        foreach (var reason in new[] { ValidateAsNode(ca, shown, between), ValidateAsClient(ca, shown, between) })
         {
             Assert.Equal(problem is null, reason is null);
             Assert.Contains(problem ?? "", reason ?? "", StringComparison.Ordinal);
@@ -70,26 +70,26 @@ public sealed class AuthorityTests : IDisposable
     [Fact]
     public void An_intermediate_CA_suffices_and_the_expiry_of_its_root_is_ignored()
     {
-        var own = OfEndedRoot.Issue("host1");
+        var own = UnderExpiredRoot.Issue("host1");
 
-        var read = NodeCertificate.Of(
+        var read = NodeCertificate.FromPem(
             InMemory(own.ExportCertificatePem()),
             InMemory(own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()),
-            InMemory(OfEndedRoot.Certificate.ExportCertificatePem()));
+            InMemory(UnderExpiredRoot.Certificate.ExportCertificatePem()));
 
-        Assert.Equal(own.NotAfter.ToUniversalTime(), read.Ends);
+        Assert.Equal(own.NotAfter.ToUniversalTime(), read.NotAfter);
     }
 
     /// <summary>Validates the certificate as another node would, against that node's <c>security.ca</c>.</summary>
-    private static string? WhyRefusedByNode(string ca, X509Certificate2 shown, X509Certificate2[] between)
+    private static string? ValidateAsNode(string ca, X509Certificate2 shown, X509Certificate2[] between)
     {
         using var chain = Build(NodeCertificate.PolicyFor(PemFile.Read("ca", ca).LoadCertificates()), shown, between, out var errors);
-        return PeerTrust.WhyUntrusted(shown, chain, errors);
+        return PeerTrust.ValidateChain(shown, chain, errors);
     }
 
-    private static string? WhyRefusedByClient(string ca, X509Certificate2 shown, X509Certificate2[] between)
+    private static string? ValidateAsClient(string ca, X509Certificate2 shown, X509Certificate2[] between)
     {
-        using var handler = ClientSettings.Of(new KevaClientOptions { AuthorityFile = ca }).CreateHandler();
+        using var handler = ClientSettings.Resolve(new KevaClientOptions { AuthorityFile = ca }).CreateHandler();
         using var chain = Build(handler.SslOptions.CertificateChainPolicy!, shown, between, out var errors);
         try
         {

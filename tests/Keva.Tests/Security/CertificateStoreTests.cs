@@ -30,11 +30,11 @@ public sealed class CertificateStoreTests : IDisposable
     public void A_renewed_certificate_is_reloaded()
     {
         var before = store.Current.Certificate.Thumbprint;
-        store.Look();
+        store.Reload();
         Assert.Equal(before, store.Current.Certificate.Thumbprint);
 
         folder.Issue("host1");
-        store.Look();
+        store.Reload();
 
         Assert.NotEqual(before, store.Current.Certificate.Thumbprint);
         Assert.Null(store.Problem);
@@ -44,18 +44,19 @@ public sealed class CertificateStoreTests : IDisposable
     public void Reloaded_certificates_and_authorities_are_logged_with_their_expiry()
     {
         var lines = new LogLines();
-        store.Watch(new ManualTime(), new SecuredCluster.NamedLines(lines, "host1"));
-        store.Look();
+        store.StartPolling(new ManualTime(), new SecuredCluster.NamedLines(lines, "host1"));
+        store.Reload();
         Assert.Empty(lines.All);
 
         folder.Issue("host1");
-        store.Look();
+        store.Reload();
         Assert.True(lines.Has(
             "host1",
-            $"This node now uses the renewed certificate in {CertificateFile}. It expires on {store.Current.Ends:yyyy-MM-dd HH:mm} UTC"));
+            $"This node now uses the renewed certificate in {CertificateFile}. "
+            + $"It expires on {store.Current.NotAfter:yyyy-MM-dd HH:mm} UTC"));
 
         File.AppendAllText(folder.Ca, TestAuthority.CreateRoot("Next authority").Export().Certificate);
-        store.Look();
+        store.Reload();
         Assert.True(lines.Has(
             "host1",
             $"This node now trusts the changed authorities in {folder.Ca}: CN=Test authority until ",
@@ -70,14 +71,14 @@ public sealed class CertificateStoreTests : IDisposable
         var good = File.ReadAllText(CertificateFile);
         File.WriteAllText(CertificateFile, good[..100]);
 
-        store.Look();
+        store.Reload();
         Assert.Null(store.Problem);
-        store.Look();
+        store.Reload();
 
         Assert.Same(before, store.Current);
         Assert.StartsWith($"security.certificate: {CertificateFile}: block 1 in it has no end", store.Problem, StringComparison.Ordinal);
         File.WriteAllText(CertificateFile, good);
-        store.Look();
+        store.Reload();
         Assert.Null(store.Problem);
     }
 
@@ -92,7 +93,7 @@ public sealed class CertificateStoreTests : IDisposable
         void AlsoTrust(TestAuthority authority)
         {
             File.WriteAllText(folder.Ca, own + authority.Export().Certificate);
-            store.Look();
+            store.Reload();
         }
 
         AlsoTrust(other);
@@ -123,8 +124,8 @@ public sealed class CertificateStoreTests : IDisposable
         store.RequiredName = () => "host1";
         folder.Issue(node, "host1", TimeSpan.FromDays(ageInDays));
 
-        store.Look();
-        store.Look();
+        store.Reload();
+        store.Reload();
 
         Assert.Same(before, store.Current);
         Assert.Contains(reason, store.Problem, StringComparison.Ordinal);
@@ -137,16 +138,16 @@ public sealed class CertificateStoreTests : IDisposable
         var before = store.Current;
         var time = new ManualTime();
         time.Advance(TimeProvider.System.GetUtcNow() - time.GetUtcNow());
-        store.Watch(time, NullLogger.Instance);
+        store.StartPolling(time, NullLogger.Instance);
 
         // Stop the timer, which would read the files thousands of times in a simulated day.
         store.Dispose();
         folder.Issue("host1", age: TimeSpan.FromDays(-1));
-        store.Look();
+        store.Reload();
         Assert.Same(before, store.Current);
 
         time.Advance(TimeSpan.FromDays(1));
-        store.Look();
+        store.Reload();
         Assert.NotSame(before, store.Current);
         Assert.True(store.IsUsable);
 
@@ -159,8 +160,8 @@ public sealed class CertificateStoreTests : IDisposable
     {
         File.Delete(CertificateFile);
 
-        store.Look();
-        store.Look();
+        store.Reload();
+        store.Reload();
 
         Assert.Equal("CN=host1", store.Current.Certificate.Subject);
         Assert.Equal($"security.certificate: {CertificateFile} cannot be read: there is no such file", store.Problem);
@@ -173,8 +174,8 @@ public sealed class CertificateStoreTests : IDisposable
         folder.Issue("host2");
         File.Copy(Path.Combine(folder.Path, "host2-key.pem"), Path.Combine(folder.Path, "host1-key.pem"), overwrite: true);
 
-        store.Look();
-        store.Look();
+        store.Reload();
+        store.Reload();
 
         Assert.Same(before, store.Current);
         Assert.Contains("host1-key.pem: the key does not belong to the certificate", store.Problem, StringComparison.Ordinal);

@@ -20,7 +20,7 @@ public sealed class DamagedCertificateTests
         {
             byte[] bytes = [.. whole[..one.Index], 22, .. whole[(one.Index + 1)..]];
             File.WriteAllText(Path.Combine(folder.Path, damaged), PemEncoding.WriteString("CERTIFICATE", bytes));
-            return Record.Exception(() => NodeCertificate.Of(Read("host1.pem"), Read("host1-key.pem"), Read("ca.pem")));
+            return Record.Exception(() => NodeCertificate.FromPem(Read("host1.pem"), Read("host1-key.pem"), Read("ca.pem")));
         }).OfType<Exception>().ToArray();
 
         Assert.NotEmpty(errors);

@@ -27,8 +27,8 @@ public sealed class MemberAddressTests
         var service = new ScriptedKeyValueService { View = ViewOf(TlsMode.Required, TlsMode.Accept, TlsMode.Off) };
         var origins = new MemberOrigins(service);
 
-        Assert.Equal(["https://a:1", "http://b:1", "http://c:1"], origins.Nameable(isSecured: false));
-        Assert.Equal(["https://a:1", "https://b:1", "http://c:1"], origins.Nameable(isSecured: true));
+        Assert.Equal(["https://a:1", "http://b:1", "http://c:1"], origins.CspOrigins(isSecured: false));
+        Assert.Equal(["https://a:1", "https://b:1", "http://c:1"], origins.CspOrigins(isSecured: true));
         Assert.True(origins.Contains("https://a:1"));
         Assert.False(origins.Contains("http://a:1"));
         Assert.True(origins.Contains("https://b:1"));

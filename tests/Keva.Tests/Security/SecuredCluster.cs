@@ -98,7 +98,7 @@ internal sealed class SecuredCluster : IAsyncDisposable
     }
 
     /// <summary>The certificate that the node presents on a new client connection.</summary>
-    public async Task<string> ShownCertificateAsync(string name)
+    public async Task<string> ServerCertificateAsync(string name)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, ports[name]);

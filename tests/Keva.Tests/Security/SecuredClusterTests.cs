@@ -20,7 +20,7 @@ public sealed class SecuredClusterTests : IDisposable
     }
 
     /// <summary>The ways in which a node can be untrusted, and the reason that the other nodes log.</summary>
-    public static TheoryData<string, string> Strangers => new()
+    public static TheoryData<string, string> UntrustedNodes => new()
     {
         { "clear", "does not use TLS, and this node accepts only TLS" },
         { "authority", "which is not in security.ca" },
@@ -72,7 +72,7 @@ public sealed class SecuredClusterTests : IDisposable
         await cluster.WaitUntilServingAsync();
         await using var load = new WriteLoad(cluster, certificates.Ca);
         await load.WaitForMoreAsync();
-        var before = await cluster.ShownCertificateAsync("host1");
+        var before = await cluster.ServerCertificateAsync("host1");
 
         foreach (var name in SecuredCluster.Names)
         {
@@ -80,7 +80,7 @@ public sealed class SecuredClusterTests : IDisposable
         }
 
         await cluster.EventuallyAsync(
-            async () => await cluster.ShownCertificateAsync("host1") != before, "new connections get the new certificate");
+            async () => await cluster.ServerCertificateAsync("host1") != before, "new connections get the new certificate");
         await load.WaitForMoreAsync();
         await load.StopAsync();
 
@@ -150,9 +150,9 @@ public sealed class SecuredClusterTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Strangers))]
+    [MemberData(nameof(UntrustedNodes))]
     public async Task A_node_without_a_valid_certificate_is_refused_with_the_reason_while_the_cluster_serves(
-        string stranger, string reason)
+        string outsider, string reason)
     {
         using var others = new CertificateFolder();
         others.Issue("host3");
@@ -162,7 +162,7 @@ public sealed class SecuredClusterTests : IDisposable
         await cluster.WaitUntilServingAsync();
         await cluster.StopAsync("host3");
 
-        await cluster.StartAsync("host3", stranger switch
+        await cluster.StartAsync("host3", outsider switch
         {
             "clear" => [$"gossip.encrypt-key={certificates.GossipKey}"],
             "authority" => [.. others.SettingsOf("host3"), $"gossip.encrypt-key={certificates.GossipKey}"],
@@ -217,8 +217,8 @@ public sealed class SecuredClusterTests : IDisposable
         // A node's status endpoints reveal none of its secrets.
         foreach (var path in new[] { "/metrics", "/v1/warnings", "/v1/cluster", "/v1/members", "/v1/info" })
         {
-            var told = await http.GetStringAsync(new Uri($"https://{cluster.AuthorityOf("host1")}{path}"));
-            Assert.All(certificates.Secrets(), secret => Assert.DoesNotContain(secret, told, StringComparison.Ordinal));
+            var received = await http.GetStringAsync(new Uri($"https://{cluster.AuthorityOf("host1")}{path}"));
+            Assert.All(certificates.Secrets(), secret => Assert.DoesNotContain(secret, received, StringComparison.Ordinal));
         }
     }
 }

@@ -124,7 +124,7 @@ public sealed class UnusableCertificateTests
     }
 
     private static string ProblemWith(byte[]? certificate = null, byte[]? key = null, byte[]? ca = null) =>
-        Assert.Throws<TlsFileException>(() => NodeCertificate.Of(
+        Assert.Throws<TlsFileException>(() => NodeCertificate.FromPem(
             new PemFile("certificate", "certificate.pem", certificate ?? Text(Certificate)),
             new PemFile("key", "key.pem", key ?? Text(Key)),
             new PemFile("ca", "ca.pem", ca ?? Text(Ca)))).Message;

@@ -148,9 +148,9 @@ public sealed class ReferenceTests
     [Fact]
     public void The_program_describes_every_setting_with_meaning_and_range()
     {
-        Assert.All(Defaults().Keys, path => Assert.True(SettingDescriptions.Of(path).Length >= 2, path));
-        Assert.Equal("The largest value. Size, 1B to 32MiB.", string.Join(' ', SettingDescriptions.Of("store.max-value-bytes")));
-        Assert.Empty(SettingDescriptions.Of("store.max-values"));
+        Assert.All(Defaults().Keys, path => Assert.True(SettingDescriptions.Get(path).Length >= 2, path));
+        Assert.Equal("The largest value. Size, 1B to 32MiB.", string.Join(' ', SettingDescriptions.Get("store.max-value-bytes")));
+        Assert.Empty(SettingDescriptions.Get("store.max-values"));
     }
 
     [Theory]

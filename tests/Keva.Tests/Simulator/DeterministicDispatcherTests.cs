@@ -46,7 +46,7 @@ public sealed class DeterministicDispatcherTests
             var system = world.AddHost("host").StartSystem("test");
             var order = "";
             var actors = new[] { "a", "b", "c" }
-                .Select(name => system.ActorOf(Puppet.Props((_, message) => order += name + message), name))
+                .Select(name => system.ActorOf(ScriptedActor.Props((_, message) => order += name + message), name))
                 .ToList();
             world.RunUntilIdle();
             for (var number = 1; number <= 2; number++)
@@ -70,7 +70,7 @@ public sealed class DeterministicDispatcherTests
         var world = new DeterministicDispatcher(1);
         var system = world.AddHost("host").StartSystem("test");
         var log = new List<string>();
-        var actor = system.ActorOf(Puppet.Props((self, message) =>
+        var actor = system.ActorOf(ScriptedActor.Props((self, message) =>
         {
             log.Add($"{world.Now.TotalSeconds} {message}");
             if (message is int left and > 0)
@@ -273,7 +273,7 @@ public sealed class DeterministicDispatcherTests
         var world = new DeterministicDispatcher(1);
         var answer = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         var log = new List<string>();
-        var actor = world.AddHost("host").StartSystem("test").ActorOf(Puppet.Props((_, message) =>
+        var actor = world.AddHost("host").StartSystem("test").ActorOf(ScriptedActor.Props((_, message) =>
         {
             answer.SetResult((int)message + 1);
             log.Add("handler ends");
@@ -297,7 +297,7 @@ public sealed class DeterministicDispatcherTests
     {
         var world = new DeterministicDispatcher(1) { MaxStepsPerInstant = 1000 };
         var system = world.AddHost("host").StartSystem("test");
-        system.ActorOf(Puppet.Props((self, message) => self.Me.Tell(message)), "spinner").Tell("again");
+        system.ActorOf(ScriptedActor.Props((self, message) => self.Me.Tell(message)), "spinner").Tell("again");
 
         var error = Assert.Throws<InvalidOperationException>(world.RunUntilIdle);
 
@@ -309,7 +309,7 @@ public sealed class DeterministicDispatcherTests
     {
         var world = new DeterministicDispatcher(1);
         var system = world.AddHost("host").StartSystem("test");
-        var actor = system.ActorOf(Puppet.Props((_, _) => { }));
+        var actor = system.ActorOf(ScriptedActor.Props((_, _) => { }));
         world.RunUntilIdle();
 
         world.Execute(() =>
@@ -349,7 +349,7 @@ public sealed class DeterministicDispatcherTests
             {
                 var place = all.Count;
                 all.Add(actors.ActorOf(
-                    Puppet.Props(
+                    ScriptedActor.Props(
                         (self, message) =>
                         {
                             var value = message is int number ? number : self.Count++;
@@ -378,7 +378,7 @@ public sealed class DeterministicDispatcherTests
         public IActorRef Actor { get; private set; } = ActorRefs.Nobody;
 
         public void Start(ActorSystem system) => Actor = system.ActorOf(
-            Puppet.Props((_, _) => Value++, self => self.Timers.StartPeriodicTimer("beat", "beat", Second)),
+            ScriptedActor.Props((_, _) => Value++, self => self.Timers.StartPeriodicTimer("beat", "beat", Second)),
             "counter");
     }
 }

@@ -8,35 +8,35 @@ namespace Keva.Tests.Spaces;
 /// </summary>
 public sealed class DeletedSpaceTests
 {
-    private const int MostStates = 50_000;
+    private const int MaxStates = 50_000;
 
     [Fact]
     public void Stale_members_keep_serving_a_space_that_was_deleted_only_from_the_table() =>
-        Assert.NotNull(FindWay(new EndingSpace(EndsInLogFirst: false)));
+        Assert.NotNull(FindViolation(new SpaceDeletionModel(EndsInLogFirst: false)));
 
     [Fact]
     public void No_member_serves_a_space_that_was_deleted_in_its_own_log_first()
     {
-        var way = FindWay(new EndingSpace(EndsInLogFirst: true));
+        var way = FindViolation(new SpaceDeletionModel(EndsInLogFirst: true));
         Assert.True(way is null, $"There is a way: {string.Join("; ", way ?? [])}");
     }
 
     [Fact]
     public void Revisions_are_reused_unless_group_0_jumps_above_the_deleted_space()
     {
-        Assert.NotNull(FindWay(new ReusedKey(Jumps: false)));
-        Assert.Null(FindWay(new ReusedKey(Jumps: true)));
+        Assert.NotNull(FindViolation(new ReusedKey(Jumps: false)));
+        Assert.Null(FindViolation(new ReusedKey(Jumps: true)));
     }
 
-    private static IReadOnlyList<string>? FindWay(EndingSpace first) =>
-        StateSpace.FindWay(first, space => space.Next(), space => space.IsServedAfterItsEnd, MostStates);
+    private static IReadOnlyList<string>? FindViolation(SpaceDeletionModel first) =>
+        ModelChecker.FindViolation(first, space => space.Next(), space => space.IsServedAfterItsEnd, MaxStates);
 
-    private static IReadOnlyList<string>? FindWay(ReusedKey first) =>
-        StateSpace.FindWay(first, key => key.Next(), key => key.IsMistaken, MostStates);
+    private static IReadOnlyList<string>? FindViolation(ReusedKey first) =>
+        ModelChecker.FindViolation(first, key => key.Next(), key => key.IsMistaken, MaxStates);
 
     /// <summary>A space on three members. A set of members is a bit mask with one bit per member.</summary>
     /// <param name="EndsInLogFirst">Whether the space's log ends before the table drops the space.</param>
-    private sealed record EndingSpace(bool EndsInLogFirst)
+    private sealed record SpaceDeletionModel(bool EndsInLogFirst)
     {
         private const int Members = 3;
 
@@ -51,7 +51,7 @@ public sealed class DeletedSpaceTests
         /// <summary>Whether a majority served a read as linearizable after the deletion was acknowledged.</summary>
         public bool IsServedAfterItsEnd { get; private init; }
 
-        public IEnumerable<(string Step, EndingSpace State)> Next()
+        public IEnumerable<(string Step, SpaceDeletionModel State)> Next()
         {
             for (var member = 1; member < 1 << Members; member <<= 1)
             {

@@ -115,7 +115,7 @@ public sealed class ForwarderTests
 
         Ask(Write);
 
-        Assert.True(LastWrite.Error?.IsElsewhere);
+        Assert.True(LastWrite.Error?.IsWrongGroup);
     }
 
     [Fact]
@@ -200,7 +200,8 @@ public sealed class ForwarderTests
     {
         object answer = request switch
         {
-            AskSpaceStatus => new SpaceStatus(null, null, 0, 0, new ClusterHealth([], [], true) { Judge = new NodeId(leadership.Leader) }),
+            AskSpaceStatus =>
+                new SpaceStatus(null, null, 0, 0, new ClusterHealth([], [], true) { EvaluatedBy = new NodeId(leadership.Leader) }),
             _ when refusals.TryGetValue(member, out var refusal) => refusal,
             ClientWrite => new WriteOutcome(null, (long)member, false, default),
             _ => new ReadOutcome(null, false, default, 0, (long)member, ReadConsistency.Linearizable, null),

@@ -147,7 +147,7 @@ public sealed class KeyRouterTests
         Assert.Equal(first.Revision, again.Revision);
         Assert.Null(other.Error);
         Assert.NotNull(jobs["jobs/1"]);
-        Assert.Equal(1, jobs.KeptAnswers);
+        Assert.Equal(1, jobs.IdempotencyRecords);
     }
 
     [Fact]
@@ -169,11 +169,11 @@ public sealed class KeyRouterTests
     {
         var (cache, unused) = (await CreateAsync("cache/"), await CreateAsync("unused/"));
         await store.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.1") });
-        Assert.Equal(1, cache.KeptAnswers);
+        Assert.Equal(1, cache.IdempotencyRecords);
 
         await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Answer(Bytes("client.1")))));
 
-        Assert.Equal(0, cache.KeptAnswers);
+        Assert.Equal(0, cache.IdempotencyRecords);
         Assert.Equal(0, unused.Calls);
 
         clock.Advance(TimeSpan.FromMinutes(11));
@@ -196,7 +196,7 @@ public sealed class KeyRouterTests
 
         await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Answer(Bytes("client.3")))));
 
-        Assert.Equal((1, 1), (cache.KeptAnswers, other.KeptAnswers));
+        Assert.Equal((1, 1), (cache.IdempotencyRecords, other.IdempotencyRecords));
         Assert.Equal((readsElsewhere, readsElsewhere), (cluster.Calls - before.Cluster, other.Calls - before.Other));
     }
 
@@ -207,9 +207,9 @@ public sealed class KeyRouterTests
         var (before, after) = (SpaceTable.Empty, cluster.Spaces);
         var both = new Transaction([], [Set("new/a"), Set("other")], []);
 
-        Assert.Null(new KeyGroups(before).WhyNot(both));
+        Assert.Null(new KeyGroups(before).Validate(both));
         Assert.Null(new KeyGroups(before).SpaceOf(both));
-        Assert.NotNull(new KeyGroups(after).WhyNot(both));
+        Assert.NotNull(new KeyGroups(after).Validate(both));
         Assert.Empty(keys.Keys);
     }
 

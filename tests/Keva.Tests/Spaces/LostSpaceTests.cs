@@ -10,7 +10,7 @@ namespace Keva.Tests.Spaces;
 /// <summary>When a new Raft group may take over a space, and from which replica.</summary>
 public sealed class LostSpaceTests
 {
-    private readonly JudgedCluster cluster = new JudgedCluster(5).With("a/", 1, 2, 3);
+    private readonly ClusterHealthModel cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
 
     [Fact]
     public void The_best_replica_has_the_highest_term_and_then_the_highest_index()
@@ -19,7 +19,7 @@ public sealed class LostSpaceTests
 
         var lost = Survey((3, Term: 2, Index: 90), (4, Term: 3, Index: 70), (5, Term: 3, Index: 60));
 
-        Assert.Null(lost.WhyNotReplace());
+        Assert.Null(lost.ValidateReplace());
         Assert.Equal(["host4", "host5", "host3"], lost.Survivors.Select(survivor => survivor.Node.Name));
         Assert.Equal(["host1", "host2"], lost.Removed.Select(member => member.Name));
     }
@@ -29,7 +29,7 @@ public sealed class LostSpaceTests
     {
         cluster.Removing(1).Without(2);
 
-        Assert.Contains("host2", Survey((3, 2, 90)).WhyNotReplace()!.Message, StringComparison.Ordinal);
+        Assert.Contains("host2", Survey((3, 2, 90)).ValidateReplace()!.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -46,12 +46,12 @@ public sealed class LostSpaceTests
             new(view.Members[1], leaderless with { LastEntry = new EntryId(new LogIndex(90), new Term(2)) }),
         ];
 
-        Assert.Equal(mayReplace, new LostSpace(space, view, reports, Layout.Of([space.Name])).WhyNotReplace() is null);
+        Assert.Equal(mayReplace, new LostSpace(space, view, reports, Layout.FromSpaces([space.Name])).ValidateReplace() is null);
     }
 
     [Fact]
     public void A_space_with_a_leader_is_not_replaced() =>
-        Assert.Equal(KevaError.PreconditionFailed, Survey((1, 2, 90), (2, 2, 90), (3, 2, 90)).WhyNotReplace()!.Error);
+        Assert.Equal(KevaError.PreconditionFailed, Survey((1, 2, 90), (2, 2, 90), (3, 2, 90)).ValidateReplace()!.Error);
 
     [Theory]
     [InlineData(1, 90, true)]
@@ -68,12 +68,12 @@ public sealed class LostSpaceTests
     {
         var space = cluster.Table.All[0];
         ReplicaReport[] reports = [.. cluster.View.Members.Select(node => new ReplicaReport(node, StatusOf(node)))];
-        return new LostSpace(space, cluster.View, reports, Layout.Of([space.Name]));
+        return new LostSpace(space, cluster.View, reports, Layout.FromSpaces([space.Name]));
 
-        SpaceStatus StatusOf(MemberView node) => replicas.FirstOrDefault(replica => JudgedCluster.Id(replica.Node) == node.Id) switch
+        SpaceStatus StatusOf(MemberView node) => replicas.FirstOrDefault(replica => ClusterHealthModel.Id(replica.Node) == node.Id) switch
         {
             _ when node.Status == MemberStatus.Failed => SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "no answer")),
-            { Node: 0 } => new SpaceStatus(null, null, 0, 0, ClusterHealth.Nothing),
+            { Node: 0 } => new SpaceStatus(null, null, 0, 0, ClusterHealth.Empty),
             var (_, term, index) => cluster.ReportOf(space)! with { LastEntry = new EntryId(new LogIndex(index), new Term(term)) },
         };
     }

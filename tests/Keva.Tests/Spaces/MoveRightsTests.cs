@@ -9,9 +9,9 @@ namespace Keva.Tests.Spaces;
 /// <summary>What tokens see of a move that a key of a session holds up.</summary>
 public sealed class MoveRightsTests
 {
-    private static readonly Layout Stalled = Layout.Of(["a/"]) with
+    private static readonly Layout Stalled = Layout.FromSpaces(["a/"]) with
     {
-        Homes = Layout.Of([]).Homes,
+        Homes = Layout.FromSpaces([]).Homes,
         KeysMoved = 5,
         KeysToMove = 9,
         Obstacle = $"{Mover.NamesKey}a/secret' belongs to a session",

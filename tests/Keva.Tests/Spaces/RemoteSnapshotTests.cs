@@ -24,7 +24,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     private readonly NodeActors actors = new();
     private readonly ManualTime time = new();
     private readonly ConcurrentDictionary<NodeId, IActorRef> members = [];
-    private readonly SemaphoreSlim signs = new(0);
+    private readonly SemaphoreSlim measurements = new(0);
     private readonly IActorRef forwarder;
 
     public RemoteSnapshotTests() =>
@@ -33,14 +33,14 @@ public sealed class RemoteSnapshotTests : IDisposable
     public void Dispose()
     {
         actors.Dispose();
-        signs.Dispose();
+        measurements.Dispose();
     }
 
     [Fact]
     public async Task All_chunks_come_from_the_member_that_has_opened_the_snapshot_and_in_the_end_it_is_closed()
     {
-        var opened = new ListedSnapshot(Keys, chunk: 2, revision: 7);
-        Connect((2, Serving(opened)), (3, Serving(new ListedSnapshot([], chunk: 1, revision: 9))));
+        var opened = new FakeSnapshot(Keys, chunk: 2, revision: 7);
+        Connect((2, Serving(opened)), (3, Serving(new FakeSnapshot([], chunk: 1, revision: 9))));
 
         var snapshot = await OpenAsync();
 
@@ -54,7 +54,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     public async Task A_snapshot_read_fails_instead_of_switching_members_when_its_member_dies()
     {
         Connect(
-            (2, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 7))), (3, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 8))));
+            (2, Serving(new FakeSnapshot(Keys, chunk: 2, revision: 7))), (3, Serving(new FakeSnapshot(Keys, chunk: 2, revision: 8))));
         using var snapshot = await OpenAsync();
         Assert.NotNull((await ReadAsync(snapshot, 0)).Chunk);
 
@@ -68,9 +68,9 @@ public sealed class RemoteSnapshotTests : IDisposable
     [Fact]
     public async Task A_restarted_member_refuses_chunk_requests_for_its_earlier_snapshot()
     {
-        Connect((2, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 7))));
+        Connect((2, Serving(new FakeSnapshot(Keys, chunk: 2, revision: 7))));
         using var snapshot = await OpenAsync();
-        members[new NodeId(2)] = Serving(new ListedSnapshot(Keys, chunk: 2, revision: 8), firstNumber: 500);
+        members[new NodeId(2)] = Serving(new FakeSnapshot(Keys, chunk: 2, revision: 8), firstNumber: 500);
         using var other = await OpenAsync();
 
         Assert.Contains("no longer has the snapshot", (await ReadAsync(snapshot, 0)).Problem!.Message, StringComparison.Ordinal);
@@ -82,7 +82,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     {
         var full = Member(_ => Task.FromResult(new BackupOpening(null, new KevaFailure(KevaError.DiskFull, "full"))));
         var broken = Member(_ => Task.FromException<BackupOpening>(new IOException("broken")));
-        Connect((2, full), (3, broken), (4, Serving(new ListedSnapshot(Keys, chunk: 2, revision: 7))));
+        Connect((2, full), (3, broken), (4, Serving(new FakeSnapshot(Keys, chunk: 2, revision: 7))));
 
         using var snapshot = await OpenAsync();
 
@@ -95,10 +95,10 @@ public sealed class RemoteSnapshotTests : IDisposable
         var opening = new TaskCompletionSource<BackupOpening>();
         Connect((2, Member(_ => opening.Task)));
         var opened = OpenAsync();
-        await signs.WaitAsync(Deadline);
-        await signs.WaitAsync(Deadline);
+        await measurements.WaitAsync(Deadline);
+        await measurements.WaitAsync(Deadline);
 
-        opening.SetResult(new BackupOpening(new ListedSnapshot(Keys, chunk: 2, revision: 7), null));
+        opening.SetResult(new BackupOpening(new FakeSnapshot(Keys, chunk: 2, revision: 7), null));
 
         using var snapshot = await opened;
         Assert.Equal(Keys, await ReadAllAsync(snapshot));
@@ -107,13 +107,13 @@ public sealed class RemoteSnapshotTests : IDisposable
     [Fact]
     public async Task A_snapshot_stays_open_while_its_node_lives_and_closes_after_a_while_of_silence()
     {
-        var opened = new ListedSnapshot(Keys, chunk: 2, revision: 7);
+        var opened = new FakeSnapshot(Keys, chunk: 2, revision: 7);
         Connect((2, Serving(opened)));
         using var snapshot = await OpenAsync();
         for (var i = 0; i < 12; i++)
         {
             time.Advance(TimeSpan.FromSeconds(10));
-            await signs.WaitAsync(Deadline);
+            await measurements.WaitAsync(Deadline);
         }
 
         Assert.Equal(Keys, await ReadAllAsync(snapshot));
@@ -127,7 +127,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     [Fact]
     public async Task A_member_limits_open_snapshots_and_refuses_out_of_range_chunks()
     {
-        var member = Member(_ => Task.FromResult(new BackupOpening(new ListedSnapshot(["s/1", "s/2"], chunk: 1, revision: 7), null)));
+        var member = Member(_ => Task.FromResult(new BackupOpening(new FakeSnapshot(["s/1", "s/2"], chunk: 1, revision: 7), null)));
         var number = 0L;
         for (var i = 0; i < SpaceSnapshotsActor.MaxOpen; i++)
         {
@@ -174,14 +174,14 @@ public sealed class RemoteSnapshotTests : IDisposable
         return opening.Snapshot!;
     }
 
-    private IActorRef Serving(ListedSnapshot snapshot, long firstNumber = 0) =>
+    private IActorRef Serving(FakeSnapshot snapshot, long firstNumber = 0) =>
         Member(_ => Task.FromResult(new BackupOpening(snapshot, null)), firstNumber);
 
     private IActorRef Member(Func<CancellationToken, Task<BackupOpening>> open, long firstNumber = 0)
     {
         var begin = time.GetTimestamp();
         return actors.System.ActorOf(
-            ActorProps.Of(() => new SpaceSnapshotsActor(new NodeId(2), (_, stop) => open(stop), Now, firstNumber)));
+            ActorProps.Create(() => new SpaceSnapshotsActor(new NodeId(2), (_, stop) => open(stop), Now, firstNumber)));
 
         TimeSpan Now() => time.GetElapsedTime(begin);
     }
@@ -207,7 +207,7 @@ public sealed class RemoteSnapshotTests : IDisposable
             forwarder.Tell(new AnswerReceived(sent.To, sent.Group, new ClientAnswer(request.Number, AnswerBytes.Encode(answer, default))));
             if (decoded is KeepSpaceSnapshot)
             {
-                signs.Release();
+                measurements.Release();
             }
         }
     }

@@ -29,7 +29,7 @@ internal static class RemoteSpace
     public static IActorRef Start(ActorSystem system, ForwardingSetup setup)
     {
         var configuration = ClusterConfigurationCodec.Encode(ClusterConfiguration.OfVoters(Enumerable.Range(2, 3).Select(MemberOf)));
-        var forwarder = system.ActorOf(ActorProps.Of(() => new ForwarderActor(setup)));
+        var forwarder = system.ActorOf(ActorProps.Create(() => new ForwarderActor(setup)));
         forwarder.Tell(new SpaceChanged(new Space("s/"u8.ToArray(), Group.Value, default, configuration, configuration), new NodeId(2)));
         return forwarder;
     }
@@ -39,7 +39,7 @@ internal static class RemoteSpace
     public static void Connect(IActorRef actor, Action<SendToPeer> send, IEnumerable<NodeId> nodes)
     {
         IActorRef network = new ReplyRef(
-            ((IInternalActorRef)actor).Provider, batch => ((SendWhenThereIsRoom)batch).Messages.ToList().ForEach(send));
+            ((IInternalActorRef)actor).Provider, batch => ((EnqueueInOutbox)batch).Messages.ToList().ForEach(send));
         var connected = nodes.Order().ToArray();
         actor.Tell(new PeersChanged(connected.ToDictionary(id => id, _ => network), new Dictionary<NodeId, MemberAddresses>()));
         foreach (var node in connected)

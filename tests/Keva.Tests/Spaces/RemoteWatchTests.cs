@@ -14,7 +14,7 @@ namespace Keva.Tests.Spaces;
 /// <summary>A node without a replica of a space watches the space's keys through the members.</summary>
 public sealed class RemoteWatchTests
 {
-    private const int MostBytesOfPage = 300;
+    private const int MaxPageBytes = 300;
     private static readonly byte[] Prefix = "s/"u8.ToArray();
 
     private readonly DeterministicDispatcher world = new(seed: 1);
@@ -33,34 +33,34 @@ public sealed class RemoteWatchTests
     {
         system = world.AddHost("n1").StartSystem("keva");
         members = [StartMember(1), StartMember(2), StartMember(3)];
-        var space = system.ActorOf(Puppet.Props((me, message) => OnRequest(message, me.From)), "space");
-        watches = system.ActorOf(ActorProps.Of(() => new RemoteWatchesActor(space, firstNumber: 7)), "watches");
+        var space = system.ActorOf(ScriptedActor.Props((me, message) => OnRequest(message, me.From)), "space");
+        watches = system.ActorOf(ActorProps.Create(() => new RemoteWatchesActor(space, firstNumber: 7)), "watches");
     }
 
     [Fact]
     public void A_client_hears_of_each_change_once_and_in_order_whatever_happens_to_the_members()
     {
-        var dice = new Random(1);
+        var random = new Random(1);
         var heard = new List<(string, long)>();
         Watch(since: 0);
         for (var i = 0; i < 5_000; i++)
         {
-            switch (dice.Next(5))
+            switch (random.Next(5))
             {
                 case 0:
-                    Write(dice.Next(1, 12), dice.Next(100));
+                    Write(random.Next(1, 12), random.Next(100));
                     break;
                 case 1:
-                    CatchUp(members[dice.Next(members.Length)], dice.Next(1, 5));
+                    CatchUp(members[random.Next(members.Length)], random.Next(1, 5));
                     break;
-                case 2 when dice.Next(5) == 0:
-                    GoToMember(dice.Next(members.Length));
+                case 2 when random.Next(5) == 0:
+                    GoToMember(random.Next(members.Length));
                     break;
                 case 3:
                     heard.AddRange(ReadAll());
                     break;
                 default:
-                    world.AdvanceBy(TimeSpan.FromMilliseconds(dice.Next(100)));
+                    world.AdvanceBy(TimeSpan.FromMilliseconds(random.Next(100)));
                     break;
             }
         }
@@ -78,7 +78,7 @@ public sealed class RemoteWatchTests
         }
 
         Assert.Equal(
-            log.SelectMany(message => message.Changes).Where(change => change.Record.Key.Span.StartsWith(Prefix)).Select(Show), heard);
+            log.SelectMany(message => message.Changes).Where(change => change.Record.Key.Span.StartsWith(Prefix)).Select(Describe), heard);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class RemoteWatchTests
         Watch(since: null);
         for (var i = 0; i < 100; i++)
         {
-            Write(keys: 1, MostBytesOfPage);
+            Write(keys: 1, MaxPageBytes);
             CatchUp(members[0], 1);
         }
 
@@ -166,7 +166,7 @@ public sealed class RemoteWatchTests
         Assert.True(client.Reader.Completion.IsCompleted);
     }
 
-    private static (string, long) Show(KeyChange change) => (Encoding.UTF8.GetString(change.Record.Key.Span), change.Revision);
+    private static (string, long) Describe(KeyChange change) => (Encoding.UTF8.GetString(change.Record.Key.Span), change.Revision);
 
     private static KeyChange Change(string key, int valueBytes, long revision) => new(
         KeyChangeKind.Set,
@@ -176,10 +176,10 @@ public sealed class RemoteWatchTests
     private Member StartMember(int number)
     {
         var statistics = new StoreStatistics();
-        var keys = system.ActorOf(ActorProps.Of(() => new KeyWatchActor(historyBytes: 500_000, statistics)), $"keys{number}");
+        var keys = system.ActorOf(ActorProps.Create(() => new KeyWatchActor(historyBytes: 500_000, statistics)), $"keys{number}");
         return new Member(
             keys,
-            system.ActorOf(ActorProps.Of(() => new WatchPagesActor(keys, MostBytesOfPage, () => world.Now)), $"pages{number}"),
+            system.ActorOf(ActorProps.Create(() => new WatchPagesActor(keys, MaxPageBytes, () => world.Now)), $"pages{number}"),
             statistics);
     }
 
@@ -193,9 +193,9 @@ public sealed class RemoteWatchTests
             [.. Enumerable.Range(0, keys).Select(key => Change($"{(key % 2 == 0 ? "s" : "t")}/{key}", valueBytes, revision))], revision));
     }
 
-    private void CatchUp(Member member, int most)
+    private void CatchUp(Member member, int max)
     {
-        for (; most > 0 && member.Applied < log.Count; most--)
+        for (; max > 0 && member.Applied < log.Count; max--)
         {
             Tell(member.Keys, log[member.Applied++]);
         }
@@ -244,11 +244,11 @@ public sealed class RemoteWatchTests
 
     private List<(string, long)> ReadAll()
     {
-        var heard = answers.SelectMany(answer => answer.Missed?.Changes ?? []).Select(Show).ToList();
+        var heard = answers.SelectMany(answer => answer.Missed?.Changes ?? []).Select(Describe).ToList();
         answers.Clear();
         while (client.Reader.TryRead(out var next))
         {
-            heard.AddRange(next.Changes.Select(Show));
+            heard.AddRange(next.Changes.Select(Describe));
         }
 
         return heard;

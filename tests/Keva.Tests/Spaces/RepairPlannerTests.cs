@@ -46,7 +46,7 @@ public sealed class RepairPlannerTests
         Assert.Equal("host1", new RepairPlanner([late, recovered]).Plan(backup: null).Sources[0].Node);
     }
 
-    private static BackupEvidence BackupOf(string id, bool isPreferred)
+    private static BackupInventory BackupOf(string id, bool isPreferred)
     {
         var description = SampleBackup.Description with
         {
@@ -54,7 +54,7 @@ public sealed class RepairPlannerTests
             Main = new LogEntryModel(5, 500),
             Spaces = [new BackupSpace("a/", 1, 5, 500, IsMissing: false), new BackupSpace("gone/", 2, 5, 500, IsMissing: false)],
         };
-        return new BackupEvidence(description, new Dictionary<string, long>(StringComparer.Ordinal)) { IsPreferred = isPreferred };
+        return new BackupInventory(description, new Dictionary<string, long>(StringComparer.Ordinal)) { IsPreferred = isPreferred };
     }
 
     private static SurvivingNode Survivor(bool leads)

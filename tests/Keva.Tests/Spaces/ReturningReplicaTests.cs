@@ -7,7 +7,7 @@ namespace Keva.Tests.Spaces;
 /// </summary>
 public sealed class ReturningReplicaTests
 {
-    private const int MostStates = 200_000;
+    private const int MaxStates = 200_000;
 
     /// <summary>What a node remembers of a replica that it gave up.</summary>
     internal enum Memory
@@ -29,21 +29,21 @@ public sealed class ReturningReplicaTests
 
     [Fact]
     public void A_node_that_forgets_its_vote_gives_one_term_two_leaders() =>
-        Assert.NotNull(FindWay(Memory.Nothing, group => group.HasTwoLeaders));
+        Assert.NotNull(FindViolation(Memory.Nothing, group => group.HasTwoLeaders));
 
     [Fact]
     public void A_node_that_remembers_its_vote_but_not_its_log_elects_a_leader_that_lacks_committed_entries() =>
-        Assert.NotNull(FindWay(Memory.TermAndVote, group => group.HasLostEntries));
+        Assert.NotNull(FindViolation(Memory.TermAndVote, group => group.HasLostEntries));
 
     [Theory]
     [InlineData((int)Memory.TermVoteAndEnd)]
     [InlineData((int)Memory.Id)]
     public void A_returning_replica_is_safe_if_it_remembers_its_last_entry_or_has_a_new_id(int memory)
     {
-        var way = FindWay((Memory)memory, group => group.IsBroken);
+        var way = FindViolation((Memory)memory, group => group.IsBroken);
         Assert.True(way is null, $"There is a way: {string.Join("; ", way ?? [])}");
     }
 
-    private static IReadOnlyList<string>? FindWay(Memory memory, Predicate<MovingGroup> isBroken) =>
-        StateSpace.FindWay(MovingGroup.Begin(memory), group => group.Next(), isBroken, MostStates);
+    private static IReadOnlyList<string>? FindViolation(Memory memory, Predicate<ReplicaMoveModel> isBroken) =>
+        ModelChecker.FindViolation(ReplicaMoveModel.Begin(memory), group => group.Next(), isBroken, MaxStates);
 }

@@ -37,16 +37,16 @@ public sealed class SpaceReadinessTests
     [Fact]
     public void A_lagging_replica_keeps_its_node_unready_however_long_it_needs_to_catch_up()
     {
-        Show(Create("a/", 1, 2, 3), Ready);
+        Publish(Create("a/", 1, 2, 3), Ready);
         var behind = Create("b/", 1, 2, 3);
-        Show(behind, Lagging);
+        Publish(behind, Lagging);
 
         Assert.False(IsReady);
         time.Advance(TimeSpan.FromHours(1));
         var view = readiness.AddTo(Ready);
         Assert.Equal((false, "the node is catching up with one of its spaces or parts"), (view.IsReady, view.NotReadyReason));
 
-        Show(behind, Ready);
+        Publish(behind, Ready);
         Assert.True(IsReady);
     }
 
@@ -58,7 +58,7 @@ public sealed class SpaceReadinessTests
         var space = Create("a/", 1, 2, 3);
         if (isServing)
         {
-            Show(space, Leaderless);
+            Publish(space, Leaderless);
         }
 
         Assert.False(IsReady);
@@ -69,7 +69,7 @@ public sealed class SpaceReadinessTests
     [Fact]
     public void The_wait_for_a_leader_begins_when_the_rest_of_the_node_is_ready()
     {
-        Show(Create("a/", 1, 2, 3), Leaderless);
+        Publish(Create("a/", 1, 2, 3), Leaderless);
 
         Assert.Same(Lagging, readiness.AddTo(Lagging));
         time.Advance(LongerThanTheWait);
@@ -91,10 +91,10 @@ public sealed class SpaceReadinessTests
     public void A_node_that_was_ready_stays_ready_if_a_replica_lags_behind_later()
     {
         var space = Create("a/", 1, 2, 3);
-        Show(space, Ready);
+        Publish(space, Ready);
         Assert.True(IsReady);
 
-        Show(space, Lagging);
+        Publish(space, Lagging);
 
         Assert.True(IsReady);
     }
@@ -102,13 +102,13 @@ public sealed class SpaceReadinessTests
     [Fact]
     public void A_new_node_is_ready_only_after_the_spaces_have_replaced_a_removed_member()
     {
-        var view = new JudgedCluster(4).Removing(4).View;
+        var view = new ClusterHealthModel(4).Removing(4).View;
         var space = Create("a/", 2, 3, 4);
         Assert.False(readiness.AddTo(view).IsReady);
 
         Apply(SpaceChanges.Move(space, Members(1, 2, 3)));
         Apply(SpaceChanges.Settle(directory.Table.All[0]));
-        Show(space, Ready);
+        Publish(space, Ready);
 
         Assert.True(readiness.AddTo(view).IsReady);
     }
@@ -119,13 +119,13 @@ public sealed class SpaceReadinessTests
     [InlineData(true, MemberStanding.Serves, true)]
     public void A_node_is_ready_only_when_each_leader_has_reported_that_it_serves(bool isReported, MemberStanding standing, bool isCut)
     {
-        var early = Judged(isReported, standing, isCut);
-        var serving = Judged(isReported: true, MemberStanding.Serves, isCut: false);
+        var early = WithHealth(isReported, standing, isCut);
+        var serving = WithHealth(isReported: true, MemberStanding.Serves, isCut: false);
         var space = Create("a/", 1, 2, 3);
 
-        Show(space, early);
+        Publish(space, early);
         Assert.False(readiness.AddTo(serving).IsReady);
-        Show(space, serving);
+        Publish(space, serving);
         Assert.False(readiness.AddTo(early).IsReady);
         Assert.True(readiness.AddTo(serving).IsReady);
     }
@@ -133,22 +133,22 @@ public sealed class SpaceReadinessTests
     [Fact]
     public void A_broken_link_keeps_a_node_unready_only_for_a_while()
     {
-        var view = Judged(isReported: true, MemberStanding.Serves, isCut: true);
+        var view = WithHealth(isReported: true, MemberStanding.Serves, isCut: true);
 
         Assert.False(readiness.AddTo(view).IsReady);
         time.Advance(TimeSpan.FromSeconds(6));
         Assert.True(readiness.AddTo(view).IsReady);
     }
 
-    private static ClusterView Judged(bool isReported, MemberStanding standing, bool isCut)
+    private static ClusterView WithHealth(bool isReported, MemberStanding standing, bool isCut)
     {
-        var healthy = new JudgedCluster(3).View;
+        var healthy = new ClusterHealthModel(3).View;
         return Ready with
         {
             Members = [healthy.Members[0] with { Standing = standing }, .. healthy.Members.Skip(1)],
             Health = new ClusterHealth(healthy.Health.Members, isCut ? [BrokenLink.Between(Ready.Self, new NodeId(3))] : [], true)
             {
-                Judge = isReported ? Ready.Leader : NodeId.None,
+                EvaluatedBy = isReported ? Ready.Leader : NodeId.None,
             },
         };
     }
@@ -169,7 +169,7 @@ public sealed class SpaceReadinessTests
         directory.Table = cluster.Machine.Spaces;
     }
 
-    private void Show(Space space, ClusterView view)
+    private void Publish(Space space, ClusterView view)
     {
         var replica = new SpaceReplica(new StoreStatistics(), ActorRefs.Nobody, Checkpoints: null!);
         directory.Set(space.Group, new SpaceRoute(ActorRefs.Nobody, new ClusterViewHolder(view), replica));

@@ -15,8 +15,8 @@ public sealed class MergeMailboxTests
     public void All_groups_together_send_at_most_one_batch_beyond_the_limit_until_the_actor_has_taken_them(int keyBytes)
     {
         const int Limit = 10_000;
-        var sent = new List<SubscriptionHeard>();
-        var mailbox = new MergeMailbox(new ReplyRef(null!, message => sent.Add((SubscriptionHeard)message)), Limit);
+        var sent = new List<SubscriptionEvent>();
+        var mailbox = new MergeMailbox(new ReplyRef(null!, message => sent.Add((SubscriptionEvent)message)), Limit);
         Subscription[] groups = [.. Enumerable.Range(0, 3).Select(_ => new Subscription(null!, null!, ActorRefs.Nobody, mailbox))];
         var change = new KeyChange(KeyChangeKind.Deleted, 1, KeyValueRecord.KeyOnly(new byte[keyBytes]));
         var batch = new KeyChanges([change], 1);

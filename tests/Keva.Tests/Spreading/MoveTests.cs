@@ -35,10 +35,10 @@ public sealed class MoveTests
                 : LayoutPlanner.Spread(cluster.Layout.Rules, "b/", "", cluster.Layout.Rules.Parts, keep: []));
             for (var left = random.Next(600); left > 0; left--)
             {
-                cluster.Look(leads: random.Next(60) > 0);
-                if (cluster.UnderWay.Count > 0)
+                cluster.Tick(leads: random.Next(60) > 0);
+                if (cluster.InFlight.Count > 0)
                 {
-                    cluster.Deliver(random.Next(cluster.UnderWay.Count), answers: random.Next(100) > 0);
+                    cluster.Deliver(random.Next(cluster.InFlight.Count), answers: random.Next(100) > 0);
                 }
 
                 var record = before[random.Next(before.Length)];

@@ -42,17 +42,17 @@ public sealed class MoverRetryTests
         var unspread = cluster.Layout.Rules;
 
         cluster.Spread(parts: 5);
-        SettleWithLittleRoom();
+        SettleWithLowCapacity();
         cluster.Want(unspread);
-        SettleWithLittleRoom();
+        SettleWithLowCapacity();
 
-        void SettleWithLittleRoom()
+        void SettleWithLowCapacity()
         {
-            for (var looks = 0; !cluster.Layout.IsSettled; looks++)
+            for (var ticks = 0; !cluster.Layout.IsSettled; ticks++)
             {
-                Assert.True(looks < 10_000, "the move never ends");
-                cluster.Look();
-                for (var taken = 0; taken < room && cluster.UnderWay.Count > 0; taken++)
+                Assert.True(ticks < 10_000, "the move never ends");
+                cluster.Tick();
+                for (var taken = 0; taken < room && cluster.InFlight.Count > 0; taken++)
                 {
                     cluster.Deliver(0);
                 }
@@ -78,16 +78,16 @@ public sealed class MoverRetryTests
         cluster.Spread(parts: 1, prefix: "order/", together: "/");
         cluster.Route(MovingCluster.Set([.. Enumerable.Range(0, Keys).Select(number => FormattableString.Invariant($"order/1/{number}"))]));
 
-        for (var (looks, requests) = (0, 0); !cluster.Layout.IsSettled; looks++)
+        for (var (ticks, requests) = (0, 0); !cluster.Layout.IsSettled; ticks++)
         {
-            Assert.True(looks < 50_000, "the move never ends");
-            cluster.Look();
-            if (cluster.UnderWay.Count > 0 && requests++ % ofEvery < refusedInARow)
+            Assert.True(ticks < 50_000, "the move never ends");
+            cluster.Tick();
+            if (cluster.InFlight.Count > 0 && requests++ % ofEvery < refusedInARow)
             {
                 cluster.Refuse(new KevaFailure(KevaError.Busy, "no room"));
             }
 
-            while (cluster.UnderWay.Count > 0)
+            while (cluster.InFlight.Count > 0)
             {
                 cluster.Deliver(0);
             }
@@ -107,11 +107,11 @@ public sealed class MoverRetryTests
         var closed = cluster.Layout;
 
         // A look takes 20 ms.
-        for (var looks = 0; cluster.Layout.Slice is not null; looks++)
+        for (var ticks = 0; cluster.Layout.Slice is not null; ticks++)
         {
-            Assert.True(looks < 25, "the slice is still closed");
-            cluster.Look();
-            while (cluster.UnderWay.FindIndex(request => request.Group.Length == 0) is >= 0 and var place)
+            Assert.True(ticks < 25, "the slice is still closed");
+            cluster.Tick();
+            while (cluster.InFlight.FindIndex(request => request.Group.Length == 0) is >= 0 and var place)
             {
                 cluster.Deliver(place);
             }
@@ -134,9 +134,9 @@ public sealed class MoverRetryTests
             var cluster = new MovingCluster();
             cluster.Route(MovingCluster.Set("a", "b", "c", "d"));
             cluster.Spread(parts: 2);
-            var looks = 0;
-            cluster.RunUntil(() => looks++ == step);
-            cluster.Look();
+            var ticks = 0;
+            cluster.RunUntil(() => ticks++ == step);
+            cluster.Tick();
 
             // At first, the mover may go on with other requests: it reopens the slice, or reports the obstacle.
             for (var refusals = 0; refusals < 3; refusals++)
@@ -144,7 +144,7 @@ public sealed class MoverRetryTests
                 cluster.RefuseAll(new KevaFailure(error, "refused"));
             }
 
-            Assert.Empty(cluster.UnderWay);
+            Assert.Empty(cluster.InFlight);
             cluster.Settle();
             Assert.Equal(4, cluster.Records.Length);
         }

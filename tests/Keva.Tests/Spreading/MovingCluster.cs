@@ -21,11 +21,11 @@ internal sealed class MovingCluster
 
     public MovingCluster()
     {
-        requests = new MoverRequests((round, group, request) => UnderWay.Add((round, group, request)));
+        requests = new MoverRequests((round, group, request) => InFlight.Add((round, group, request)));
         mover = new Mover(requests, PageBytes, _ => true);
     }
 
-    public List<(long Round, string Group, object Request)> UnderWay { get; } = [];
+    public List<(long Round, string Group, object Request)> InFlight { get; } = [];
 
     public SpaceTable Table => this[""].Machine.Spaces;
 
@@ -63,26 +63,26 @@ internal sealed class MovingCluster
         Array.ForEach(missing, name => groups[name] = new StoreReplica(new StateMachine(Table.Named(name)!.Start)));
     }
 
-    public void Look(bool leads = true) => mover.Look(Table, leads, now += TimeSpan.FromMilliseconds(20));
+    public void Tick(bool leads = true) => mover.Tick(Table, leads, now += TimeSpan.FromMilliseconds(20));
 
     /// <summary>Refuses all requests under way without applying them.</summary>
     public void Refuse(KevaFailure failure)
     {
-        UnderWay.ForEach(one => requests.OnAnswer(new MoverAnswer(one.Round, one.Group, new WriteOutcome(failure, 0, false, default))));
-        UnderWay.Clear();
+        InFlight.ForEach(one => requests.OnAnswer(new MoverAnswer(one.Round, one.Group, new WriteOutcome(failure, 0, false, default))));
+        InFlight.Clear();
     }
 
     /// <summary>Refuses all requests under way, and lets the mover act before any time passes.</summary>
     public void RefuseAll(KevaFailure failure)
     {
         Refuse(failure);
-        mover.Look(Table, leads: true, now);
+        mover.Tick(Table, leads: true, now);
     }
 
     public void Deliver(int place, bool answers = true)
     {
-        var (round, group, request) = UnderWay[place];
-        UnderWay.RemoveAt(place);
+        var (round, group, request) = InFlight[place];
+        InFlight.RemoveAt(place);
         object outcome = request is ClientWrite write && Apply(group, (Transaction)write.Command) is var result
             ? new WriteOutcome(TransactionRefusals.FailureOf(result.Transaction), result.Revision, false, default)
             {
@@ -92,7 +92,7 @@ internal sealed class MovingCluster
             {
                 Value = this[group].Machine.TryGet(SystemKeys.Layout.Span, out var found) ? found.Value : default,
             };
-        requests.OnAnswer(new MoverAnswer(round, group, answers ? outcome : new WriteOutcome(KevaFailure.Elsewhere, 0, false, default)));
+        requests.OnAnswer(new MoverAnswer(round, group, answers ? outcome : new WriteOutcome(KevaFailure.WrongGroup, 0, false, default)));
     }
 
     public void RunUntil(Func<bool> condition)
@@ -100,8 +100,8 @@ internal sealed class MovingCluster
         for (var left = 100_000; !condition(); left--)
         {
             Assert.True(left > 0, "the move never ends");
-            Look();
-            if (UnderWay.Count > 0)
+            Tick();
+            if (InFlight.Count > 0)
             {
                 Deliver(0);
             }
@@ -111,7 +111,7 @@ internal sealed class MovingCluster
     /// <summary>Runs until all keys are at home, and then opens the groups as their leaders would.</summary>
     public void Settle()
     {
-        RunUntil(() => Layout.IsSettled && UnderWay.Count == 0);
+        RunUntil(() => Layout.IsSettled && InFlight.Count == 0);
         foreach (var name in groups.Keys.Where(name => this[name].Machine.Spaces.StoredLayout?.Slice is not null))
         {
             Apply(name, new LayoutChange.Adopt(name, Layout).ToTransaction());

@@ -13,8 +13,8 @@ public sealed class RevisionClockTests
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(500_000, clock.Now);
 
-        clock.Meet(7_000_000);
-        clock.Meet(3);
+        clock.AdvanceTo(7_000_000);
+        clock.AdvanceTo(3);
         time.Advance(TimeSpan.FromMilliseconds(2));
 
         Assert.Equal(7_001_000, clock.Now);
@@ -35,7 +35,7 @@ public sealed class RevisionClockTests
     {
         var clock = new RevisionClock(time);
 
-        Parallel.For(0, 100_000, revision => clock.Meet(revision));
+        Parallel.For(0, 100_000, revision => clock.AdvanceTo(revision));
 
         Assert.Equal(99_999, clock.Now);
     }

@@ -27,13 +27,13 @@ public sealed class StemRulesTests
     [InlineData("a", "user:1", false)]
     [InlineData("a", "shop/a", false)]
     public void A_transaction_needs_one_stem_even_if_there_is_only_one_part(string one, string other, bool isAllowed) =>
-        Assert.Equal(isAllowed ? null : KevaError.BadRequest, StemRules.WhyNot(Settled, Set(one, other))?.Error);
+        Assert.Equal(isAllowed ? null : KevaError.BadRequest, StemRules.Validate(Settled, Set(one, other))?.Error);
 
     [Fact]
     public void A_batch_needs_only_one_group()
     {
-        Assert.Null(StemRules.WhyNot(Settled, Set("user:1", "user:2") with { IsBatch = true }));
-        Assert.NotNull(StemRules.WhyNot(Settled, Set("user:1", "a") with { IsBatch = true }));
+        Assert.Null(StemRules.Validate(Settled, Set("user:1", "user:2") with { IsBatch = true }));
+        Assert.NotNull(StemRules.Validate(Settled, Set("user:1", "a") with { IsBatch = true }));
     }
 
     [Theory]
@@ -42,18 +42,18 @@ public sealed class StemRulesTests
     [InlineData("user:1", false)]
     [InlineData("u", false)]
     public void A_prefix_is_deleted_atomically_only_within_one_stem(string prefix, bool isAllowed) =>
-        Assert.Equal(isAllowed, StemRules.WhyNot(Settled, Transaction.Of(TransactionStep.DeletePrefix(Bytes(prefix)))) is null);
+        Assert.Equal(isAllowed, StemRules.Validate(Settled, Transaction.Of(TransactionStep.DeletePrefix(Bytes(prefix)))) is null);
 
     [Fact]
     public void A_refusal_names_the_command_that_helps() =>
-        Assert.Contains("keva unspread 'user:'", StemRules.WhyNot(Settled, Set("user:1", "user:2"))!.Message, StringComparison.Ordinal);
+        Assert.Contains("keva unspread 'user:'", StemRules.Validate(Settled, Set("user:1", "user:2"))!.Message, StringComparison.Ordinal);
 
     [Fact]
     public void Keys_on_their_way_into_a_space_wait_for_each_other()
     {
-        var halfWay = Settled with { Homes = Rules.Map.With(KeyInterval.OfPrefix(Bytes("shop/b")), Home.Main) };
+        var halfWay = Settled with { Homes = Rules.Map.With(KeyInterval.ForPrefix(Bytes("shop/b")), Home.Main) };
 
-        Assert.True(StemRules.WhyNot(halfWay, Set("shop/a", "shop/b"))!.IsElsewhere);
+        Assert.True(StemRules.Validate(halfWay, Set("shop/a", "shop/b"))!.IsWrongGroup);
     }
 
     [Fact]
@@ -61,6 +61,6 @@ public sealed class StemRulesTests
     {
         var write = Transaction.Of(TransactionStep.Set(Bytes("user:1"), default) with { Session = 1 });
 
-        Assert.Equal(KevaError.BadRequest, StemRules.WhyNot(Settled with { Homes = HomeMap.AllInMain }, write)!.Error);
+        Assert.Equal(KevaError.BadRequest, StemRules.Validate(Settled with { Homes = HomeMap.AllInMain }, write)!.Error);
     }
 }

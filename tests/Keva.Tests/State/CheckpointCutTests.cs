@@ -40,7 +40,8 @@ public sealed class CheckpointCutTests : IDisposable
             NullLogger.Instance,
             new StoreStatistics());
         setup.Revisions.HasGroups = true;
-        store = host.StartSystem("keva").ActorOf(ActorProps.Of(() => new StoreActor(setup, ActorRefs.Nobody, ActorRefs.Nobody)), "store");
+        store =
+            host.StartSystem("keva").ActorOf(ActorProps.Create(() => new StoreActor(setup, ActorRefs.Nobody, ActorRefs.Nobody)), "store");
     }
 
     public void Dispose() => checkpoints.Dispose();
@@ -106,7 +107,7 @@ public sealed class CheckpointCutTests : IDisposable
     private StateMachine Load()
     {
         object? result = null;
-        world.Execute(() => checkpoints.Load(new CheckpointLoading(message => result = message)));
+        world.Execute(() => checkpoints.Load(new CheckpointLoader(message => result = message)));
         world.RunUntil(() => result is not null, TimeSpan.FromMinutes(1));
         return Assert.IsType<CheckpointLoaded>(result).State;
     }

@@ -16,7 +16,7 @@ public sealed class SnapshotActorTests
 {
     private readonly DeterministicDispatcher world = new(seed: 1);
     private readonly RefusingCheckpoints checkpoints = new();
-    private readonly List<object> told = [];
+    private readonly List<object> received = [];
     private readonly List<Exception> failures = [];
     private readonly IActorRef consensus;
     private readonly IActorRef parent;
@@ -24,9 +24,9 @@ public sealed class SnapshotActorTests
     public SnapshotActorTests()
     {
         var system = world.AddHost("n1").StartSystem("keva");
-        consensus = system.ActorOf(ActorProps.Of(() => new Recorder(told)), "consensus");
-        var snapshots = ActorProps.Of(() => new SnapshotActor(checkpoints, ActorRefs.Nobody, chunkBytes: 1000, NullLogger.Instance));
-        parent = system.ActorOf(ActorProps.Of(() => new Parent(snapshots, failures)), "parent");
+        consensus = system.ActorOf(ActorProps.Create(() => new Recorder(received)), "consensus");
+        var snapshots = ActorProps.Create(() => new SnapshotActor(checkpoints, ActorRefs.Nobody, chunkBytes: 1000, NullLogger.Instance));
+        parent = system.ActorOf(ActorProps.Create(() => new Parent(snapshots, failures)), "parent");
     }
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class SnapshotActorTests
         Receive(new StorageProblem(kind, "the disk failed"));
 
         Assert.Equal("the disk failed", Assert.IsType<CheckpointFailedException>(Assert.Single(failures)).Message);
-        Assert.Empty(told);
+        Assert.Empty(received);
     }
 
     [Theory]
@@ -49,7 +49,7 @@ public sealed class SnapshotActorTests
         Receive(new StorageProblem(kind, "not now"));
 
         Assert.Empty(failures);
-        Assert.Equal([SnapshotReceiveFailed.Instance], told);
+        Assert.Equal([SnapshotReceiveFailed.Instance], received);
     }
 
     private void Receive(StorageProblem problem)
@@ -75,9 +75,9 @@ public sealed class SnapshotActorTests
             loggingEnabled: false);
     }
 
-    private sealed class Recorder(List<object> told) : UntypedActor
+    private sealed class Recorder(List<object> received) : UntypedActor
     {
-        protected override void OnReceive(object message) => told.Add(message);
+        protected override void OnReceive(object message) => received.Add(message);
     }
 
     private sealed class RefusingCheckpoints : ICheckpointStore

@@ -27,7 +27,7 @@ public sealed class StoreActorTests
 
     private readonly DeterministicDispatcher world = new(seed: 1);
     private readonly HeldCheckpoints checkpoints = new();
-    private readonly List<object> told = [];
+    private readonly List<object> received = [];
     private readonly IActorRef other;
     private readonly IActorRef store;
 
@@ -35,7 +35,7 @@ public sealed class StoreActorTests
     {
         var host = world.AddHost("n1");
         var system = host.StartSystem("keva");
-        other = system.ActorOf(ActorProps.Of(() => new Recorder(told)), "other");
+        other = system.ActorOf(ActorProps.Create(() => new Recorder(received)), "other");
         var setup = new StoreActorSetup(
             new StateMachine(),
             Session: 1,
@@ -46,7 +46,7 @@ public sealed class StoreActorTests
             host.TimeProvider,
             NullLogger.Instance,
             new StoreStatistics());
-        store = system.ActorOf(ActorProps.Of(() => new StoreActor(setup, other, other)), "store");
+        store = system.ActorOf(ActorProps.Create(() => new StoreActor(setup, other, other)), "store");
         world.RunUntilIdle();
     }
 
@@ -55,7 +55,7 @@ public sealed class StoreActorTests
     {
         Apply(1);
         Tell(PrepareReplacement.Instance);
-        Assert.Contains(ReadyForReplacement.Instance, told);
+        Assert.Contains(ReadyForReplacement.Instance, received);
         world.AdvanceBy(Settings.CheckpointInterval * 3);
         Assert.Empty(checkpoints.Waiting);
 
@@ -69,11 +69,11 @@ public sealed class StoreActorTests
     {
         Tell(PrepareReplacement.Instance);
         Tell(new ReplaceState(State: null, Configuration: null));
-        Assert.DoesNotContain(SnapshotInstalled.Instance, told);
+        Assert.DoesNotContain(SnapshotInstalled.Instance, received);
 
         Tell(PrepareReplacement.Instance);
         Tell(new ReplaceState(new StateMachine(), ClusterConfiguration.Empty));
-        Assert.Same(SnapshotInstalled.Instance, told[^1]);
+        Assert.Same(SnapshotInstalled.Instance, received[^1]);
     }
 
     [Fact]
@@ -82,10 +82,10 @@ public sealed class StoreActorTests
         Apply(1);
         world.AdvanceBy(Settings.CheckpointInterval * 2);
         Tell(PrepareReplacement.Instance);
-        Assert.DoesNotContain(ReadyForReplacement.Instance, told);
+        Assert.DoesNotContain(ReadyForReplacement.Instance, received);
 
         Finish(Assert.Single(checkpoints.Waiting));
-        Assert.Contains(ReadyForReplacement.Instance, told);
+        Assert.Contains(ReadyForReplacement.Instance, received);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class StoreActorTests
         Tell(new ForgetReads(new HashSet<long> { 1 }));
         Apply(1, 5);
 
-        Assert.Equal([2L], told.OfType<KeysRead>().Select(read => read.BatchId));
+        Assert.Equal([2L], received.OfType<KeysRead>().Select(read => read.BatchId));
     }
 
     [Fact]
@@ -137,11 +137,11 @@ public sealed class StoreActorTests
         world.AdvanceBy(quiet);
         Finish(Assert.Single(checkpoints.Waiting));
 
-        var looks = (int)(Settings.CheckpointInterval / quiet);
-        for (var look = 0; look < looks; look++)
+        var ticks = (int)(Settings.CheckpointInterval / quiet);
+        for (var tick = 0; tick < ticks; tick++)
         {
             Assert.Single(checkpoints.Waiting);
-            Apply(2 + look);
+            Apply(2 + tick);
             world.AdvanceBy(quiet);
         }
 
@@ -183,18 +183,18 @@ public sealed class StoreActorTests
     public void A_checkpoint_request_completes_once_all_previously_applied_entries_are_saved()
     {
         Tell(BringCheckpoint.Instance);
-        Assert.Equal([new CheckpointBrought(null)], told.OfType<CheckpointBrought>());
+        Assert.Equal([new CheckpointBrought(null)], received.OfType<CheckpointBrought>());
 
         Apply(1);
         Tell(BringCheckpoint.Instance);
         Apply(2);
         Tell(BringCheckpoint.Instance);
-        Assert.Single(told.OfType<CheckpointBrought>());
+        Assert.Single(received.OfType<CheckpointBrought>());
 
         Finish(Assert.Single(checkpoints.Waiting));
-        Assert.Equal(2, told.OfType<CheckpointBrought>().Count());
+        Assert.Equal(2, received.OfType<CheckpointBrought>().Count());
         Finish(checkpoints.Waiting[1]);
-        Assert.Equal(3, told.OfType<CheckpointBrought>().Count());
+        Assert.Equal(3, received.OfType<CheckpointBrought>().Count());
     }
 
     [Fact]
@@ -206,7 +206,7 @@ public sealed class StoreActorTests
         world.Execute(() => Assert.Single(checkpoints.Waiting)(full));
         world.RunUntilIdle();
 
-        Assert.Equal([new CheckpointBrought(full)], told.OfType<CheckpointBrought>());
+        Assert.Equal([new CheckpointBrought(full)], received.OfType<CheckpointBrought>());
         Assert.Single(checkpoints.Waiting);
     }
 
@@ -243,9 +243,9 @@ public sealed class StoreActorTests
         world.RunUntilIdle();
     }
 
-    private sealed class Recorder(List<object> told) : UntypedActor
+    private sealed class Recorder(List<object> received) : UntypedActor
     {
-        protected override void OnReceive(object message) => told.Add(message);
+        protected override void OnReceive(object message) => received.Add(message);
     }
 
     /// <summary>Checkpoints that are written when the test says so.</summary>

@@ -233,9 +233,9 @@ public sealed class CheckpointDeltaTests
     [Fact]
     public void Returning_a_delta_of_another_state_machine_throws()
     {
-        var stranger = new StoreReplica();
-        stranger.Set("a", "1");
+        var outsider = new StoreReplica();
+        outsider.Set("a", "1");
 
-        Assert.Throws<ArgumentException>(() => replica.Machine.ReturnDelta(stranger.Machine.TakeDelta()));
+        Assert.Throws<ArgumentException>(() => replica.Machine.ReturnDelta(outsider.Machine.TakeDelta()));
     }
 }

@@ -117,8 +117,8 @@ public sealed class CounterTests
     {
         replica.Set("old", "9");
 
-        Assert.True(Growth.Of(Transaction.Of(Increment("new", 1)).Encode(Origin), replica.Machine).Data > 0);
-        Assert.Equal(0, Growth.Of(Transaction.Of(Increment("old", 1)).Encode(Origin), replica.Machine).Data);
+        Assert.True(Growth.Measure(Transaction.Of(Increment("new", 1)).Encode(Origin), replica.Machine).Data > 0);
+        Assert.Equal(0, Growth.Measure(Transaction.Of(Increment("old", 1)).Encode(Origin), replica.Machine).Data);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class ExpiryIndexTests
                 var time = 1 + random.Next(deadlines);
                 Assert.Equal(
                     model.Where(one => one.Value <= time).OrderBy(one => (one.Value, one.Key)).Select(one => RecordOf(one.Key)),
-                    index.DueAt(time));
+                    index.ExpiredAt(time));
                 Assert.Equal(model.Values.Min(deadline => (long?)deadline), index.FirstDeadline);
             }
         }

@@ -37,7 +37,7 @@ public sealed class RangeTransactionTests
         var keys = (from a in letters from b in letters from c in letters select a + b + c).Distinct().Select(Bytes).ToArray();
 
         Assert.All(
-            keys.Where(key => !SystemKeys.Contains(key)), key => Assert.Equal(key, KeyInterval.OfPrefix(key).CommonPrefix.ToArray()));
+            keys.Where(key => !SystemKeys.Contains(key)), key => Assert.Equal(key, KeyInterval.ForPrefix(key).CommonPrefix.ToArray()));
         Assert.Empty(
             from start in keys
             from end in keys
@@ -99,7 +99,7 @@ public sealed class RangeTransactionTests
     [Fact]
     public void A_condition_notices_that_a_key_has_joined_a_lease()
     {
-        state.Apply(1, 1, Transaction.Of(SessionService.Creation(Leases.SessionOf(-7), 9000)).Encode(default));
+        state.Apply(1, 1, Transaction.Of(SessionService.CreateStep(Leases.SessionOf(-7), 9000)).Encode(default));
         var unchanged = Condition.Compare(Leases.KeyOf(-7), CompareTarget.LatestKeyOfSession, CompareOperator.Less, state.Revision + 1);
         var joining = new RangeTransaction([unchanged], [new RangeStep.Put(Key(1), default, Lease: -7)], []);
 

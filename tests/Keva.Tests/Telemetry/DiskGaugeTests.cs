@@ -20,15 +20,15 @@ public sealed class DiskGaugeTests
                 return new DiskUsage(1, 2, 3, 4);
             },
             clock);
-        Assert.Equal(TimeSpan.Zero, gauge.Silence);
+        Assert.Equal(TimeSpan.Zero, gauge.PendingFor);
         gauge.Refresh();
         clock.Advance(TimeSpan.FromSeconds(12));
         gauge.Refresh();
         Assert.Null(gauge.Latest);
-        Assert.Equal(TimeSpan.FromSeconds(12), gauge.Silence);
+        Assert.Equal(TimeSpan.FromSeconds(12), gauge.PendingFor);
         answer.Set();
         var deadline = DateTime.UtcNow.AddSeconds(20);
-        while (gauge.Silence > TimeSpan.Zero)
+        while (gauge.PendingFor > TimeSpan.Zero)
         {
             Assert.True(DateTime.UtcNow < deadline, "the answer comes");
             await Task.Yield();
@@ -43,7 +43,7 @@ public sealed class DiskGaugeTests
         using var directory = new TemporaryDirectory();
         directory.Write("journal.db", new string('x', 100));
         directory.Write("journal.db-wal", new string('x', 50));
-        var usage = DiskUsage.Of(
+        var usage = DiskUsage.Query(
             directory.Path, Path.Combine(directory.Path, "journal.db"), Path.Combine(directory.Path, "checkpoint.db"))!;
         Assert.Equal((150, 0), (usage.JournalBytes, usage.CheckpointBytes));
         Assert.InRange(usage.FreeBytes, 1, usage.SizeBytes);
@@ -53,7 +53,7 @@ public sealed class DiskGaugeTests
     public void A_directory_that_does_not_exist_has_no_usage_and_no_speed()
     {
         var nowhere = Path.Combine(Path.GetTempPath(), $"keva-nowhere-{Guid.NewGuid():N}");
-        Assert.Null(DiskUsage.Of(nowhere, nowhere, nowhere));
+        Assert.Null(DiskUsage.Query(nowhere, nowhere, nowhere));
         Assert.Null(SyncProbe.MedianOf(nowhere, TimeSpan.FromMilliseconds(100)));
     }
 

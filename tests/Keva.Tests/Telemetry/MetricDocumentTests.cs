@@ -164,14 +164,14 @@ public sealed partial class MetricDocumentTests : IDisposable
         }).Settings!;
         using var directory = WorkingDirectory.Open(temporary.Path, node, new NodeId(1));
         await using var telemetry = new NodeTelemetry(
-            TelemetrySetupFrom.Settings(settings),
+            TelemetrySetupFactory.Create(settings),
             directory,
             new ClusterViewHolder(Views.Leading("host1")),
             new PeerTraffic(),
             new InboundPeers(NullLogger.Instance, TimeProvider.System),
             TimeProvider.System,
             NullLogger.Instance);
-        telemetry.Watch(new NodeMemory(MemoryBudgets.Unlimited), new WatchBacklog(maxBytes: 1), largestWriteBytes: 1);
+        telemetry.Observe(new NodeMemory(MemoryBudgets.Unlimited), new WatchBacklog(maxBytes: 1), largestWriteBytes: 1);
         listener.Start();
         lock (instruments)
         {

@@ -19,7 +19,7 @@ public sealed class ServerInstrumentTests
         using var aggregator = new MetricAggregator(other => ReferenceEquals(other, meter));
         var ready = Views.Leading("host1") with { CommitIndex = 70, AppliedIndex = 70, IsReady = true };
         var views = new ClusterViewHolder(ready with { CommitIndex = 0, AppliedIndex = 0, IsReady = false });
-        ServerInstruments.Add(meter, views, new GatewayStatistics(), new AllGroups(new NodeStatistics(), views, () => []));
+        ServerInstruments.Add(meter, views, new GatewayStatistics(), new GroupTotals(new NodeStatistics(), views, () => []));
 
         Assert.Empty(Samples());
         views.Publish(new ViewPublished(ready with { CommitIndex = 60, AppliedIndex = 50, IsReady = false }, null));

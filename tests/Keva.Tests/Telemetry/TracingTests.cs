@@ -61,10 +61,10 @@ public sealed class TracingTests : IDisposable
     {
         var writes = new TracedWrites();
         var spans = new JournalSpans(writes);
-        using var write = KevaActivity.StartElsewhere("set", ActivityKind.Internal, Parent)!;
+        using var write = KevaActivity.StartDetached("set", ActivityKind.Internal, Parent)!;
         writes.Begin(Traced, write);
         var entries = Entries(Traced, new ProposalOrigin(77, 2));
-        spans.Handed(new EventWrite(GroupId.Zero, [new LogEvent(5, LogEventKind.Entries, 1, 2, 1, entries.Encoded)]));
+        spans.Enqueued(new EventWrite(GroupId.Zero, [new LogEvent(5, LogEventKind.Entries, 1, 2, 1, entries.Encoded)]));
         spans.Persisted(4);
         Assert.Empty(ended);
         spans.Persisted(5);
@@ -76,7 +76,7 @@ public sealed class TracingTests : IDisposable
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);
-        using var write = KevaActivity.StartElsewhere("set", ActivityKind.Internal, Parent)!;
+        using var write = KevaActivity.StartDetached("set", ActivityKind.Internal, Parent)!;
         writes.Begin(Traced, write);
         var (host2, host3) = (Peer(2), Peer(3));
         foreach (var peer in (PeerHello[])[host2, host3])
@@ -102,7 +102,7 @@ public sealed class TracingTests : IDisposable
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);
-        using var write = KevaActivity.StartElsewhere("set", ActivityKind.Internal, Parent)!;
+        using var write = KevaActivity.StartDetached("set", ActivityKind.Internal, Parent)!;
         writes.Begin(Traced, write);
         var message = new AppendEntriesRequest(new Term(1), new EntryId(new LogIndex(9), new Term(1)), Entries(Traced), new LogIndex(9));
 
@@ -118,7 +118,7 @@ public sealed class TracingTests : IDisposable
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);
-        using var write = KevaActivity.StartElsewhere("set", ActivityKind.Internal, Parent)!;
+        using var write = KevaActivity.StartDetached("set", ActivityKind.Internal, Parent)!;
         writes.Begin(Traced, write);
         var message = new ForwardProposals(new Term(1), [new Proposal(new ProposalId(Traced.Session, Traced.Sequence), Command(Traced))]);
         spans.Sent(message, spans.Begin(Peer(2), message)!, wasSent: true);
@@ -132,7 +132,7 @@ public sealed class TracingTests : IDisposable
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);
-        using var write = KevaActivity.StartElsewhere("set", ActivityKind.Internal, Parent)!;
+        using var write = KevaActivity.StartDetached("set", ActivityKind.Internal, Parent)!;
         writes.Begin(Traced, write);
         writes.End(Traced);
         Assert.True(writes.IsEmpty);
@@ -143,7 +143,7 @@ public sealed class TracingTests : IDisposable
     public void StartElsewhere_does_not_change_the_current_activity()
     {
         var before = Activity.Current;
-        using var span = KevaActivity.StartElsewhere("journal", ActivityKind.Internal, Parent);
+        using var span = KevaActivity.StartDetached("journal", ActivityKind.Internal, Parent);
         Assert.NotNull(span);
         Assert.Same(before, Activity.Current);
     }

@@ -16,7 +16,7 @@ public sealed class WatchedJournalTests : OwnJournalContract, IDisposable
 
     private protected override JournalHarness CreateHarness(int seed = 1)
     {
-        var times = new JournalTimes(meter.CreateHistogram<double>("time"));
+        var times = new JournalLatency(meter.CreateHistogram<double>("time"));
         var spans = new JournalSpans(new TracedWrites());
         return new SimulatedJournalHarness(
             seed, events => new MeasuredJournalEvents(events, times, spans), journal => new TracedJournal(journal, spans));
@@ -29,9 +29,9 @@ public sealed class WatchedCheckpointStoreTests : CheckpointStoreContract, IDisp
     private readonly Meter meter = new("checkpoints");
     private readonly ManualTime clock = new();
     private readonly SnapshotCounts snapshots = new();
-    private readonly CheckpointTimes times;
+    private readonly CheckpointMetrics times;
 
-    public WatchedCheckpointStoreTests() => times = new CheckpointTimes(meter.CreateHistogram<double>("time"), clock);
+    public WatchedCheckpointStoreTests() => times = new CheckpointMetrics(meter.CreateHistogram<double>("time"), clock);
 
     public void Dispose() => meter.Dispose();
 
@@ -47,10 +47,10 @@ public sealed class WatchedCheckpointStoreTests : CheckpointStoreContract, IDisp
         harness.SetDiskFull(true);
         Assert.NotNull(harness.Write(At(2), Put("c", new string('x', 10_000))));
         Assert.NotNull(harness.Write(At(2), Put("c", new string('x', 10_000))));
-        Assert.Equal((2, 2, 2), (times.WrittenKeys, times.Failures, times.FailuresInRow));
+        Assert.Equal((2, 2, 2), (times.WrittenKeys, times.Failures, times.ConsecutiveFailures));
         harness.SetDiskFull(false);
         Assert.Null(harness.Write(At(2), Put("c", "3")));
-        Assert.Equal((3, 2, 0), (times.WrittenKeys, times.Failures, times.FailuresInRow));
+        Assert.Equal((3, 2, 0), (times.WrittenKeys, times.Failures, times.ConsecutiveFailures));
     }
 
     [Fact]

@@ -13,11 +13,11 @@ public sealed class ZoneRuleTests
     [InlineData("aab", false)]
     public void With_three_or_more_zones_a_zone_with_half_of_the_voters_raises_a_warning(string zones, bool warns)
     {
-        var (rule, view) = (new ZoneRule(), new JudgedCluster(zones.Length).View);
+        var (rule, view) = (new ZoneRule(), new ClusterHealthModel(zones.Length).View);
         view = view with { Members = [.. view.Members.Zip(zones, (member, zone) => member with { Zone = $"{zone}" })] };
-        var signs = WarningRuleTests.Well with { View = view };
+        var measurements = WarningRuleTests.Healthy with { View = view };
 
-        Assert.Null(rule.Judge(signs));
-        Assert.Equal(warns, rule.Judge(signs with { Now = signs.Now + TimeSpan.FromMinutes(1) }) is not null);
+        Assert.Null(rule.Evaluate(measurements));
+        Assert.Equal(warns, rule.Evaluate(measurements with { Now = measurements.Now + TimeSpan.FromMinutes(1) }) is not null);
     }
 }

@@ -38,21 +38,21 @@ public sealed class CheckpointHistoryTests
     [InlineData(3)]
     public void A_resumed_watch_never_skips_changes_even_if_checkpoints_fail_or_lack_history(int seed)
     {
-        var dice = new Random(seed);
+        var random = new Random(seed);
         var resumed = 0;
         for (var round = 0; round < 300; round++)
         {
-            for (var left = dice.Next(1, 80); left > 0; left--)
+            for (var left = random.Next(1, 80); left > 0; left--)
             {
-                Write($"{(char)('a' + (26 * Math.Pow(dice.NextDouble(), 6)))}{dice.Next(3_000)}");
+                Write($"{(char)('a' + (26 * Math.Pow(random.NextDouble(), 6)))}{random.Next(3_000)}");
             }
 
-            Save(dice.Next(50) == 0 ? history.TakeNone() : history.Take(), succeeds: dice.Next(4) > 0);
-            if (dice.Next(3) == 0)
+            Save(random.Next(50) == 0 ? history.TakeNone() : history.TakeDelta(), succeeds: random.Next(4) > 0);
+            if (random.Next(3) == 0)
             {
                 Restart();
-                var known = dice.Next(Math.Max(0, written.Count - 500), written.Count);
-                var prefix = $"{(char)('a' + dice.Next(26))}{dice.Next(10)}";
+                var known = random.Next(Math.Max(0, written.Count - 500), written.Count);
+                var prefix = $"{(char)('a' + random.Next(26))}{random.Next(10)}";
                 if (Since(known, prefix) is { } missed)
                 {
                     resumed += known < watches.From ? 1 : 0;
@@ -92,7 +92,7 @@ public sealed class CheckpointHistoryTests
 
     private void Restart()
     {
-        Save(history.Take(), succeeds: true);
+        Save(history.TakeDelta(), succeeds: true);
         history = NewHistory();
         history.Begin(written.Count, [.. checkpoint.Values]);
         watches.Begin(written.Count, [.. checkpoint.Values]);

@@ -44,14 +44,14 @@ public sealed class KeyHistoryTests
     [Fact]
     public void The_history_never_skips_a_change_silently()
     {
-        var dice = new Random(1);
+        var random = new Random(1);
         var proved = 0;
         for (var i = 0; i < 30_000; i++)
         {
             Write(DrawKey(letter => letter * letter * letter));
             if (i % 100 == 0)
             {
-                var known = history.Revision - Math.Min(history.Revision, dice.Next(2_000));
+                var known = history.Revision - Math.Min(history.Revision, random.Next(2_000));
                 var prefix = DrawKey(letter => letter);
                 if (Since(known, prefix) is { } missed)
                 {
@@ -69,7 +69,7 @@ public sealed class KeyHistoryTests
 
         // Some letters are rarer than others in what is written.
         string DrawKey(Func<double, double> skew) =>
-            string.Concat(Enumerable.Range(0, dice.Next(1, 6)).Select(_ => "abcdefghij/"[(int)(11 * skew(dice.NextDouble()))]));
+            string.Concat(Enumerable.Range(0, random.Next(1, 6)).Select(_ => "abcdefghij/"[(int)(11 * skew(random.NextDouble()))]));
     }
 
     [Fact]

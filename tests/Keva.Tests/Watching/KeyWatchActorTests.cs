@@ -24,8 +24,8 @@ public sealed class KeyWatchActorTests
     public KeyWatchActorTests()
     {
         var system = world.AddHost("n1").StartSystem("keva");
-        client = system.ActorOf(Puppet.Props((_, answer) => answers.Add((KeysWatched)answer)), "client");
-        actor = system.ActorOf(ActorProps.Of(() => new KeyWatchActor(HistoryBytes, new StoreStatistics())), "watching");
+        client = system.ActorOf(ScriptedActor.Props((_, answer) => answers.Add((KeysWatched)answer)), "client");
+        actor = system.ActorOf(ActorProps.Create(() => new KeyWatchActor(HistoryBytes, new StoreStatistics())), "watching");
         Tell(new WatchKeys("key7/"u8.ToArray(), Since: null, watcher.Writer));
     }
 
@@ -52,7 +52,7 @@ public sealed class KeyWatchActorTests
 
         Tell(new WatchKeys("a"u8.ToArray(), Since: 5, channel.Writer) { NeedsLayout = true, FollowsAllGroups = followsAll });
 
-        Assert.Equal(!followsAll, answers[^1].Failure is { IsElsewhere: true });
+        Assert.Equal(!followsAll, answers[^1].Failure is { IsWrongGroup: true });
     }
 
     [Fact]
@@ -77,9 +77,9 @@ public sealed class KeyWatchActorTests
         }
 
         world.AdvanceBy(TimeSpan.FromSeconds(1));
-        var told = ReadAll();
-        Assert.InRange(told.Count, 5, 7);
-        Assert.Equal(revision, told[^1].Revision);
+        var received = ReadAll();
+        Assert.InRange(received.Count, 5, 7);
+        Assert.Equal(revision, received[^1].Revision);
     }
 
     [Fact]
@@ -113,13 +113,13 @@ public sealed class KeyWatchActorTests
 
     private List<KeyChanges> ReadAll()
     {
-        var told = new List<KeyChanges>();
+        var received = new List<KeyChanges>();
         while (watcher.Reader.TryRead(out var next))
         {
-            told.Add(next);
+            received.Add(next);
         }
 
-        return told;
+        return received;
     }
 
     private void Tell(object message)

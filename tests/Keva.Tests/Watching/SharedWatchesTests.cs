@@ -24,7 +24,7 @@ public sealed class SharedWatchesTests
     public SharedWatchesTests()
     {
         provider = ((ExtendedActorSystem)new DeterministicDispatcher(seed: 1).AddHost("n1").StartSystem("keva")).Provider;
-        var self = new ReplyRef(provider, message => watches!.OnNews((SubscriptionHeard)message, TimeSpan.Zero));
+        var self = new ReplyRef(provider, message => watches!.OnEvent((SubscriptionEvent)message, TimeSpan.Zero));
         var group = new ReplyRef(provider, message =>
         {
             if (message is WatchKeys request)

@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Cluster;
 internal sealed class ClusterClient(NodeConnection node)
 {
     /// <summary>How long a removal waits for the member's replicas of spaces to move.</summary>
-    private static readonly TimeSpan MaxMove = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan MoveTimeout = TimeSpan.FromMinutes(30);
 
     public Task PostAsync(string change, MemberChangeRequest request, CancellationToken cancellation) =>
         node.SendAsync(
@@ -20,7 +20,7 @@ internal sealed class ClusterClient(NodeConnection node)
     public async Task RemoveAsync(string change, MemberChangeRequest request, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
-        using var pause = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         var began = Stopwatch.GetTimestamp();
         do
         {
@@ -29,12 +29,12 @@ internal sealed class ClusterClient(NodeConnection node)
                 await PostAsync(change, request, cancellation);
                 return;
             }
-            catch (KevaException busy) when (busy.Code == "change_under_way" && Stopwatch.GetElapsedTime(began) < MaxMove)
+            catch (KevaException busy) when (busy.Code == "change_under_way" && Stopwatch.GetElapsedTime(began) < MoveTimeout)
             {
-                progress.Show(() => $"waiting: {busy.Message.Split(". ")[0]}");
+                progress.Print(() => $"waiting: {busy.Message.Split(". ")[0]}");
             }
         }
-        while (await pause.WaitForNextTickAsync(cancellation));
+        while (await timer.WaitForNextTickAsync(cancellation));
     }
 
     /// <summary>Removes a failed member. Returns the spaces that needed the member; there are none unless they are abandoned.</summary>

@@ -33,7 +33,7 @@ internal static class ClusterJoinCommand
                 var where = MemberNames.HostAndPortOf(parsed.GetValue(address)!);
                 var body = KevaJson.Write(new JoinRequest(where), ApiJson.Default.JoinRequest);
                 var joined = await connection.PostAsync("/v1/cluster/join", body, ApiJson.Default.JoinModel, cancellation);
-                output.Show(
+                output.Print(
                     new JoinOutput(where, joined.Contacted),
                     CliJson.Default.JoinOutput,
                     string.Create(CultureInfo.InvariantCulture, $"Successfully joined cluster by contacting {joined.Contacted} nodes."));

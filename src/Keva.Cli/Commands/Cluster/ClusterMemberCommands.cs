@@ -76,36 +76,36 @@ internal static class ClusterMemberCommands
 
     private static Command CreateLeave()
     {
-        var yes = Yes();
-        var cancel = Cancel();
-        return Change("leave", LeaveDescription, [yes, cancel], async (parsed, client, output, cancellation) =>
+        var yes = YesOption();
+        var cancel = CancelOption();
+        return CreateChange("leave", LeaveDescription, [yes, cancel], async (parsed, client, output, cancellation) =>
         {
             if (parsed.GetValue(cancel))
             {
                 await client.PostAsync("leave", new MemberChangeRequest(Member: null, Cancel: true), cancellation);
-                output.Done("stays", "the node stays a member");
+                output.PrintDone("stays", "the node stays a member");
                 return ExitCode.Ok;
             }
 
             await client.RemoveAsync("leave", new MemberChangeRequest(Member: null, Force: parsed.GetValue(yes)), cancellation);
-            output.Done("left", "the node has left the cluster and stops");
+            output.PrintDone("left", "the node has left the cluster and stops");
             return ExitCode.Ok;
         });
     }
 
     private static Command CreateRemove()
     {
-        var member = Member();
-        var yes = Yes();
-        var cancel = Cancel();
+        var member = MemberArgument();
+        var yes = YesOption();
+        var cancel = CancelOption();
         var drain = new Option<bool>("--drain") { Description = "only move the member's replicas away; then stop it, and use 'down'" };
-        return Change("remove", RemoveDescription, [member, yes, cancel, drain], async (parsed, client, output, cancellation) =>
+        return CreateChange("remove", RemoveDescription, [member, yes, cancel, drain], async (parsed, client, output, cancellation) =>
         {
             var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
             if (parsed.GetValue(cancel))
             {
                 await client.PostAsync("remove", new MemberChangeRequest(who, Cancel: true), cancellation);
-                output.Done("stays", $"{who} stays a member", who);
+                output.PrintDone("stays", $"{who} stays a member", who);
                 return ExitCode.Ok;
             }
 
@@ -113,44 +113,44 @@ internal static class ClusterMemberCommands
             await client.RemoveAsync("remove", request, cancellation);
             if (request.Drain)
             {
-                output.Done("drained", $"no group needs {who}. Stop it now, and run: keva cluster down {who}", who);
+                output.PrintDone("drained", $"no group needs {who}. Stop it now, and run: keva cluster down {who}", who);
                 return ExitCode.Ok;
             }
 
-            output.Done("removed", $"{who} is no longer a member", who);
+            output.PrintDone("removed", $"{who} is no longer a member", who);
             return ExitCode.Ok;
         });
     }
 
     private static Command CreateDown()
     {
-        var member = Member();
-        var yes = Yes();
-        var force = Force();
-        return Change("down", DownDescription, [member, yes, force], async (parsed, client, output, cancellation) =>
+        var member = MemberArgument();
+        var yes = YesOption();
+        var force = ForceOption();
+        return CreateChange("down", DownDescription, [member, yes, force], async (parsed, client, output, cancellation) =>
         {
             var who = await client.NameOfAsync(parsed.GetValue(member)!, cancellation);
-            var atStake = await client.DownAsync(who, parsed.GetValue(yes), parsed.GetValue(force), cancellation);
-            ShowRemoved(output, $"{who} is no longer a member", [who], atStake);
+            var affected = await client.DownAsync(who, parsed.GetValue(yes), parsed.GetValue(force), cancellation);
+            PrintRemoved(output, $"{who} is no longer a member", [who], affected);
             return ExitCode.Ok;
         });
     }
 
     private static Command CreateDownUnreachable()
     {
-        var yes = Yes();
-        var force = Force();
-        return Change("down-unreachable", DownUnreachableDescription, [yes, force], async (parsed, client, output, cancellation) =>
+        var yes = YesOption();
+        var force = ForceOption();
+        return CreateChange("down-unreachable", DownUnreachableDescription, [yes, force], async (parsed, client, output, cancellation) =>
         {
             var cluster = await client.GetAsync(cancellation);
             var removed = new List<string>();
-            var atStake = new SortedSet<string>(StringComparer.Ordinal);
+            var affected = new SortedSet<string>(StringComparer.Ordinal);
             var exitCode = ExitCode.Ok;
             foreach (var who in cluster.Members.Where(member => member.Status == "failed").Select(member => member.Name))
             {
                 try
                 {
-                    atStake.UnionWith(await client.DownAsync(who, parsed.GetValue(yes), parsed.GetValue(force), cancellation));
+                    affected.UnionWith(await client.DownAsync(who, parsed.GetValue(yes), parsed.GetValue(force), cancellation));
                     removed.Add(who);
                 }
                 catch (KevaException refusal) when (refusal.Code == "quorum_at_risk")
@@ -164,27 +164,27 @@ internal static class ClusterMemberCommands
             if (removed.Count > 0 || exitCode == ExitCode.Ok)
             {
                 var sentence = removed.Count == 0 ? "no member has failed" : $"no longer members: {string.Join(", ", removed)}";
-                ShowRemoved(output, sentence, removed, atStake);
+                PrintRemoved(output, sentence, removed, affected);
             }
 
             return exitCode;
         });
     }
 
-    private static void ShowRemoved(CommandOutput output, string sentence, List<string> members, IReadOnlyCollection<string> atStake)
+    private static void PrintRemoved(CommandOutput output, string sentence, List<string> members, IReadOnlyCollection<string> affected)
     {
-        if (atStake.Count == 0)
+        if (affected.Count == 0)
         {
-            output.Done("removed", sentence, members);
+            output.PrintDone("removed", sentence, members);
             return;
         }
 
-        output.Show(
-            new ForcedRemovalOutput("removed", members, atStake),
+        output.Print(
+            new ForcedRemovalOutput("removed", members, affected),
             CliJson.Default.ForcedRemovalOutput,
             $"""
             {sentence}
-            spaces at stake: {string.Join(", ", atStake)}
+            spaces at stake: {string.Join(", ", affected)}
             Make sure that the removed nodes are stopped, and keep their directories. Then run: keva space rebuild
             """);
     }
@@ -193,7 +193,7 @@ internal static class ClusterMemberCommands
     {
         var member = new Argument<string?>("member") { Description = "the member's name", Arity = ArgumentArity.ZeroOrOne };
         member.CompletionSources.Add(MemberNames.Known);
-        return Change("transfer", TransferDescription, [member], async (parsed, client, output, cancellation) =>
+        return CreateChange("transfer", TransferDescription, [member], async (parsed, client, output, cancellation) =>
         {
             var before = (await client.GetAsync(cancellation)).Leader;
             await client.PostAsync("transfer", new MemberChangeRequest(parsed.GetValue(member)), cancellation);
@@ -205,12 +205,12 @@ internal static class ClusterMemberCommands
                 return ExitCode.Failure;
             }
 
-            output.Done("leader", $"{after} leads", after);
+            output.PrintDone("leader", $"{after} leads", after);
             return ExitCode.Ok;
         });
     }
 
-    private static Command Change(
+    private static Command CreateChange(
         string name,
         string description,
         IEnumerable<Symbol> symbols,
@@ -241,7 +241,7 @@ internal static class ClusterMemberCommands
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(TransferTimeout);
-        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         try
         {
             do
@@ -251,7 +251,7 @@ internal static class ClusterMemberCommands
                     return leader;
                 }
             }
-            while (await pause.WaitForNextTickAsync(deadline.Token));
+            while (await timer.WaitForNextTickAsync(deadline.Token));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -261,19 +261,20 @@ internal static class ClusterMemberCommands
         return null;
     }
 
-    private static Argument<string> Member()
+    private static Argument<string> MemberArgument()
     {
         var member = new Argument<string>("member") { Description = "the member's name, or one of its addresses as host:port" };
         member.CompletionSources.Add(MemberNames.Known);
         return member;
     }
 
-    private static Option<bool> Cancel() =>
+    private static Option<bool> CancelOption() =>
         new("--cancel") { Description = "remove nobody, but let a member stay whose replicas have begun to move away" };
 
-    private static Option<bool> Force() => new("--force") { Description = "remove a failed member even if a space loses its majority" };
+    private static Option<bool> ForceOption() =>
+        new("--force") { Description = "remove a failed member even if a space loses its majority" };
 
-    private static Option<bool> Yes() =>
+    private static Option<bool> YesOption() =>
         new("--yes")
         {
             Description = "remove the member even if the cluster or a space could not survive a failure afterwards",

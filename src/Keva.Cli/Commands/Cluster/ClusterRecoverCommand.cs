@@ -96,7 +96,7 @@ internal static class ClusterRecoverCommand
         using var node = await SurvivorSteps.OpenAsync(directory);
         var (cluster, backup) = isConfirmed ? await SurvivorSteps.RecoverAsync(node) : (ClusterId.None, null);
         var report = new RecoveryReport(node.DirectoryPath, node.Survivor, cluster, backup);
-        output.Show(report.ToOutput(), CliJson.Default.RecoveryOutput, report.ToText());
+        output.Print(report.ToOutput(), CliJson.Default.RecoveryOutput, report.ToText());
     }
 
     private static async Task AdoptAsync(string directory, ClusterId cluster, bool isConfirmed, CommandOutput output)
@@ -109,6 +109,6 @@ internal static class ClusterRecoverCommand
             : $"'{identity.Name}' would keep its replicas of spaces, and take all other data from the cluster {cluster}.\n"
                 + "It gives up its copy of the main group, even a newer one, and its replicas of groups that the cluster has rebuilt or "
                 + "does not know. 'keva cluster repair' compares these copies with the cluster, and names them.";
-        output.Show(new AdoptionOutput(isConfirmed, identity.Name, cluster.ToString(), backup), CliJson.Default.AdoptionOutput, text);
+        output.Print(new AdoptionOutput(isConfirmed, identity.Name, cluster.ToString(), backup), CliJson.Default.AdoptionOutput, text);
     }
 }

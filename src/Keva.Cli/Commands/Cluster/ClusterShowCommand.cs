@@ -31,10 +31,10 @@ internal static class ClusterShowCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var cluster = await new ClusterClient(connection).GetAsync(cancellation);
-            output.Show(OutputOf(cluster), CliJson.Default.ClusterOutput, () => TextOf(cluster), () => TableOf(cluster));
+            output.Print(OutputOf(cluster), CliJson.Default.ClusterOutput, () => TextOf(cluster), () => TableOf(cluster));
             if (cluster.Leader is null)
             {
-                Terminal.Error(WithoutLeader(cluster));
+                Terminal.Error(NoLeaderWarning(cluster));
             }
 
             return ExitCode.Ok;
@@ -45,7 +45,7 @@ internal static class ClusterShowCommand
     /// <summary>
     /// This warning goes to the standard error and not into the list of members, so that scripts can still parse the list.
     /// </summary>
-    public static string WithoutLeader(ClusterModel cluster) =>
+    public static string NoLeaderWarning(ClusterModel cluster) =>
         $"no leader is known; this is what {cluster.Node ?? "the node"} knows by itself";
 
     internal static string TextOf(ClusterModel cluster) =>

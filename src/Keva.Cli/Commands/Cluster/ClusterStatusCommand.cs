@@ -38,9 +38,9 @@ internal static class ClusterStatusCommand
                 return await WatchAsync(connection.Node, output, cancellation);
             }
 
-            var report = await TakeAsync(connection, output, cancellation);
+            var report = await CollectAsync(connection, output, cancellation);
             var text = new ClusterStatusText(report);
-            output.Show(report.ToOutput(), CliJson.Default.StatusOutput, text.ToText, text.ToTable);
+            output.Print(report.ToOutput(), CliJson.Default.StatusOutput, text.ToText, text.ToTable);
             if (!report.State.HasDiverged)
             {
                 return ExitCode.Ok;
@@ -52,18 +52,18 @@ internal static class ClusterStatusCommand
         return command;
     }
 
-    private static async Task<ClusterStatusReport> TakeAsync(NodeConnection node, CommandOutput output, CancellationToken cancellation)
+    private static async Task<ClusterStatusReport> CollectAsync(NodeConnection node, CommandOutput output, CancellationToken cancellation)
     {
         try
         {
-            return await ClusterStatusReport.TakeAsync(node, cancellation);
+            return await ClusterStatusReport.CollectAsync(node, cancellation);
         }
         catch (KevaException exception) when (output.IsJson)
         {
             // Scripts pipe this output into jq -e to check whether a node can be stopped safely. If jq 1.6 gets no input, it reports
             // success, and the script would stop the node. So print a JSON object even after an error.
             var failure = new StatusFailureOutput(Healthy: false, RequestFailure.Explain(exception, node.Node));
-            output.Show(failure, CliJson.Default.StatusFailureOutput, "");
+            output.Print(failure, CliJson.Default.StatusFailureOutput, "");
             throw;
         }
     }

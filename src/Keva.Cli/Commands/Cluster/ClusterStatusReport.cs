@@ -51,21 +51,21 @@ internal sealed class ClusterStatusReport
     {
         Seen = seen;
         Spaces = spaces;
-        var pictures = answers.Select(answer => answer.Picture).OfType<ClusterModel>().Append(seen).Distinct().ToList();
+        var views = answers.Select(answer => answer.View).OfType<ClusterModel>().Append(seen).Distinct().ToList();
 
         // The leader knows how much of the log the other members have, and which of them answer. If several members claim to be the leader,
         // believe the one with the highest term.
-        basis = pictures.Where(picture => picture.Node is not null && picture.Leader == picture.Node).MaxBy(picture => picture.Term)
+        basis = views.Where(view => view.Node is not null && view.Leader == view.Node).MaxBy(view => view.Term)
             ?? seen;
-        Leader = basis.Leader ?? pictures.Where(picture => picture.Leader is not null).MaxBy(picture => picture.Term)?.Leader;
-        Term = pictures.Max(picture => picture.Term);
-        CommitIndex = pictures.Max(picture => picture.CommitIndex);
-        State = new StateComparison(pictures);
-        Health = SurveyedHealth.Of(basis, pictures, answers, hasLeader: Leader is not null);
+        Leader = basis.Leader ?? views.Where(view => view.Leader is not null).MaxBy(view => view.Term)?.Leader;
+        Term = views.Max(view => view.Term);
+        CommitIndex = views.Max(view => view.CommitIndex);
+        State = new StateHashComparison(views);
+        Health = SurveyedHealth.Evaluate(basis, views, answers, hasLeader: Leader is not null);
 
         // A node that is not ready may have an old table of spaces.
-        var summary = pictures.Where(picture => picture.Ready == true).OrderBy(picture => picture != basis)
-            .Select(picture => picture.Health?.Spaces)
+        var summary = views.Where(view => view.Ready == true).OrderBy(view => view != basis)
+            .Select(view => view.Health?.Spaces)
             .FirstOrDefault(reported => reported is not null);
         Overall = new OverallHealth(Health, summary ?? spaces.Summarize());
         advice = new HealthAdvice(Overall);
@@ -75,12 +75,12 @@ internal sealed class ClusterStatusReport
     }
 
     /// <summary>Builds the report by querying the given node, and then every member that this node knows.</summary>
-    public static async Task<ClusterStatusReport> TakeAsync(NodeConnection node, CancellationToken cancellation)
+    public static async Task<ClusterStatusReport> CollectAsync(NodeConnection node, CancellationToken cancellation)
     {
         var seen = await new ClusterClient(node).GetAsync(cancellation);
         var spread = SpreadClient.TryGetAsync(node.Requester, cancellation);
         return new ClusterStatusReport(
-            seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await SpaceSurvey.TakeAsync(node, cancellation))
+            seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await SpaceSurvey.CollectAsync(node, cancellation))
         {
             Spread = await spread is { Parts: > 0 } or { Move: not null } ? await spread : null,
         };
@@ -119,9 +119,9 @@ internal sealed class ClusterStatusReport
     public IEnumerable<string> MayStop => Overall.MayStop.Select(member => member.Name);
 
     /// <summary>How many more failures the cluster and all spaces tolerate.</summary>
-    private int Survives => Math.Max(0, Overall.Spare);
+    private int FailureTolerance => Math.Max(0, Overall.Spare);
 
-    public StateComparison State { get; }
+    public StateHashComparison State { get; }
 
     public IReadOnlyList<MemberStatusLine> Members { get; }
 
@@ -133,9 +133,9 @@ internal sealed class ClusterStatusReport
     /// Whether everything works. Warnings about missing TLS or tokens do not count, because the operator has chosen to run without them.
     /// </summary>
     public bool IsHealthy => HasQuorum && !advice.Problems.Any() && !State.HasDiverged
-        && Warnings.All(warning => LockWarnings.Contain(warning.Code));
+        && Warnings.All(warning => UnsecuredWarnings.Contains(warning.Code));
 
-    public string QuorumSentence => advice.Sentence;
+    public string QuorumSentence => advice.Summary;
 
     /// <summary>How full the fullest member is; null if no member has reported a limit.</summary>
     public string? DataSentence =>
@@ -143,7 +143,7 @@ internal sealed class ClusterStatusReport
             is { UsedBytes: { } used, MaxBytes: { } max } fullest
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{RoundedSize.Of(used)} of {RoundedSize.Of(max)} ({100 * used / max} %) on the fullest member, {fullest.Name}")
+                $"{RoundedSize.Format(used)} of {RoundedSize.Format(max)} ({100 * used / max} %) on the fullest member, {fullest.Name}")
             : null;
 
     /// <summary>What the operator should do and should not do, with the most urgent advice first.</summary>
@@ -157,7 +157,7 @@ internal sealed class ClusterStatusReport
                     + "stop, keep the directory so that the fault can be analysed, and start again with an empty one";
             }
 
-            foreach (var toDo in advice.ToDo)
+            foreach (var toDo in advice.Steps)
             {
                 yield return toDo;
             }
@@ -173,7 +173,7 @@ internal sealed class ClusterStatusReport
                 yield return upgrade;
             }
 
-            if (TlsProgress.Advise([.. Members.Select(member => (member.Name, member.Tls))]) is { } next)
+            if (TlsRolloutAdvice.Advise([.. Members.Select(member => (member.Name, member.Tls))]) is { } next)
             {
                 yield return next;
             }
@@ -190,7 +190,7 @@ internal sealed class ClusterStatusReport
         Leader: Leader,
         Term: Term,
         CommitIndex: CommitIndex,
-        Quorum: new QuorumOutput(Health.Voters, Health.Serving, Health.Needed, Survives, HasQuorum, QuorumSentence),
+        Quorum: new QuorumOutput(Health.Voters, Health.Serving, Health.Quorum, FailureTolerance, HasQuorum, QuorumSentence),
         State: new StateOutput(
             State.HasDiverged, State.Index, State.Groups.Select(group => new StateHashOutput(group.Hash, group.Members)), State.Sentence),
         Members: Members,
@@ -202,24 +202,24 @@ internal sealed class ClusterStatusReport
 
     private MemberStatusLine LineOf(ClusterMemberModel member, MemberAnswer? answer)
     {
-        var picture = answer?.Picture;
-        var own = picture?.Find(member.Name);
-        var applied = picture?.AppliedIndex ?? own?.AppliedIndex ?? member.AppliedIndex;
+        var view = answer?.View;
+        var own = view?.Find(member.Name);
+        var applied = view?.AppliedIndex ?? own?.AppliedIndex ?? member.AppliedIndex;
         return new MemberStatusLine(
             member.Name,
             member.Role,
             member.Status,
             member.KevaAddress,
             member.HttpAddress,
-            picture is not null,
+            view is not null,
             answer?.Problem,
-            picture?.Leader,
-            picture?.Term,
+            view?.Leader,
+            view?.Term,
             applied,
             applied is { } index ? Math.Max(0, CommitIndex - index) : null,
             own?.StateHash ?? member.StateHash,
-            picture?.Ready,
-            picture?.NotReadyReason,
+            view?.Ready,
+            view?.NotReadyReason,
             member.Version ?? own?.Version,
             own?.Tls ?? member.Tls,
             HealthModels.NameOf(Health.Members.First(known => known.Name == member.Name).Standing),

@@ -10,15 +10,15 @@ namespace Keva.Cli.Commands.Cluster;
 /// <summary>Formats the report of <c>keva cluster status</c>. The output contains the same facts in a pipe and on a terminal.</summary>
 internal sealed class ClusterStatusText(ClusterStatusReport report)
 {
-    private static readonly string[] UsualHeadings = ["member", "role", "status", "leader", "term", "applied", "behind", "state"];
+    private static readonly string[] BaseHeadings = ["member", "role", "status", "leader", "term", "applied", "behind", "state"];
 
-    private string[] Headings => HasSpreadKeys ? [.. UsualHeadings, "spread keys", "size"] : UsualHeadings;
+    private string[] Headings => HasSpreadKeys ? [.. BaseHeadings, "spread keys", "size"] : BaseHeadings;
 
     private bool HasSpreadKeys => report.Spread is { Parts: > 0, Nodes.Count: > 0 };
 
     public string ToText()
     {
-        var facts = Columns.Align([.. Facts().Select(fact => new[] { fact.Label, fact.Text })]);
+        var facts = Columns.Align([.. SummaryRows().Select(fact => new[] { fact.Label, fact.Text })]);
         var members = Columns.Align(
             [Headings, .. report.Members.Select(member => CellsOf(member).Select(cell => cell.Length > 0 ? cell : "-").ToArray())]);
         return string.Join(
@@ -27,10 +27,10 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
 
     public IRenderable ToTable()
     {
-        var facts = TerminalTable.Pairs();
-        foreach (var (label, text, style) in Facts())
+        var facts = TerminalTable.LabelGrid();
+        foreach (var (label, text, style) in SummaryRows())
         {
-            facts.AddRow(new Text(label, TerminalTable.Quiet), new Text(text, style));
+            facts.AddRow(new Text(label, TerminalTable.Dim), new Text(text, style));
         }
 
         var table = TerminalTable.Create(Headings);
@@ -47,7 +47,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         return new Rows([facts, table, .. Notes().Select(note => new Text(note.Text, note.Style))]);
     }
 
-    private IEnumerable<(string Label, string Text, Style Style)> Facts()
+    private IEnumerable<(string Label, string Text, Style Style)> SummaryRows()
     {
         var seen = report.Seen;
         yield return ("cluster", seen.ClusterId is { } id ? $"{seen.Cluster} ({id})" : seen.Cluster ?? "", Style.Plain);
@@ -63,7 +63,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         var quorumStyle = report switch
         {
             { HasQuorum: false } or { Overall.Spare: < 0 } => TerminalTable.Bad,
-            { Overall.Spare: 0 } => TerminalTable.Doubtful,
+            { Overall.Spare: 0 } => TerminalTable.Warning,
             _ => TerminalTable.Good,
         };
         yield return ("quorum", report.QuorumSentence, quorumStyle);
@@ -75,14 +75,14 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
 
         if (report.Spread?.Move is { } move)
         {
-            yield return ("moving", SpreadText.SentenceOf(move), move.Obstacle is null ? Style.Plain : TerminalTable.Doubtful);
+            yield return ("moving", SpreadText.SentenceOf(move), move.Obstacle is null ? Style.Plain : TerminalTable.Warning);
         }
 
         var withParts = report.Spaces.Spaces.All(space => SpreadModel.IsPart(space.Prefix)) ? "parts" : "groups";
         var label = report.Spread is { Parts: > 0 } ? withParts : "spaces";
         foreach (var sentence in report.SpaceSentences)
         {
-            yield return (label, sentence, report.AreSpacesWhole ? Style.Plain : TerminalTable.Doubtful);
+            yield return (label, sentence, report.AreSpacesWhole ? Style.Plain : TerminalTable.Warning);
             label = "";
         }
 
@@ -103,8 +103,8 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         TextOf(member.Term),
         TextOf(member.AppliedIndex),
         TextOf(member.Behind),
-        StateComparison.Parse(member.StateHash) is var (hash, index)
-            ? string.Create(CultureInfo.InvariantCulture, $"{StateComparison.Short(hash)}@{index}")
+        StateHashComparison.Parse(member.StateHash) is var (hash, index)
+            ? string.Create(CultureInfo.InvariantCulture, $"{StateHashComparison.ShortHash(hash)}@{index}")
             : "",
         .. SpreadCellsOf(member.Name),
     ];
@@ -123,7 +123,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             }
             else if (member.Ready == false)
             {
-                yield return ($"{member.Name} is not ready: {member.NotReadyReason ?? "it does not say why"}", TerminalTable.Doubtful);
+                yield return ($"{member.Name} is not ready: {member.NotReadyReason ?? "it does not say why"}", TerminalTable.Warning);
             }
         }
 
@@ -136,7 +136,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
                 ? string.Create(CultureInfo.InvariantCulture, $" (since {time:yyyy-MM-ddTHH:mm:ss.FFFFFFFK})")
                 : "";
             var hint = same.Key.Hint is null ? "" : $". {same.Key.Hint}";
-            yield return ($"{nodes}: {same.Key.Text.TrimEnd('.')}{since}{hint}", TerminalTable.Doubtful);
+            yield return ($"{nodes}: {same.Key.Text.TrimEnd('.')}{since}{hint}", TerminalTable.Warning);
         }
     }
 

@@ -10,40 +10,40 @@ namespace Keva.Cli.Commands.Cluster;
 /// </summary>
 internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private readonly List<NodeAddress> known = [first];
 
     /// <summary>Shows reports until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => output.IsTable
-        ? AnsiConsole.Live(new Text("")).StartAsync(live => RepeatAsync(
+        ? AnsiConsole.Live(new Text("")).StartAsync(live => PollAsync(
             report => live.UpdateTarget(new ClusterStatusText(report).ToTable()),
             problem => live.UpdateTarget(new Text(problem, TerminalTable.Bad)),
             cancellation))
-        : RepeatAsync(
+        : PollAsync(
             report => Terminal.Line(output.IsJson
                 ? CommandOutput.LineOf(report.ToOutput(), CliJson.Default.StatusOutput)
                 : new ClusterStatusText(report).ToText() + "\n"),
             Terminal.Error,
             cancellation);
 
-    private async Task RepeatAsync(Action<ClusterStatusReport> show, Action<string> complain, CancellationToken cancellation)
+    private async Task PollAsync(Action<ClusterStatusReport> print, Action<string> printError, CancellationToken cancellation)
     {
-        using var pause = new PeriodicTimer(Pause);
+        using var timer = new PeriodicTimer(PollInterval);
         do
         {
             var (report, problem) = await AskAnyAsync(cancellation);
             if (report is not null)
             {
-                show(report);
+                print(report);
             }
             else
             {
-                complain(problem);
+                printError(problem);
             }
         }
-        while (await pause.WaitForNextTickAsync(cancellation));
+        while (await timer.WaitForNextTickAsync(cancellation));
     }
 
     private async Task<(ClusterStatusReport? Report, string Problem)> AskAnyAsync(CancellationToken cancellation)
@@ -54,8 +54,8 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
             using var connection = new NodeConnection(address, Timeout);
             try
             {
-                var report = await ClusterStatusReport.TakeAsync(connection, cancellation);
-                Remember(address, report.Seen);
+                var report = await ClusterStatusReport.CollectAsync(connection, cancellation);
+                UpdateKnownNodes(address, report.Seen);
                 return (report, "");
             }
             catch (KevaException exception)
@@ -71,11 +71,11 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
     /// Moves the node that has answered to the front of the list, so that it gets the next request. Also adds to the list all members that
     /// this node knows.
     /// </summary>
-    private void Remember(NodeAddress answered, ClusterModel seen)
+    private void UpdateKnownNodes(NodeAddress answered, ClusterModel seen)
     {
         var others = seen.Members
             .Where(member => member.Name != seen.Node)
-            .Select(member => answered.OfMember(member.HttpAddress, member.Tls))
+            .Select(member => answered.ForMember(member.HttpAddress, member.Tls))
             .OfType<NodeAddress>();
         NodeAddress[] all = [answered, .. known, .. others];
         known.Clear();

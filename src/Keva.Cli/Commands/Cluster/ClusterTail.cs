@@ -15,7 +15,7 @@ namespace Keva.Cli.Commands.Cluster;
 internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter printer, long? since)
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly List<NodeAddress> known = [first.Node];
     private string followed = "";
@@ -25,7 +25,7 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
     /// node's clock may differ, so the id is converted when the command switches to another node.
     /// </summary>
     private long? lastSeen = since;
-    private NodeClock clock;
+    private ClockOffset clock;
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -44,10 +44,10 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
 
             current = next ?? current;
             isSilent = next is null;
-            if (Stopwatch.GetElapsedTime(began) < Pause)
+            if (Stopwatch.GetElapsedTime(began) < RetryInterval)
             {
                 // No member answers, or the member that answers is about to stop.
-                await Task.Delay(Pause, cancellation);
+                await Task.Delay(RetryInterval, cancellation);
             }
         }
     }
@@ -75,32 +75,32 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
     private async Task FollowAsync(NodeAddress address, CancellationToken cancellation)
     {
         using var connection = new NodeConnection(address, ConnectTimeout);
-        var picture = await new ClusterClient(connection).GetAsync(cancellation);
-        var itsClock = await NodeClock.AskAsync(connection, cancellation);
-        var from = picture.Node != followed && lastSeen is > 0 and var moment ? itsClock.TimeOf(moment, clock) : lastSeen;
+        var view = await new ClusterClient(connection).GetAsync(cancellation);
+        var itsClock = await ClockOffset.MeasureAsync(connection, cancellation);
+        var from = view.Node != followed && lastSeen is > 0 and var moment ? itsClock.TimeOf(moment, clock) : lastSeen;
         var query = from is { } id ? FormattableString.Invariant($"?since={id}") : "";
-        await using var events = new NodeEvents<ClusterEventModel>(connection.Requester, ApiJson.Default.ClusterEventModel);
+        await using var events = new NodeEventStream<ClusterEventModel>(connection.Requester, ApiJson.Default.ClusterEventModel);
         await events.OpenAsync(new NodeRequest("cluster.watch", HttpMethod.Get, "/v1/cluster/events" + query), cancellation);
 
         // If this node stops before it sends an event, the next node must resume from the position at which this node's event stream began.
         // So record that position now.
-        lastSeen = from ?? NodeClock.Now + itsClock.Least;
+        lastSeen = from ?? ClockOffset.Now + itsClock.Min;
         clock = itsClock;
-        Remember(address, picture);
-        printer.Following(picture, address, followed);
-        followed = picture.Node ?? address.Url.ToString();
+        UpdateKnownNodes(address, view);
+        printer.PrintFollowing(view, address, followed);
+        followed = view.Node ?? address.Url.ToString();
         while (await events.MoveNextAsync())
         {
             lastSeen = events.Current.Data.Id ?? lastSeen;
-            printer.Show(events.Current, followed);
+            printer.Print(events.Current, followed);
         }
     }
 
-    private void Remember(NodeAddress answered, ClusterModel picture)
+    private void UpdateKnownNodes(NodeAddress answered, ClusterModel view)
     {
-        foreach (var member in picture.Members.Where(member => member.Name != picture.Node))
+        foreach (var member in view.Members.Where(member => member.Name != view.Node))
         {
-            if (answered.OfMember(member.HttpAddress, member.Tls) is { } address && known.All(other => other.Url != address.Url))
+            if (answered.ForMember(member.HttpAddress, member.Tls) is { } address && known.All(other => other.Url != address.Url))
             {
                 known.Add(address);
             }

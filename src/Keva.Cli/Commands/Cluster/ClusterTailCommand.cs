@@ -57,6 +57,6 @@ internal static class ClusterTailCommand
     {
         null => null,
         "all" => 0,
-        _ => Math.Max(0, NodeClock.Now - (long)GoDuration.Parse(text)!.Value.TotalMilliseconds),
+        _ => Math.Max(0, ClockOffset.Now - (long)GoDuration.Parse(text)!.Value.TotalMilliseconds),
     };
 }

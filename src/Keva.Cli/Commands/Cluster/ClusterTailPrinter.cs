@@ -13,39 +13,39 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
     /// Says which node sends the events from now on. This notice goes to the standard error, so that the standard output contains only
     /// events.
     /// </summary>
-    /// <param name="picture">The cluster as the node sees it.</param>
+    /// <param name="view">The cluster as the node sees it.</param>
     /// <param name="address">The address of the node.</param>
     /// <param name="before">The name of the node that has sent the events until now; empty for none.</param>
-    public void Following(ClusterModel picture, NodeAddress address, string before)
+    public void PrintFollowing(ClusterModel view, NodeAddress address, string before)
     {
-        var node = picture.Node ?? address.Url.ToString();
-        var news = before == node ? $"{node} is back" : $"{before} is gone";
-        var beginning = before.Length == 0 ? "following" : $"{news}; following";
+        var node = view.Node ?? address.Url.ToString();
+        var change = before == node ? $"{node} is back" : $"{before} is gone";
+        var beginning = before.Length == 0 ? "following" : $"{change}; following";
         Terminal.Error(string.Create(
             CultureInfo.InvariantCulture,
             $"{beginning} {node} at {address.Url}: "
-            + $"{(picture.Leader is { } leader ? $"{leader} leads" : "nobody leads")} in term {picture.Term}"));
+            + $"{(view.Leader is { } leader ? $"{leader} leads" : "nobody leads")} in term {view.Term}"));
     }
 
-    public void Show(SseItem<ClusterEventModel> item, string node)
+    public void Print(SseItem<ClusterEventModel> item, string node)
     {
         var kind = item.EventType;
-        var news = item.Data;
+        var change = item.Data;
         if (output.IsJson)
         {
-            var line = new ClusterEventOutput(node, news.Id, news.Time, kind, news.Member, news.Term, news.Sentence);
+            var line = new ClusterEventOutput(node, change.Id, change.Time, kind, change.Member, change.Term, change.Sentence);
             Terminal.Line(CommandOutput.LineOf(line, CliJson.Default.ClusterEventOutput));
         }
         else if (output.IsTable)
         {
-            var line = TerminalTable.Pairs();
-            line.AddRow(new Text(LocalTime(news.Time), TerminalTable.Quiet), new Text(news.Sentence ?? kind, StyleOf(kind)));
+            var line = TerminalTable.LabelGrid();
+            line.AddRow(new Text(LocalTime(change.Time), TerminalTable.Dim), new Text(change.Sentence ?? kind, StyleOf(kind)));
             AnsiConsole.Write(line);
         }
         else
         {
-            var time = news.Time is { } moment ? EventTimeConverter.TextOf(moment) : "-";
-            Terminal.Line($"{time} {news.Sentence ?? kind}");
+            var time = change.Time is { } moment ? EventTimeConverter.TextOf(moment) : "-";
+            Terminal.Line($"{time} {change.Sentence ?? kind}");
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class ClusterTailPrinter(CommandOutput output)
     {
         "leader_lost" or "member_failed" or "node_not_ready" or "lost" => TerminalTable.Bad,
         "member_suspected" or "member_removed" or "member_left" or "member_demoted" or "term_changed" or "node_stopping" =>
-            TerminalTable.Doubtful,
+            TerminalTable.Warning,
         "leader_elected" or "member_recovered" or "member_promoted" or "node_ready" => TerminalTable.Good,
         _ => Style.Plain,
     };

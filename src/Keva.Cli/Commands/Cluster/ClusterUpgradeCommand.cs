@@ -27,7 +27,7 @@ internal static class ClusterUpgradeCommand
         {
             var upgraded = await connection.AskAsync(HttpMethod.Post, "/v1/cluster/upgrade", ApiJson.Default.UpgradeModel, cancellation);
             var text = string.Create(CultureInfo.InvariantCulture, $"the command version is {upgraded.CommandVersion}");
-            output.Show(upgraded, CliJson.Default.UpgradeModel, text);
+            output.Print(upgraded, CliJson.Default.UpgradeModel, text);
             return ExitCode.Ok;
         }));
         return command;

@@ -5,10 +5,10 @@ namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>What a member has reported about itself and the cluster.</summary>
 /// <param name="Name">The name of the member.</param>
-/// <param name="Picture">The cluster as the member sees it; null if the member does not answer.</param>
+/// <param name="View">The cluster as the member sees it; null if the member does not answer.</param>
 /// <param name="Problem">Why the member has not answered.</param>
 /// <param name="Warnings">The problems that the member has noticed.</param>
-internal sealed record MemberAnswer(string Name, ClusterModel? Picture, string? Problem, IReadOnlyList<WarningModel> Warnings);
+internal sealed record MemberAnswer(string Name, ClusterModel? View, string? Problem, IReadOnlyList<WarningModel> Warnings);
 
 /// <summary>Asks every member how it sees the cluster. If the answers differ, something is wrong.</summary>
 internal static class MemberSurvey
@@ -23,7 +23,7 @@ internal static class MemberSurvey
     private static async Task<MemberAnswer> AskAsync(
         NodeConnection asked, ClusterModel seen, ClusterMemberModel member, CancellationToken cancellation)
     {
-        var address = asked.Node.OfMember(member.HttpAddress, member.Tls);
+        var address = asked.Node.ForMember(member.HttpAddress, member.Tls);
         try
         {
             if (member.Name == seen.Node)
@@ -35,26 +35,26 @@ internal static class MemberSurvey
 
             if (address is null)
             {
-                return Silent($"'{member.HttpAddress}' is no address");
+                return NoAnswer($"'{member.HttpAddress}' is no address");
             }
 
             using var connection = new NodeConnection(address, Timeout);
             var client = new ClusterClient(connection);
-            var picture = await client.GetAsync(cancellation);
-            if (picture.HasLostDirectoryOf(member))
+            var view = await client.GetAsync(cancellation);
+            if (view.HasLostDirectoryOf(member))
             {
-                return Silent("its node runs, but has lost its directory");
+                return NoAnswer("its node runs, but has lost its directory");
             }
 
-            return picture.ClusterId is { } id && seen.ClusterId is { } own && id != own
-                ? Silent($"the node at {address.Url} belongs to another cluster ({picture.Cluster}, {id})")
-                : new MemberAnswer(member.Name, picture, null, await client.GetWarningsAsync(cancellation));
+            return view.ClusterId is { } id && seen.ClusterId is { } own && id != own
+                ? NoAnswer($"the node at {address.Url} belongs to another cluster ({view.Cluster}, {id})")
+                : new MemberAnswer(member.Name, view, null, await client.GetWarningsAsync(cancellation));
         }
         catch (KevaException exception)
         {
-            return Silent(RequestFailure.Explain(exception, address ?? asked.Node));
+            return NoAnswer(RequestFailure.Explain(exception, address ?? asked.Node));
         }
 
-        MemberAnswer Silent(string problem) => new(member.Name, null, problem, []);
+        MemberAnswer NoAnswer(string problem) => new(member.Name, null, problem, []);
     }
 }

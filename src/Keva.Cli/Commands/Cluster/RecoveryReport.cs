@@ -43,7 +43,7 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         Spaces: survivor.Spaces.Select(space => new SurvivingSpaceOutput(
             space.Prefix, space.Group, space.Replica?.LastEntry.Term.Value, space.Replica?.LastEntry.Index.Value, space.Replica?.Keys)),
         SpacesBackup: backup,
-        MayBeLost: MayBeLost(),
+        MayBeLost: PossibleLosses(),
         Warning: IsRecovered ? null : Warning);
 
     public string ToText()
@@ -55,7 +55,7 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
             return text.ToString();
         }
 
-        AppendFacts(text);
+        AppendSummary(text);
         text.AppendLine();
         text.AppendLine("The recovery makes this node a cluster of one, with a new id and with all data in its log.");
         AppendLosses(text);
@@ -71,7 +71,7 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
     }
 
     /// <summary>The risks that the operator must weigh.</summary>
-    private IEnumerable<string> MayBeLost()
+    private IEnumerable<string> PossibleLosses()
     {
         yield return "Writes that the other nodes acknowledged and that never reached this node's log are lost. "
             + "This node does not know how many.";
@@ -96,13 +96,13 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
 
     private void AppendLosses(StringBuilder text)
     {
-        foreach (var loss in MayBeLost())
+        foreach (var loss in PossibleLosses())
         {
             text.Append("- ").AppendLine(loss);
         }
     }
 
-    private void AppendFacts(StringBuilder text)
+    private void AppendSummary(StringBuilder text)
     {
         text.AppendLine(CultureInfo.InvariantCulture, $"directory   {directory}");
         text.AppendLine(CultureInfo.InvariantCulture, $"node        {survivor.Name} ({survivor.Node}), {RoleOf(survivor.Node)}");
@@ -121,7 +121,7 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         text.AppendLine(CultureInfo.InvariantCulture, $"term        {survivor.Term}");
         text.AppendLine(
             CultureInfo.InvariantCulture,
-            $"log         {Entries()}, the last of term {survivor.LastEntry.Term}");
+            $"log         {DescribeEntries()}, the last of term {survivor.LastEntry.Term}");
         text.AppendLine(
             CultureInfo.InvariantCulture, $"checkpoint  up to entry {survivor.Checkpoint.Index}, {survivor.CheckpointKeys} keys");
         AppendSpaces(text);
@@ -143,7 +143,7 @@ internal sealed class RecoveryReport(string directory, Survivor survivor, Cluste
         }
     }
 
-    private string Entries() => survivor.LastEntry.Index > survivor.LogStart.Index
+    private string DescribeEntries() => survivor.LastEntry.Index > survivor.LogStart.Index
         ? $"entries {survivor.LogStart.Index.Next()} to {survivor.LastEntry.Index}"
         : $"no entry behind {survivor.LogStart.Index}";
 

@@ -13,7 +13,7 @@ internal sealed class SpaceSurvey(IReadOnlyList<KevaSpace> spaces)
     private const int MaxLines = 5;
 
     /// <summary>Asks the node for the spaces. If the node's release does not support spaces, the result is empty.</summary>
-    public static async Task<SpaceSurvey> TakeAsync(NodeConnection node, CancellationToken cancellation)
+    public static async Task<SpaceSurvey> CollectAsync(NodeConnection node, CancellationToken cancellation)
     {
         try
         {
@@ -32,11 +32,11 @@ internal sealed class SpaceSurvey(IReadOnlyList<KevaSpace> spaces)
     {
         get
         {
-            var unwell = spaces.Where(space => !IsWell(space)).OrderBy(space => space.Health.HasQuorum == true).ToArray();
-            var lines = unwell.Take(MaxLines).Select(space => $"{space.Prefix}: {space.Health.Sentence}");
-            return unwell.Length <= MaxLines
+            var unhealthy = spaces.Where(space => !IsHealthy(space)).OrderBy(space => space.Health.HasQuorum == true).ToArray();
+            var lines = unhealthy.Take(MaxLines).Select(space => $"{space.Prefix}: {space.Health.Sentence}");
+            return unhealthy.Length <= MaxLines
                 ? lines
-                : lines.Append(string.Create(CultureInfo.InvariantCulture, $"and {unwell.Length - MaxLines} more (keva space list)"));
+                : lines.Append(string.Create(CultureInfo.InvariantCulture, $"and {unhealthy.Length - MaxLines} more (keva space list)"));
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class SpaceSurvey(IReadOnlyList<KevaSpace> spaces)
     public SpaceSummary Summarize() => spaces.Count == 0 ? SpaceSummary.None : new SpaceSummary
     {
         Count = spaces.Count,
-        Whole = spaces.Count(IsWell),
+        Whole = spaces.Count(IsHealthy),
         WithoutQuorum = spaces.Count(space => space.Health.HasQuorum == false),
         Unknown = spaces.Count(space => space.Health.HasQuorum is null),
         Spare = spaces.Min(space => space.Health.HasQuorum switch { true => space.Health.Survives, false => -1, null => 0 }),
@@ -55,5 +55,5 @@ internal sealed class SpaceSurvey(IReadOnlyList<KevaSpace> spaces)
         ],
     };
 
-    private static bool IsWell(KevaSpace space) => space.Health is { HasQuorum: true, Problems.Count: 0 };
+    private static bool IsHealthy(KevaSpace space) => space.Health is { HasQuorum: true, Problems.Count: 0 };
 }

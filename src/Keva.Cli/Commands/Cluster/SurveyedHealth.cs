@@ -16,30 +16,30 @@ internal static class SurveyedHealth
     private const string CertificateUnusable = "certificate_unusable";
 
     /// <param name="basis">The cluster as the leader sees it; if the leader does not answer, as another node sees it.</param>
-    /// <param name="pictures">The cluster as each answering member sees it.</param>
+    /// <param name="views">The cluster as each answering member sees it.</param>
     /// <param name="answers">The answers of all members.</param>
     /// <param name="hasLeader">Whether a leader is known.</param>
-    public static ClusterHealth Of(
-        ClusterModel basis, IReadOnlyList<ClusterModel> pictures, IReadOnlyList<MemberAnswer> answers, bool hasLeader)
+    public static ClusterHealth Evaluate(
+        ClusterModel basis, IReadOnlyList<ClusterModel> views, IReadOnlyList<MemberAnswer> answers, bool hasLeader)
     {
         // Every member repeats what it has heard from the leader. So the leader's assessment of the members is known even if the leader
         // does not answer the CLI.
-        var judged = pictures
-            .Where(picture => picture.Health?.JudgedBy is not null && picture.Term >= basis.Term)
-            .MaxBy(picture => picture.Term);
+        var evaluated = views
+            .Where(view => view.Health?.JudgedBy is not null && view.Term >= basis.Term)
+            .MaxBy(view => view.Term);
         var members = basis.Members.Select((member, i) =>
         {
             var answer = answers.FirstOrDefault(answer => answer.Name == member.Name);
-            var reported = judged is null ? OfOlderRelease(member) : StandingOf(judged.Find(member.Name)?.Standing);
-            var told = hasLeader ? reported : MemberStanding.Unknown;
+            var reported = evaluated is null ? LegacyStandingOf(member) : StandingOf(evaluated.Find(member.Name)?.Standing);
+            var byLeader = hasLeader ? reported : MemberStanding.Unknown;
             var part = member.IsVoter ? VotingPart.Voter : VotingPart.None;
-            return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, Combine(told, answer, hasLeader))
+            return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, Combine(byLeader, answer, hasLeader))
             {
-                Answered = answer?.Picture is not null,
+                Answered = answer?.View is not null,
                 HasUnusableCertificate = answer is not null && HasUnusableCertificate(answer),
             };
         }).ToArray();
-        var links = (judged?.Health?.BrokenLinks ?? [])
+        var links = (evaluated?.Health?.BrokenLinks ?? [])
             .Select(link => members.Where(member => link.Contains(member.Name, StringComparer.Ordinal)).ToArray())
             .Where(ends => ends.Length == 2)
             .Select(ends => BrokenLink.Between(ends[0].Id, ends[1].Id));
@@ -48,20 +48,21 @@ internal static class SurveyedHealth
 
     // Nodes of older releases only warn.
     private static bool HasUnusableCertificate(MemberAnswer answer) =>
-        answer.Picture?.Health?.CertificateUnusable ?? answer.Warnings.Any(warning => warning.Code == CertificateUnusable);
+        answer.View?.Health?.CertificateUnusable ?? answer.Warnings.Any(warning => warning.Code == CertificateUnusable);
 
     // Leaders of older releases report only whether a member is connected. Everything else comes from the members' own answers.
-    private static MemberStanding OfOlderRelease(ClusterMemberModel member) => member.IsUp ? MemberStanding.Serves : MemberStanding.Silent;
+    private static MemberStanding LegacyStandingOf(ClusterMemberModel member) =>
+        member.IsUp ? MemberStanding.Serves : MemberStanding.Silent;
 
     private static MemberStanding StandingOf(string? name) =>
         Enum.GetValues<MemberStanding>().FirstOrDefault(standing => HealthModels.NameOf(standing) == name);
 
-    private static MemberStanding Combine(MemberStanding told, MemberAnswer? answer, bool hasLeader) => (told, answer) switch
+    private static MemberStanding Combine(MemberStanding byLeader, MemberAnswer? answer, bool hasLeader) => (byLeader, answer) switch
     {
-        (not (MemberStanding.Serves or MemberStanding.Unknown), _) => told,
-        (_, { Picture: null } or null) => hasLeader ? MemberStanding.Unknown : MemberStanding.Silent,
+        (not (MemberStanding.Serves or MemberStanding.Unknown), _) => byLeader,
+        (_, { View: null } or null) => hasLeader ? MemberStanding.Unknown : MemberStanding.Silent,
         (_, { } member) when member.Warnings.Any(warning => warning.Code == DiskFull) => MemberStanding.DiskFull,
-        (_, { Picture.Ready: false }) => MemberStanding.Unknown,
-        _ => told,
+        (_, { View.Ready: false }) => MemberStanding.Unknown,
+        _ => byLeader,
     };
 }

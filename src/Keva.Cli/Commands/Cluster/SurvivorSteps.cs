@@ -16,7 +16,7 @@ internal static class SurvivorSteps
     /// <summary>Makes a new cluster of the node. Returns the cluster's id, and the path of the backup if the node has spaces.</summary>
     public static async Task<(ClusterId Cluster, string? Backup)> RecoverAsync(StoppedNode node)
     {
-        var cluster = new ClusterId(RandomIdentity.Draw());
+        var cluster = new ClusterId(RandomId.Next());
         var backup = node.Survivor.Spaces.Any(space => space.Replica is { Keys: > 0 }) ? await BackUpAsync(node) : null;
         await Progress.ShowAsync("making a cluster of one", () => node.RecoverAsync(cluster, TimeProvider.System.GetUtcNow()));
         return (cluster, backup);
@@ -41,7 +41,7 @@ internal static class SurvivorSteps
     private static async Task<string> BackUpAsync(StoppedNode node)
     {
         var path = Path.Combine(node.DirectoryPath, $"before-recovery-{node.Survivor.Cluster}.backup");
-        using var file = NewFile.Create(path);
+        using var file = AtomicOutputFile.Create(path);
         await Progress.ShowAsync("writing a backup", () => DirectoryBackup.WriteAsync(node, file.Content, CancellationToken.None));
         file.Complete();
         return path;

@@ -8,7 +8,7 @@ namespace Keva.Cli.Commands.Completion;
 /// </summary>
 internal static class BashCompletion
 {
-    public static string Of(CompletionNode root)
+    public static string Generate(CompletionNode root)
     {
         var nodes = root.All.ToList();
         var script = new StringBuilder();

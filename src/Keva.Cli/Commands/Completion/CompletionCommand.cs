@@ -16,7 +16,7 @@ internal static class CompletionCommand
         """;
 
     private static readonly (string Shell, Func<CompletionNode, string> Script)[] Shells =
-        [("bash", BashCompletion.Of), ("zsh", ZshCompletion.Of), ("powershell", PowerShellCompletion.Of)];
+        [("bash", BashCompletion.Generate), ("zsh", ZshCompletion.Generate), ("powershell", PowerShellCompletion.Generate)];
 
     public static Command Create(RootCommand root)
     {
@@ -33,7 +33,7 @@ internal static class CompletionCommand
         command.SetAction(parsed =>
         {
             var name = parsed.GetValue(shell);
-            Terminal.Line(Shells.First(known => known.Shell == name).Script(CompletionNode.Of(root)));
+            Terminal.Line(Shells.First(known => known.Shell == name).Script(CompletionNode.FromCommand(root)));
             return ExitCode.Ok;
         });
         return command;

@@ -21,11 +21,11 @@ internal sealed record CompletionNode(
 
     public IEnumerable<CompletionNode> All => Commands.SelectMany(command => command.All).Prepend(this);
 
-    public static CompletionNode Of(Command command) => new(
+    public static CompletionNode FromCommand(Command command) => new(
         HelpText.PathOf(command),
         HelpText.SummaryOf(command),
-        [.. command.Subcommands.Where(sub => !sub.Hidden).Select(Of)],
-        [.. HelpText.OptionsOf(command).DistinctBy(option => option.Name, StringComparer.Ordinal).Select(CompletionOption.Of)],
+        [.. command.Subcommands.Where(sub => !sub.Hidden).Select(FromCommand)],
+        [.. HelpText.OptionsOf(command).DistinctBy(option => option.Name, StringComparer.Ordinal).Select(CompletionOption.FromCommand)],
         [.. command.Arguments.SelectMany(argument => argument.GetCompletions(CompletionContext.Empty)).Select(item => item.Label)]);
 }
 
@@ -41,7 +41,7 @@ internal sealed record CompletionOption(
 {
     private static readonly string[] Paths = ["--config-file", "--working-directory", "--directory", "--hocon"];
 
-    public static CompletionOption Of(Option option)
+    public static CompletionOption FromCommand(Option option)
     {
         var takesValue = option is not (HelpOption or VersionOption) && option.ValueType != typeof(bool);
         return new CompletionOption(

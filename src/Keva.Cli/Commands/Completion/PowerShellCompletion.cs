@@ -5,7 +5,7 @@ namespace Keva.Cli.Commands.Completion;
 /// <summary>Creates a script that completes the program's commands and options in PowerShell.</summary>
 internal static class PowerShellCompletion
 {
-    public static string Of(CompletionNode root)
+    public static string Generate(CompletionNode root)
     {
         var script = new StringBuilder();
         script.Append("""
@@ -17,9 +17,9 @@ internal static class PowerShellCompletion
             """);
         foreach (var node in root.All)
         {
-            var offers = node.Commands.Select(command => Offer(command.Name, command.Summary))
-                .Concat(node.Values.Select(value => Offer(value, value)))
-                .Concat(node.Options.Select(option => Offer(option.Name, option.Summary)));
+            var offers = node.Commands.Select(command => Candidate(command.Name, command.Summary))
+                .Concat(node.Values.Select(value => Candidate(value, value)))
+                .Concat(node.Options.Select(option => Candidate(option.Name, option.Summary)));
             script.Append("        ").Append(Quote(node.Path)).Append(" = @(").AppendJoin(", ", offers).Append(")\n");
         }
 
@@ -30,7 +30,7 @@ internal static class PowerShellCompletion
             script.Append("        ")
                 .Append(Quote($"{path} {option.Name}"))
                 .Append(" = @(")
-                .AppendJoin(", ", option.Values.Select(value => Offer(value, value)))
+                .AppendJoin(", ", option.Values.Select(value => Candidate(value, value)))
                 .Append(")\n");
         }
 
@@ -52,7 +52,7 @@ internal static class PowerShellCompletion
         return script.ToString();
     }
 
-    private static string Offer(string word, string meaning) => $"@({Quote(word)}, {Quote(meaning.Length > 0 ? meaning : word)})";
+    private static string Candidate(string word, string meaning) => $"@({Quote(word)}, {Quote(meaning.Length > 0 ? meaning : word)})";
 
     private static string Quote(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 }

@@ -7,7 +7,7 @@ namespace Keva.Cli.Commands.Completion;
 /// </summary>
 internal static class ZshCompletion
 {
-    public static string Of(CompletionNode root)
+    public static string Generate(CompletionNode root)
     {
         var nodes = root.All.ToList();
         var script = new StringBuilder();
@@ -40,9 +40,9 @@ internal static class ZshCompletion
         script.Append("    esac\n    case \"$at\" in\n");
         foreach (var node in nodes)
         {
-            var offers = node.Commands.Select(command => Offer(command.Name, command.Summary))
-                .Concat(node.Values.Select(value => Offer(value, "")))
-                .Concat(node.Options.Select(option => Offer(option.Name, option.Summary)));
+            var offers = node.Commands.Select(command => Candidate(command.Name, command.Summary))
+                .Concat(node.Values.Select(value => Candidate(value, "")))
+                .Concat(node.Options.Select(option => Candidate(option.Name, option.Summary)));
             script.Append("        ").Append(Quote(node.Path)).Append(") offers=(").AppendJoin(' ', offers).Append(") ;;\n");
         }
 
@@ -62,7 +62,7 @@ internal static class ZshCompletion
         _ => "_message 'value'",
     };
 
-    private static string Offer(string word, string meaning) =>
+    private static string Candidate(string word, string meaning) =>
         Quote(word.Replace(":", "\\:", StringComparison.Ordinal) + (meaning.Length > 0 ? ":" + meaning : ""));
 
     private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";

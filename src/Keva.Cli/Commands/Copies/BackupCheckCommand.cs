@@ -34,13 +34,13 @@ internal static class BackupCheckCommand
             var description = await reader.BeginAsync(cancellation);
             while (await reader.ReadAsync(cancellation) is not null)
             {
-                progress.Show(() => BackupFile.ProgressOf(reader, stream));
+                progress.Print(() => BackupFile.ProgressOf(reader, stream));
             }
 
             progress.Dispose();
-            var facts = new BackupFacts(description, reader.Keys, reader.Length);
+            var facts = new BackupSummary(description, reader.Keys, reader.Length);
             facts.WarnOfMissingSpaces($"{description.Node} could not read them");
-            output.Show(
+            output.Print(
                 facts.ToOutput(path),
                 CliJson.Default.BackupOutput,
                 string.Create(

@@ -28,7 +28,7 @@ internal static class BackupCommand
           keva backup - | gzip > nightly.backup.gz
         """;
 
-    private const int Attempts = 3;
+    private const int MaxAttempts = 3;
 
     public static Command Create()
     {
@@ -64,7 +64,10 @@ internal static class BackupCommand
     }
 
     private static async Task<int> RunAsync(
-        string path, CommandOutput output, Func<NewFile, CancellationToken, Task<BackupFacts>> copyAsync, CancellationToken cancellation)
+        string path,
+        CommandOutput output,
+        Func<AtomicOutputFile, CancellationToken, Task<BackupSummary>> copyAsync,
+        CancellationToken cancellation)
     {
         var isOutput = path is "-" or "/dev/stdout" or "/dev/fd/1" or "/proc/self/fd/1";
         if (isOutput && !Console.IsOutputRedirected)
@@ -77,12 +80,12 @@ internal static class BackupCommand
         using var stop = new StopSignals(cancellation);
         try
         {
-            using var file = isOutput ? NewFile.OfStandardOutput() : NewFile.Create(path);
+            using var file = isOutput ? AtomicOutputFile.ForStandardOutput() : AtomicOutputFile.Create(path);
             var copy = await copyAsync(file, stop.Token);
             file.Complete();
             if (!isOutput)
             {
-                output.Show(copy.ToOutput(path), CliJson.Default.BackupOutput, copy.ToText());
+                output.Print(copy.ToOutput(path), CliJson.Default.BackupOutput, copy.ToText());
             }
 
             return ExitCode.Ok;
@@ -100,7 +103,7 @@ internal static class BackupCommand
     }
 
     /// <summary>Takes the backup from the directory of a stopped node. Tells the user which spaces are missing from the backup.</summary>
-    private static async Task<BackupFacts> CopyAsync(string directory, NewFile file, CancellationToken cancellation)
+    private static async Task<BackupSummary> CopyAsync(string directory, AtomicOutputFile file, CancellationToken cancellation)
     {
         using var node = await Progress.ShowAsync("reading the node's log and checkpoint", () => StoppedNode.OpenAsync(directory));
         if (node.IsRestoring)
@@ -114,9 +117,9 @@ internal static class BackupCommand
     }
 
     /// <summary>Takes the backup from one node. If the connection breaks, starts over with the next node.</summary>
-    private static async Task<BackupFacts> CopyAsync(Requester nodes, string route, NewFile file, CancellationToken cancellation)
+    private static async Task<BackupSummary> CopyAsync(Requester nodes, string route, AtomicOutputFile file, CancellationToken cancellation)
     {
-        for (var left = Attempts; ; left--)
+        for (var left = MaxAttempts; ; left--)
         {
             try
             {
@@ -129,7 +132,7 @@ internal static class BackupCommand
             catch (Exception exception)
                 when (exception is HttpIOException or HttpRequestException or IOException { InnerException: SocketException })
             {
-                var isForgotten = file.TryBeginAgain();
+                var isForgotten = file.TryRestart();
                 if (!isForgotten || left == 1)
                 {
                     var result = isForgotten ? "there is no new backup" : "the output is not a whole backup";
@@ -138,23 +141,23 @@ internal static class BackupCommand
                 }
 
                 Terminal.Error($"the node broke off the backup ({exception.Message}); starting again");
-                nodes.PassOver();
+                nodes.FailOver();
             }
         }
     }
 
     /// <summary>Writes the backup, and checks it at the same time. So an incomplete backup is noticed at once.</summary>
-    internal static async Task<BackupFacts> CopyAsync(Stream content, Stream target, CancellationToken cancellation)
+    internal static async Task<BackupSummary> CopyAsync(Stream content, Stream target, CancellationToken cancellation)
     {
-        await using var copying = new CopyingStream(content, target);
+        await using var copying = new TeeStream(content, target);
         using var reader = new BackupReader(copying, "what the node sent");
         using var progress = new ProgressLine();
         var description = await reader.BeginAsync(cancellation);
         while (await reader.ReadAsync(cancellation) is not null)
         {
-            progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Keys} keys, {RoundedSize.Short(reader.Length)}"));
+            progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Keys} keys, {RoundedSize.Short(reader.Length)}"));
         }
 
-        return new BackupFacts(description, reader.Keys, reader.Length);
+        return new BackupSummary(description, reader.Keys, reader.Length);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvide
             if (record.Key.StartsWith(begin))
             {
                 var timeToLive = record.EndsAt == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{record.EndsAt - now}ms");
-                var entry = ImportedEntry.Of(record.Key, record.Value.ToArray(), timeToLive);
+                var entry = ImportedEntry.Create(record.Key, record.Value.ToArray(), timeToLive);
                 selected.Add(new BackupKey(entry, record.ModRevision, HasExpired: record.EndsAt > 0 && record.EndsAt <= now));
             }
         }

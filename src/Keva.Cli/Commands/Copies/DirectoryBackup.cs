@@ -8,7 +8,7 @@ internal static class DirectoryBackup
 {
     /// <summary>Writes the backup and checks it at the same time. A backup from a running node is checked in the same way.</summary>
     /// <exception cref="IOException">The target cannot be written.</exception>
-    public static async Task<BackupFacts> WriteAsync(StoppedNode node, Stream target, CancellationToken cancellation)
+    public static async Task<BackupSummary> WriteAsync(StoppedNode node, Stream target, CancellationToken cancellation)
     {
         var pipe = new Pipe();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -72,15 +72,15 @@ internal static class ExportCommand
             }
 
             StandardStreams.Output.Write(lines.Written);
-            progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{exported} keys"));
-            range = range.Following(page);
+            progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"{exported} keys"));
+            range = range.NextRange(page);
         }
         while (range.After is not null);
 
         progress.Dispose();
         foreach (var space in skipped)
         {
-            Terminal.Error($"the export lacks the keys of {Terminal.OneLine(NameList.OfSpaces([space]))}, which does not serve");
+            Terminal.Error($"the export lacks the keys of {Terminal.OneLine(NameList.JoinSpaces([space]))}, which does not serve");
         }
 
         if (ended > 0)

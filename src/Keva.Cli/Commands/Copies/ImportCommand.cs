@@ -63,10 +63,10 @@ internal static class ImportCommand
     {
         using var stop = new StopSignals(cancellation);
         var report = new ImportReport(plan.IsDryRun);
-        using var run = new ImportRun(connection.ForCluster(Timeout), !plan.IsDryRun && plan.IsCreation)
+        using var run = new ImportRun(connection.ForCluster(Timeout), !plan.IsDryRun && plan.IsCreateOnly)
         {
-            Refused = report.Refuse,
-            IsTrial = plan.IsDryRun,
+            Refused = report.RecordRefusal,
+            IsDryRun = plan.IsDryRun,
         };
         try
         {
@@ -77,28 +77,28 @@ internal static class ImportCommand
 
             await using var file = await BackupFile.OpenSeekableAsync(plan.Path, stop.Token);
             await CheckAsync(file, plan.Path, stop.Token);
-            var isClusterAsked = !plan.IsDryRun || await CanAskAsync(connection, stop.Token);
+            var isClusterAsked = !plan.IsDryRun || await IsReachableAsync(connection, stop.Token);
             file.Position = 0;
             var reader = new ImportReader(await TextInput.DecodeAsync(file, BackupFile.NameOf(plan.Path), stop.Token));
             await ImportAsync(reader, run, plan.Skip, isClusterAsked, report, stop.Token);
-            report.Show(output, run, reader.HasMore);
+            report.Print(output, run, reader.HasMore);
             return report.HasRefused ? ExitCode.Failure : ExitCode.Ok;
         }
         catch (ImportException exception)
         {
-            return await EndAsync(run, plan, $"{BackupFile.NameOf(plan.Path)}, {exception.Message}", ExitCode.Failure);
+            return await AbortAsync(run, plan, $"{BackupFile.NameOf(plan.Path)}, {exception.Message}", ExitCode.Failure);
         }
         catch (KevaException exception)
         {
-            return await EndAsync(run, plan, RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
+            return await AbortAsync(run, plan, RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            return await EndAsync(run, plan, "stopped", ExitCode.Failure);
+            return await AbortAsync(run, plan, "stopped", ExitCode.Failure);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            return await EndAsync(run, plan, exception.Message, ExitCode.Failure);
+            return await AbortAsync(run, plan, exception.Message, ExitCode.Failure);
         }
     }
 
@@ -129,7 +129,7 @@ internal static class ImportCommand
     /// Finds out whether the cluster answers. A dry run also works without the cluster, but then it checks only the file, and tells the
     /// user so.
     /// </summary>
-    private static async Task<bool> CanAskAsync(NodeConnection connection, CancellationToken cancellation)
+    private static async Task<bool> IsReachableAsync(NodeConnection connection, CancellationToken cancellation)
     {
         try
         {
@@ -153,15 +153,15 @@ internal static class ImportCommand
         {
             if (reader.Count <= skip)
             {
-                run.PassOver();
+                run.Skip();
                 continue;
             }
 
-            report.Note(entry);
+            report.Record(entry);
             if (entry.Problem is { } problem)
             {
-                report.Refuse(entry, problem);
-                run.PassOver();
+                report.RecordRefusal(entry, problem);
+                run.Skip();
             }
             else if (isClusterAsked)
             {
@@ -169,22 +169,22 @@ internal static class ImportCommand
             }
             else
             {
-                run.PassOver();
+                run.Skip();
             }
 
-            progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Count} keys"));
+            progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Count} keys"));
         }
 
         await run.FlushAsync(cancellation);
     }
 
     /// <summary>Prints the problem, and tells the user how to resume the import.</summary>
-    private static async Task<int> EndAsync(ImportRun run, ImportPlan plan, string problem, int exitCode)
+    private static async Task<int> AbortAsync(ImportRun run, ImportPlan plan, string problem, int exitCode)
     {
         Terminal.Error(problem);
-        if (!plan.IsDryRun && await run.EndAsync() is > 0 and var done && done > plan.Skip)
+        if (!plan.IsDryRun && await run.AbortAsync() is > 0 and var done && done > plan.Skip)
         {
-            var command = $"keva import {ShellWords.Quote(plan.Path)}{(plan.IsCreation ? " --create" : "")}";
+            var command = $"keva import {ShellWords.Quote(plan.Path)}{(plan.IsCreateOnly ? " --create" : "")}";
             Terminal.Error(string.Create(
                 CultureInfo.InvariantCulture,
                 $"the first {done} keys are done. "

@@ -10,10 +10,10 @@ namespace Keva.Cli.Commands.Copies;
 /// </summary>
 internal sealed class ImportReader(Stream utf8)
 {
-    private readonly JsonPieces pieces = new(utf8);
+    private readonly JsonChunkReader chunks = new(utf8);
 
     /// <summary>The position of the reader in the JSON.</summary>
-    private enum Place
+    private enum Position
     {
         /// <summary>Outside of any list. JSON objects that each describe a key may follow.</summary>
         Outside,
@@ -40,20 +40,20 @@ internal sealed class ImportReader(Stream utf8)
     /// <exception cref="ImportException">The rest of the input cannot be read.</exception>
     public async IAsyncEnumerable<ImportedEntry> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var place = Place.Outside;
-        while (place != Place.Outside || !await pieces.IsAtEndAsync(cancellation))
+        var position = Position.Outside;
+        while (position != Position.Outside || !await chunks.IsAtEndAsync(cancellation))
         {
             HasContent = true;
             ImportedEntry? entry;
-            var line = pieces.Line;
+            var line = chunks.Line;
             try
             {
-                var from = place;
-                (place, entry, var hasMore) = await pieces.TakeAsync<(Place, ImportedEntry?, bool)>(
-                    (ref reader, out piece) => TryTake(ref reader, from, out piece), cancellation);
+                var from = position;
+                (position, entry, var hasMore) = await chunks.ReadAsync<(Position, ImportedEntry?, bool)>(
+                    (ref reader, out chunk) => TryRead(ref reader, from, out chunk), cancellation);
                 HasMore |= hasMore;
             }
-            catch (ImportException exception) when (!exception.HasPlace)
+            catch (ImportException exception) when (!exception.HasLocation)
             {
                 throw new ImportException(exception.Message, FormattableString.Invariant($"line {line}, key {Count + 1}"));
             }
@@ -66,9 +66,9 @@ internal sealed class ImportReader(Stream utf8)
         }
     }
 
-    private static bool TryTake(ref Utf8JsonReader reader, Place from, out (Place Next, ImportedEntry? Entry, bool HasMore) piece)
+    private static bool TryRead(ref Utf8JsonReader reader, Position from, out (Position Next, ImportedEntry? Entry, bool HasMore) chunk)
     {
-        piece = (from, null, false);
+        chunk = (from, null, false);
         if (!reader.Read())
         {
             return false;
@@ -76,18 +76,18 @@ internal sealed class ImportReader(Stream utf8)
 
         switch (reader.TokenType)
         {
-            case JsonTokenType.StartObject when from != Place.InAnswer:
-                return TryTakeObject(ref reader, from, ref piece);
+            case JsonTokenType.StartObject when from != Position.InAnswer:
+                return TryReadObject(ref reader, from, ref chunk);
             case JsonTokenType.PropertyName:
-                return TryTakeProperty(ref reader, ref piece);
-            case JsonTokenType.StartArray when from == Place.Outside:
-                piece.Next = Place.InList;
+                return TryReadProperty(ref reader, ref chunk);
+            case JsonTokenType.StartArray when from == Position.Outside:
+                chunk.Next = Position.InList;
                 return true;
             case JsonTokenType.EndArray:
-                piece.Next = reader.CurrentDepth == 0 ? Place.Outside : Place.InAnswer;
+                chunk.Next = reader.CurrentDepth == 0 ? Position.Outside : Position.InAnswer;
                 return true;
             case JsonTokenType.EndObject:
-                piece.Next = Place.Outside;
+                chunk.Next = Position.Outside;
                 return true;
             default:
                 throw new ImportException(
@@ -100,9 +100,10 @@ internal sealed class ImportReader(Stream utf8)
     /// Reads an object. The object is either a key, or a server's response that wraps a list of keys. In the second case, reads only up to
     /// the beginning of the list.
     /// </summary>
-    private static bool TryTakeObject(ref Utf8JsonReader reader, Place from, ref (Place Next, ImportedEntry? Entry, bool HasMore) piece)
+    private static bool TryReadObject(
+        ref Utf8JsonReader reader, Position from, ref (Position Next, ImportedEntry? Entry, bool HasMore) chunk)
     {
-        var entry = default(EntryParser);
+        var entry = default(ImportEntryParser);
         var isAnswer = false;
         var depth = reader.CurrentDepth;
         while (reader.Read())
@@ -110,7 +111,7 @@ internal sealed class ImportReader(Stream utf8)
             if (reader.TokenType == JsonTokenType.EndObject && reader.CurrentDepth == depth)
             {
                 // If etcd has found no key, its answer contains only a header.
-                piece.Entry = isAnswer ? null : entry.Build(from == Place.InKvs);
+                chunk.Entry = isAnswer ? null : entry.Build(from == Position.InKvs);
                 return true;
             }
 
@@ -120,30 +121,30 @@ internal sealed class ImportReader(Stream utf8)
                 return false;
             }
 
-            if (from == Place.Outside && reader.TokenType == JsonTokenType.StartArray)
+            if (from == Position.Outside && reader.TokenType == JsonTokenType.StartArray)
             {
-                if (entry.HasBegun)
+                if (entry.HasStarted)
                 {
                     throw new ImportException($"'{Terminal.OneLine(name)}' is a list, but a key cannot have a list");
                 }
 
-                piece.Next = name == "kvs" ? Place.InKvs : Place.InList;
+                chunk.Next = name == "kvs" ? Position.InKvs : Position.InList;
                 return true;
             }
 
-            isAnswer |= from == Place.Outside && name == "header";
-            if (!IsWhole(reader))
+            isAnswer |= from == Position.Outside && name == "header";
+            if (!IsComplete(reader))
             {
                 return false;
             }
 
-            entry.Take(name, ref reader);
+            entry.ReadProperty(name, ref reader);
         }
 
         return false;
     }
 
-    private static bool TryTakeProperty(ref Utf8JsonReader reader, ref (Place Next, ImportedEntry? Entry, bool HasMore) piece)
+    private static bool TryReadProperty(ref Utf8JsonReader reader, ref (Position Next, ImportedEntry? Entry, bool HasMore) chunk)
     {
         if (reader.ValueTextEquals("key"u8) || reader.ValueTextEquals("val"u8) || reader.ValueTextEquals("value"u8))
         {
@@ -151,15 +152,15 @@ internal sealed class ImportReader(Stream utf8)
         }
 
         var isMore = reader.ValueTextEquals("more"u8);
-        if (!reader.Read() || !IsWhole(reader))
+        if (!reader.Read() || !IsComplete(reader))
         {
             return false;
         }
 
-        piece.HasMore = isMore && reader.TokenType == JsonTokenType.True;
+        chunk.HasMore = isMore && reader.TokenType == JsonTokenType.True;
         return reader.TrySkip();
     }
 
     // This method gets a copy of the reader, so the caller's reader does not move.
-    private static bool IsWhole(Utf8JsonReader reader) => reader.TrySkip();
+    private static bool IsComplete(Utf8JsonReader reader) => reader.TrySkip();
 }

@@ -7,8 +7,8 @@ namespace Keva.Cli.Commands.Copies;
 /// <summary>Counts what an import does with the keys, and warns about properties that Keva does not support.</summary>
 internal sealed class ImportReport(bool isDryRun)
 {
-    private const int MaxNamed = 10;
-    private const int MaxShown = 100;
+    private const int MaxListedKeys = 10;
+    private const int MaxPrintedLength = 100;
 
     private readonly Lock gate = new();
     private long found;
@@ -19,7 +19,7 @@ internal sealed class ImportReport(bool isDryRun)
 
     public bool HasRefused => refused > 0;
 
-    public void Note(ImportedEntry entry)
+    public void Record(ImportedEntry entry)
     {
         found++;
         withFlags += entry.HasFlags ? 1 : 0;
@@ -28,25 +28,25 @@ internal sealed class ImportReport(bool isDryRun)
     }
 
     /// <summary>Counts a refused key. Only the first few refused keys are printed. Thread-safe.</summary>
-    public void Refuse(ImportedEntry entry, string problem)
+    public void RecordRefusal(ImportedEntry entry, string problem)
     {
         lock (gate)
         {
-            if (++refused <= MaxNamed)
+            if (++refused <= MaxListedKeys)
             {
                 Terminal.Error(
-                    $"left out '{Terminal.OneLine(WholeCharacters.First(entry.Key, MaxShown).ToString())}"
-                    + $"{(entry.Key.Length > MaxShown ? "…" : "")}': {problem}");
+                    $"left out '{Terminal.OneLine(TextTruncation.Truncate(entry.Key, MaxPrintedLength).ToString())}"
+                    + $"{(entry.Key.Length > MaxPrintedLength ? "…" : "")}': {problem}");
             }
         }
     }
 
-    public void Show(CommandOutput output, ImportRun run, bool hasMore)
+    public void Print(CommandOutput output, ImportRun run, bool hasMore)
     {
-        Say(refused - MaxNamed, "more left out");
-        Say(withFlags, "with flags, which Keva does not have; their values are imported");
-        Say(withLease, "with a lease or a session, which is not imported; in Keva these keys do not expire");
-        Say(withNamespace, "in a namespace or partition, which Keva does not have; keys of the same name become one");
+        Warn(refused - MaxListedKeys, "more left out");
+        Warn(withFlags, "with flags, which Keva does not have; their values are imported");
+        Warn(withLease, "with a lease or a session, which is not imported; in Keva these keys do not expire");
+        Warn(withNamespace, "in a namespace or partition, which Keva does not have; keys of the same name become one");
         if (found == 0)
         {
             // Warn about a file without keys, because it may be the result of a failed export.
@@ -58,7 +58,7 @@ internal sealed class ImportReport(bool isDryRun)
             Terminal.Error("the file is not complete: it says that there were more keys");
         }
 
-        output.Show(
+        output.Print(
             new ImportOutput(found, run.Written, run.Existing, refused, isDryRun),
             CliJson.Default.ImportOutput,
             isDryRun ? string.Create(CultureInfo.InvariantCulture, $"{found - refused} keys can be imported; nothing was changed")
@@ -67,7 +67,7 @@ internal sealed class ImportReport(bool isDryRun)
                 $"{run.Written} keys imported{(run.Existing > 0 ? $", {run.Existing} existed already" : "")}"));
     }
 
-    private static void Say(long count, string what)
+    private static void Warn(long count, string what)
     {
         if (count > 0)
         {

@@ -13,19 +13,19 @@ namespace Keva.Cli.Commands.Copies;
 /// its own.
 /// </summary>
 /// <param name="cluster">Sends the requests.</param>
-/// <param name="isCreation">Whether to skip keys that already exist in the cluster.</param>
-internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposable
+/// <param name="isCreateOnly">Whether to skip keys that already exist in the cluster.</param>
+internal sealed class ImportRun(Requester cluster, bool isCreateOnly) : IDisposable
 {
     /// <summary>
     /// The maximum number of concurrent requests. More requests would not speed up the import, and would slow down other clients.
     /// </summary>
-    private const int Lanes = 4;
+    private const int Concurrency = 4;
 
     /// <summary>Each part has its own log, so each part allows one more request, up to this number.</summary>
-    private const int MaxLanesOfParts = 16;
+    private const int MaxSpreadConcurrency = 16;
 
     /// <summary>How many keys of a refused batch are sent at the same time.</summary>
-    private const int SingleLanes = 16;
+    private const int SingleKeyConcurrency = 16;
 
     // The maximum number of keys that the import remembers in order to detect duplicates. At this limit, the import waits for all running
     // requests and then forgets the keys.
@@ -33,8 +33,8 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
 
     private static readonly TimeSpan LayoutTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly SemaphoreSlim anyFree = new(Lanes);
-    private readonly List<Task> underWay = [];
+    private readonly SemaphoreSlim anyFree = new(Concurrency);
+    private readonly List<Task> inFlight = [];
 
     // The keys whose requests may still be running. If a key appears twice in the file, the second value must not be sent before the first
     // one is written.
@@ -49,7 +49,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     private long taken;
     private long written;
     private long existing;
-    private long longestTaken = -1;
+    private long maxAcceptedLength = -1;
 
     /// <summary>The number of keys that were set.</summary>
     public long Written => Interlocked.Read(ref written);
@@ -58,7 +58,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     public long Existing => Interlocked.Read(ref existing);
 
     /// <summary>Whether the cluster only checks the keys and sets none.</summary>
-    public bool IsTrial { get; init; }
+    public bool IsDryRun { get; init; }
 
     /// <summary>Called for each key that the cluster refuses, with the reason.</summary>
     public required Action<ImportedEntry, string> Refused { get; init; }
@@ -72,7 +72,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
             remembered.Add(entry.Key);
         }
 
-        if (IsTrial && entry.Value.Length <= Interlocked.Read(ref longestTaken))
+        if (IsDryRun && entry.Value.Length <= Interlocked.Read(ref maxAcceptedLength))
         {
             // The cluster has already accepted a value that was at least as long as this one. So this value would pass the size check too,
             // and the dry run need not send it.
@@ -90,7 +90,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     }
 
     /// <summary>Skips the next key of the file.</summary>
-    public void PassOver() => taken++;
+    public void Skip() => taken++;
 
     /// <summary>Waits until all added keys are written.</summary>
     /// <exception cref="KevaException">The cluster accepts no more keys.</exception>
@@ -101,17 +101,17 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
             await SendAsync(group, cancellation);
         }
 
-        await Task.WhenAll(underWay);
-        underWay.Clear();
+        await Task.WhenAll(inFlight);
+        inFlight.Clear();
         remembered.Clear();
     }
 
     /// <summary>Ends a failed import: waits for the running requests.</summary>
     /// <returns>How many keys at the beginning of the file are known to have been processed.</returns>
-    public async Task<long> EndAsync()
+    public async Task<long> AbortAsync()
     {
         // The reason for the failure has been printed already.
-        await Task.WhenAll(underWay).ContinueWith(static _ => { }, TaskScheduler.Default);
+        await Task.WhenAll(inFlight).ContinueWith(static _ => { }, TaskScheduler.Default);
         lock (gate)
         {
             return unfinished.Concat(open.Values.Select(batch => batch.First)).Append(taken).Min();
@@ -123,10 +123,10 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     private async Task<KeyLayout> ReadLayoutAsync(CancellationToken cancellation)
     {
         wasRefused = false;
-        var read = await SpreadClient.TryGetAsync(cluster.For(LayoutTimeout), cancellation);
+        var read = await SpreadClient.TryGetAsync(cluster.ForNodes(LayoutTimeout), cancellation);
         if (layout is null && read is { Parts: > 0 })
         {
-            anyFree.Release(Math.Min(read.Parts, MaxLanesOfParts));
+            anyFree.Release(Math.Min(read.Parts, MaxSpreadConcurrency));
         }
 
         if (read is not null)
@@ -151,13 +151,13 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
         }
 
         await anyFree.WaitAsync(cancellation);
-        underWay.RemoveAll(task => task.IsCompletedSuccessfully);
-        if (underWay.Find(task => task.IsCompleted) is { } failed)
+        inFlight.RemoveAll(task => task.IsCompletedSuccessfully);
+        if (inFlight.Find(task => task.IsCompleted) is { } failed)
         {
             await failed;
         }
 
-        underWay.Add(WriteAsync(full, cancellation));
+        inFlight.Add(WriteAsync(full, cancellation));
         if (wasRefused)
         {
             await ReadLayoutAsync(cancellation);
@@ -198,7 +198,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
                 var absent = await TransactAsync(entries, cancellation);
                 if (absent is null)
                 {
-                    Note(entries);
+                    RecordAccepted(entries);
                     break;
                 }
 
@@ -220,18 +220,18 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
             await Parallel.ForAsync(
                 0,
                 entries.Count,
-                new ParallelOptions { MaxDegreeOfParallelism = SingleLanes, CancellationToken = cancellation },
+                new ParallelOptions { MaxDegreeOfParallelism = SingleKeyConcurrency, CancellationToken = cancellation },
                 async (at, _) => refusals[at] = await WriteAsync([entries[at]], cancellation));
             return [.. refusals.SelectMany(some => some)];
         }
     }
 
-    private void Note(IReadOnlyList<ImportedEntry> taken)
+    private void RecordAccepted(IReadOnlyList<ImportedEntry> taken)
     {
         lock (gate)
         {
-            longestTaken = Math.Max(longestTaken, taken.Max(entry => entry.Value.Length));
-            written += IsTrial ? 0 : taken.Count;
+            maxAcceptedLength = Math.Max(maxAcceptedLength, taken.Max(entry => entry.Value.Length));
+            written += IsDryRun ? 0 : taken.Count;
         }
     }
 
@@ -241,7 +241,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
     /// </summary>
     private async Task<IReadOnlyList<ImportedEntry>?> TransactAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
     {
-        var body = ImportBatch.BodyOf(entries, isCreation, IsTrial);
+        var body = ImportBatch.BodyOf(entries, isCreateOnly, IsDryRun);
         var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
         {
             // The header tells the node that the keys are unrelated, so that it accepts several stems of one part.
@@ -251,7 +251,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreation) : IDisposabl
             },
         };
         var result = KevaJson.Read((await cluster.AskAsync(request, cancellation)).Body.Span, KevaJson.Default.TransactedMessage);
-        return IsTrial || result.Succeeded
+        return IsDryRun || result.Succeeded
             ? null
             : [.. result.Results.Zip(entries).Where(pair => pair.First.Code is not null).Select(pair => pair.Second)];
     }

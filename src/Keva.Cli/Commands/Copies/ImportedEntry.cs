@@ -27,7 +27,7 @@ internal sealed record ImportedEntry(string Key, byte[] Value, string? TimeToLiv
     /// <summary>Whether the key is in a Consul namespace or partition.</summary>
     public bool HasNamespace { get; init; }
 
-    public static ImportedEntry Of(ReadOnlySpan<byte> key, byte[] value, string? timeToLive) => Utf8.IsValid(key)
+    public static ImportedEntry Create(ReadOnlySpan<byte> key, byte[] value, string? timeToLive) => Utf8.IsValid(key)
         ? new ImportedEntry(Encoding.UTF8.GetString(key), value, timeToLive)
         : new ImportedEntry(Terminal.TextOf(key), value, timeToLive)
         {

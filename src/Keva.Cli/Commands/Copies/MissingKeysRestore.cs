@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Copies;
 /// <summary><c>keva restore --missing</c>: checks the whole backup, and sends it to a node, which writes the keys that it lacks.</summary>
 internal static class MissingKeysRestore
 {
-    private static readonly TimeSpan MaxUpload = TimeSpan.FromHours(12);
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(12);
 
     /// <param name="connection">The cluster.</param>
     /// <param name="path">The path of the backup, or <c>-</c> for the standard input.</param>
@@ -29,8 +29,8 @@ internal static class MissingKeysRestore
             }
 
             file.Position = 0;
-            var route = $"/v1/restore{(group is null ? "" : "/" + KevaText.Escape(group))}?missing=true";
-            var upload = new NodeRequest("restore", HttpMethod.Put, route) { Upload = () => new StreamContent(file), Wait = MaxUpload };
+            var route = $"/v1/restore{(group is null ? "" : "/" + RequestText.Escape(group))}?missing=true";
+            var upload = new NodeRequest("restore", HttpMethod.Put, route) { Upload = () => new StreamContent(file), Wait = UploadTimeout };
             var answer = await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(upload, cancellation).AsTask());
             var counts = KevaJson.Read(answer.Body.Span, ApiJson.Default.MissingKeysModel);
             Terminal.Line(string.Create(CultureInfo.InvariantCulture, $"restored {counts.Restored} keys; {counts.Existing} existed"));

@@ -9,19 +9,19 @@ namespace Keva.Cli.Commands.Copies;
 /// <param name="isAlone">Whether the command prints nothing else to the terminal during the operation.</param>
 internal sealed class ProgressLine(bool isAlone = true) : IDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private readonly bool isShown = isAlone && !Console.IsErrorRedirected;
     private readonly Stopwatch since = Stopwatch.StartNew();
-    private TimeSpan next = Pause;
+    private TimeSpan next = Interval;
     private int length;
 
     /// <summary>Updates the line, at most five times a second.</summary>
-    public void Show(Func<string> text)
+    public void Print(Func<string> text)
     {
         if (isShown && since.Elapsed >= next)
         {
-            next = since.Elapsed + Pause;
+            next = since.Elapsed + Interval;
             var line = text();
             Console.Error.Write("\r" + line.PadRight(length));
             length = line.Length;
@@ -30,7 +30,7 @@ internal sealed class ProgressLine(bool isAlone = true) : IDisposable
 
     public void Dispose() => Clear();
 
-    /// <summary>Makes room for other output. The next call of <see cref="Show"/> shows the line again.</summary>
+    /// <summary>Makes room for other output. The next call of <see cref="Print"/> shows the line again.</summary>
     public void Clear()
     {
         if (length > 0)

@@ -157,7 +157,7 @@ internal static class RestoreCommand
     private static async Task<int> RunAsync(
         string path, string directory, string identity, string[] without, int? version, bool force, CancellationToken cancellation)
     {
-        if (NodeName.ProblemWith(identity) is { } problem)
+        if (NodeName.Validate(identity) is { } problem)
         {
             Terminal.Error($"--node-identity: {problem}");
             return ExitCode.Usage;
@@ -177,11 +177,11 @@ internal static class RestoreCommand
             var description = await reader.BeginAsync(stop.Token);
             CheckParts(description, BackupFile.NameOf(path), force);
             var node = new RestoredNode(
-                identity, new NodeId(RandomIdentity.Draw()), new ClusterId(RandomIdentity.Draw()), TimeProvider.System.GetUtcNow());
+                identity, new NodeId(RandomId.Next()), new ClusterId(RandomId.Next()), TimeProvider.System.GetUtcNow());
             var restore = new ClusterRestore(reader, description, node, version ?? CommandVersions.Latest) { Without = without };
             using (var progress = new ProgressLine())
             {
-                await restore.RunAsync(directory, () => progress.Show(() => BackupFile.ProgressOf(reader, stream)), stop.Token);
+                await restore.RunAsync(directory, () => progress.Print(() => BackupFile.ProgressOf(reader, stream)), stop.Token);
             }
 
             Terminal.Line(Describe(node, description, restore.Revision, restore.Keys, ShellWords.Quote(directory)));

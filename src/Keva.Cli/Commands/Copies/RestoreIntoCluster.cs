@@ -11,12 +11,12 @@ namespace Keva.Cli.Commands.Copies;
 /// <param name="force">Whether to accept a backup that lacks spaces or parts.</param>
 internal sealed class RestoreIntoCluster(NodeConnection connection, string path, bool force)
 {
-    private static readonly TimeSpan MaxUpload = TimeSpan.FromHours(12);
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(12);
 
     // The node may have to found the parts, and to wait for their first elections.
-    private static readonly TimeSpan MaxPreparation = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan PrepareTimeout = TimeSpan.FromMinutes(5);
 
-    private bool hasBegun;
+    private bool hasStarted;
 
     private string Route => $"/v1/restore?force={(force ? "true" : "false")}";
 
@@ -45,22 +45,22 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
         {
             while (await reader.ReadAsync(cancellation) is not null)
             {
-                progress.Show(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
+                progress.Print(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
             }
         }
 
         // A node that refuses in the middle of an upload closes the connection, and its reason gets lost. So prepare first.
         file.Position = 0;
         await file.ReadExactlyAsync(beginning, cancellation);
-        var prepare = new NodeRequest("restore", HttpMethod.Put, Route + "&prepare=true") { Body = beginning, Wait = MaxPreparation };
+        var prepare = new NodeRequest("restore", HttpMethod.Put, Route + "&prepare=true") { Body = beginning, Wait = PrepareTimeout };
         await Progress.ShowAsync("preparing the cluster", () => connection.Requester.AskAsync(prepare, cancellation).AsTask());
 
-        hasBegun = true;
+        hasStarted = true;
         file.Position = 0;
-        var upload = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = MaxUpload };
+        var upload = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = UploadTimeout };
         await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(upload, cancellation).AsTask());
         await new SpaceClient(connection).AwaitCatchUpAsync(_ => true, cancellation);
-        new BackupFacts(description, reader.Keys, reader.Length).WarnOfMissingSpaces($"{description.Node} could not read them");
+        new BackupSummary(description, reader.Keys, reader.Length).WarnOfMissingSpaces($"{description.Node} could not read them");
         Terminal.Line(string.Create(
             CultureInfo.InvariantCulture,
             $"restored {reader.Keys} keys as they were at revision {description.Revision}, on {description.Time:yyyy-MM-dd HH:mm:ss} UTC"));
@@ -69,7 +69,7 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
     private int Fail(string problem, int exitCode)
     {
         Terminal.Error(problem);
-        if (hasBegun)
+        if (hasStarted)
         {
             Terminal.Error("the cluster may still wait for its keys, and refuse all requests for keys. Run the same command again");
         }

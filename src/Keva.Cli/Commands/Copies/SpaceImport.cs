@@ -17,17 +17,17 @@ internal sealed class SpaceImport(NodeConnection connection, string name, string
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private readonly ImportReport report = new(isDryRun: false);
-    private bool hasBegun;
+    private bool hasStarted;
 
     public async Task<int> RunAsync(Stream file, CancellationToken cancellation)
     {
-        using var run = new ImportRun(connection.ForCluster(Timeout), isCreation: true) { Refused = report.Refuse };
+        using var run = new ImportRun(connection.ForCluster(Timeout), isCreateOnly: true) { Refused = report.RecordRefusal };
         try
         {
             file.Position = 0;
             var description = await CheckAsync(file, cancellation);
             file.Position = 0;
-            hasBegun = true;
+            hasStarted = true;
             var expired = await WriteAsync(file, run, cancellation);
             Terminal.Line(string.Create(
                 CultureInfo.InvariantCulture,
@@ -37,15 +37,15 @@ internal sealed class SpaceImport(NodeConnection connection, string name, string
         }
         catch (KevaException exception)
         {
-            return await EndAsync(run, RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
+            return await AbortAsync(run, RequestFailure.Explain(exception, connection.Node), RequestFailure.ExitCodeOf(exception));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            return await EndAsync(run, "stopped", ExitCode.Failure);
+            return await AbortAsync(run, "stopped", ExitCode.Failure);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            return await EndAsync(run, exception.Message, ExitCode.Failure);
+            return await AbortAsync(run, exception.Message, ExitCode.Failure);
         }
     }
 
@@ -56,13 +56,13 @@ internal sealed class SpaceImport(NodeConnection connection, string name, string
         using var reader = new BackupReader(file, name);
         using var progress = new ProgressLine();
         var description = await reader.BeginAsync(cancellation);
-        var space = await RestoredSpace.OpenAsync(connection.Keys, prefix, cancellation);
+        var space = await SpaceRestoreCheck.OpenAsync(connection.Keys, prefix, cancellation);
         var latest = 0L;
         await foreach (var (entry, revision, _) in new BackupKeys(reader, prefix, TimeProvider.System).ReadAsync(cancellation))
         {
             latest = Math.Max(latest, revision);
             await space.CompareAsync(entry, cancellation);
-            progress.Show(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
+            progress.Print(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
         }
 
         if (latest == 0)
@@ -93,7 +93,7 @@ internal sealed class SpaceImport(NodeConnection connection, string name, string
         {
             if (entry.Problem is { } problem)
             {
-                report.Refuse(entry, problem);
+                report.RecordRefusal(entry, problem);
             }
             else if (hasExpired)
             {
@@ -104,19 +104,19 @@ internal sealed class SpaceImport(NodeConnection connection, string name, string
                 await run.AddAsync(entry, cancellation);
             }
 
-            progress.Show(() => string.Create(CultureInfo.InvariantCulture, $"{run.Written} keys restored"));
+            progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"{run.Written} keys restored"));
         }
 
         await run.FlushAsync(cancellation);
         return expired;
     }
 
-    private async Task<int> EndAsync(ImportRun run, string problem, int exitCode)
+    private async Task<int> AbortAsync(ImportRun run, string problem, int exitCode)
     {
         Terminal.Error(problem);
-        if (hasBegun)
+        if (hasStarted)
         {
-            await run.EndAsync();
+            await run.AbortAsync();
             Terminal.Error("a part of the keys may be restored. Run the same command again: it restores the rest");
         }
 

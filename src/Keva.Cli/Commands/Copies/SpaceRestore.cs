@@ -19,9 +19,9 @@ namespace Keva.Cli.Commands.Copies;
 /// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
 internal sealed class SpaceRestore(NodeConnection connection, string path, string prefix, bool force)
 {
-    private static readonly TimeSpan MaxUpload = TimeSpan.FromHours(12);
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(12);
 
-    private bool hasBegun;
+    private bool hasStarted;
 
     /// <summary>Whether the command also waits until the space has all replicas that it can get.</summary>
     public bool AwaitsReplicas { get; init; } = true;
@@ -30,7 +30,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
 
     private bool IsPart => BackupSpace.IsPartName(prefix);
 
-    private string Route => $"/v1/restore/{KevaText.Escape(prefix)}?force={(force ? "true" : "false")}";
+    private string Route => $"/v1/restore/{RequestText.Escape(prefix)}?force={(force ? "true" : "false")}";
 
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
@@ -74,7 +74,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
 
         try
         {
-            await TryOutAsync(file, descriptionBytes, cancellation);
+            await PreflightAsync(file, descriptionBytes, cancellation);
         }
         catch (KevaException refusal) when (!IsPart && !refusal.IsTransient && space is { Health.HasQuorum: true })
         {
@@ -86,7 +86,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
             Terminal.Error($"{Name} lacks the spread keys of '{part}'. If keys have moved since, '{prefix}' may lack some of its keys");
         }
 
-        hasBegun = true;
+        hasStarted = true;
         await UploadAsync(file, cancellation);
         var spaces = new SpaceClient(connection);
         var serving = AwaitsReplicas ? spaces.AwaitServiceAsync(prefix, cancellation) : spaces.AwaitKeysAsync(prefix, cancellation);
@@ -112,14 +112,14 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         {
             all = all + 1;
             expired = expired + (key.HasExpired ? 1 : 0);
-            progress.Show(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
+            progress.Print(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
         }
 
         return (all - expired, expired);
     }
 
     /// <summary>A node that refuses in the middle of an upload closes the connection, and its reason gets lost. So ask first.</summary>
-    private async Task TryOutAsync(Stream file, int descriptionBytes, CancellationToken cancellation)
+    private async Task PreflightAsync(Stream file, int descriptionBytes, CancellationToken cancellation)
     {
         var beginning = new byte[descriptionBytes];
         file.Position = 0;
@@ -131,14 +131,14 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
     private async Task UploadAsync(Stream file, CancellationToken cancellation)
     {
         file.Position = 0;
-        var request = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = MaxUpload };
+        var request = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = UploadTimeout };
         await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(request, cancellation).AsTask());
     }
 
     private int Fail(string problem, int exitCode)
     {
         Terminal.Error(problem);
-        if (hasBegun)
+        if (hasStarted)
         {
             Terminal.Error("the space may still wait for its keys, and refuse all requests. Run the same command again");
         }

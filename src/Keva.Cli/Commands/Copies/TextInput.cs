@@ -8,21 +8,21 @@ namespace Keva.Cli.Commands.Copies;
 /// </summary>
 internal static class TextInput
 {
-    private const int BeginSize = 4;
+    private const int PrefixBytes = 4;
 
     /// <exception cref="ImportException">The file is not text, or is a backup or a compressed file.</exception>
     public static async Task<Stream> DecodeAsync(Stream input, string name, CancellationToken cancellation)
     {
-        var begin = new byte[BeginSize];
-        var length = await input.ReadAtLeastAsync(begin, BeginSize, throwOnEndOfStream: false, cancellation);
-        var (mark, encoding) = Recognise(begin.AsSpan(0, length), name);
-        var rest = new JoinedStream(begin.AsMemory(mark, length - mark), input);
+        var begin = new byte[PrefixBytes];
+        var length = await input.ReadAtLeastAsync(begin, PrefixBytes, throwOnEndOfStream: false, cancellation);
+        var (mark, encoding) = DetectEncoding(begin.AsSpan(0, length), name);
+        var rest = new PrefixedStream(begin.AsMemory(mark, length - mark), input);
         return encoding is null
             ? rest
             : Encoding.CreateTranscodingStream(rest, encoding, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
     }
 
-    private static (int Mark, Encoding? Encoding) Recognise(ReadOnlySpan<byte> begin, string name) => begin switch
+    private static (int Mark, Encoding? Encoding) DetectEncoding(ReadOnlySpan<byte> begin, string name) => begin switch
     {
         [0xef, 0xbb, 0xbf, ..] => (3, null),
         [0xff, 0xfe, 0, 0] => (4, new UTF32Encoding(bigEndian: false, byteOrderMark: false, throwOnInvalidCharacters: true)),
@@ -40,7 +40,7 @@ internal static class TextInput
     };
 
     /// <summary>A stream that returns the bytes that have been read already, followed by the rest of the input.</summary>
-    private sealed class JoinedStream(ReadOnlyMemory<byte> begin, Stream rest) : ReadOnlyStream
+    private sealed class PrefixedStream(ReadOnlyMemory<byte> begin, Stream rest) : ReadOnlyStream
     {
         private ReadOnlyMemory<byte> left = begin;
 

@@ -20,7 +20,7 @@ internal static class EventCommand
         var node = new NodeOptions();
         var name = new Argument<string>("name") { Description = "the name of the event" };
         var payload = new Argument<string>("payload") { Description = "data to send with the event", Arity = ArgumentArity.ZeroOrOne };
-        var coalesce = GossipOption.Of<bool>(
+        var coalesce = GossipOption.Create<bool>(
             "coalesce", "if several events with this name arrive close together, let nodes skip all but the last");
         coalesce.DefaultValueFactory = _ => true;
         var command = new Command("event", Description) { name, payload, coalesce };
@@ -32,7 +32,7 @@ internal static class EventCommand
             var body = KevaJson.Write(request, ApiJson.Default.UserEventRequest);
             await connection.SendAsync(HttpMethod.Post, "/v1/event", cancellation, body);
             var text = $"Event '{request.Name}' dispatched! Coalescing enabled: {(isCoalesced ? "true" : "false")}";
-            output.Show(request, CliJson.Default.UserEventRequest, text);
+            output.Print(request, CliJson.Default.UserEventRequest, text);
             return ExitCode.Ok;
         }));
         return command;

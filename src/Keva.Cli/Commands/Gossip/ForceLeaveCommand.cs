@@ -21,7 +21,7 @@ internal static class ForceLeaveCommand
     {
         var node = new NodeOptions();
         var name = new Argument<string>("name") { Description = "the member" };
-        var prune = GossipOption.Of<bool>("prune", "make all nodes forget the member");
+        var prune = GossipOption.Create<bool>("prune", "make all nodes forget the member");
         var command = new Command("force-leave", Description) { name, prune };
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
@@ -33,7 +33,7 @@ internal static class ForceLeaveCommand
             // Like the serf CLI, this command prints no text when it succeeds.
             if (output.IsJson)
             {
-                output.Done("left", "", who);
+                output.PrintDone("left", "", who);
             }
 
             return ExitCode.Ok;

@@ -7,12 +7,12 @@ namespace Keva.Cli.Commands.Gossip;
 /// </summary>
 internal static class GossipOption
 {
-    public static Option<T> Of<T>(string name, string description) => new("--" + name, "-" + name) { Description = description };
+    public static Option<T> Create<T>(string name, string description) => new("--" + name, "-" + name) { Description = description };
 
     /// <summary>Creates the option <c>-tag key=expression</c>, which may be repeated.</summary>
     public static Option<string[]> Tags()
     {
-        var option = Of<string[]>("tag", "only members whose tag matches the regular expression, as in -tag role=web; may be repeated");
+        var option = Create<string[]>("tag", "only members whose tag matches the regular expression, as in -tag role=web; may be repeated");
         option.Validators.Add(result =>
         {
             foreach (var token in result.Tokens.Where(token => token.Value.IndexOf('=', StringComparison.Ordinal) <= 0))

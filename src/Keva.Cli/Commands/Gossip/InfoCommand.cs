@@ -24,7 +24,7 @@ internal static class InfoCommand
         {
             // Read the sections without their types, so that the command also prints the fields of a newer node.
             var info = await connection.GetAsync("/v1/info", CliJson.Default.InfoSections, cancellation);
-            output.Show(info, CliJson.Default.InfoSections, TextOf(info));
+            output.Print(info, CliJson.Default.InfoSections, TextOf(info));
             return ExitCode.Ok;
         }));
         return command;

@@ -25,7 +25,7 @@ internal static class KeygenCommand
         command.SetAction(parsed =>
         {
             var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes));
-            format.Read(parsed).Show(new KeygenOutput(key), CliJson.Default.KeygenOutput, key);
+            format.Read(parsed).Print(new KeygenOutput(key), CliJson.Default.KeygenOutput, key);
             return ExitCode.Ok;
         });
         return command;

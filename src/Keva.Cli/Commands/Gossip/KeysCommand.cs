@@ -21,11 +21,11 @@ internal static class KeysCommand
     public static Command Create()
     {
         var node = new NodeOptions();
-        var install = GossipOption.Of<string?>("install", "add a key to all nodes, so that they can decrypt with it");
-        var use = GossipOption.Of<string?>("use", "make all nodes encrypt with this key, which must already be installed");
-        var remove = GossipOption.Of<string?>(
+        var install = GossipOption.Create<string?>("install", "add a key to all nodes, so that they can decrypt with it");
+        var use = GossipOption.Create<string?>("use", "make all nodes encrypt with this key, which must already be installed");
+        var remove = GossipOption.Create<string?>(
             "remove", "remove a key from all nodes; it must not be the key that they currently encrypt with");
-        var list = GossipOption.Of<bool>("list", "print all keys, and how many nodes have each of them");
+        var list = GossipOption.Create<bool>("list", "print all keys, and how many nodes have each of them");
         var command = new Command("keys", Description) { install, use, remove, list };
         node.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
@@ -52,7 +52,7 @@ internal static class KeysCommand
     private static async Task<int> ChangeAsync(
         NodeConnection connection, string operation, string? key, CommandOutput output, CancellationToken cancellation)
     {
-        var text = new KeysText(operation);
+        var text = new KeyringText(operation);
         if (!output.IsJson)
         {
             Terminal.Line(text.Beginning);
@@ -60,10 +60,10 @@ internal static class KeysCommand
 
         var body = KevaJson.Write(new KeyringRequest(operation, key), ApiJson.Default.KeyringRequest);
         var result = await connection.PostAsync("/v1/keys", body, ApiJson.Default.KeyringModel, cancellation);
-        var hasSucceeded = KeysText.ProblemOf(result) is null;
+        var hasSucceeded = KeyringText.ProblemOf(result) is null;
         if (output.IsJson || hasSucceeded)
         {
-            output.Show(result, CliJson.Default.KeyringModel, text.Success(result));
+            output.Print(result, CliJson.Default.KeyringModel, text.Success(result));
         }
         else
         {

@@ -18,10 +18,10 @@ internal static class MembersCommand
     public static Command Create()
     {
         var node = new NodeOptions();
-        var status = GossipOption.Of<string?>("status", "only members whose status matches the regular expression");
-        var name = GossipOption.Of<string?>("name", "only members whose name matches the regular expression");
+        var status = GossipOption.Create<string?>("status", "only members whose status matches the regular expression");
+        var name = GossipOption.Create<string?>("name", "only members whose name matches the regular expression");
         var tags = GossipOption.Tags();
-        var detailed = GossipOption.Of<bool>("detailed", "show the protocol versions, too");
+        var detailed = GossipOption.Create<bool>("detailed", "show the protocol versions, too");
         var command = new Command("members", Description) { status, name, tags, detailed };
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
@@ -31,8 +31,8 @@ internal static class MembersCommand
                 .Where(filter => !string.IsNullOrEmpty(filter.Item2))
                 .Select(filter => (filter.Item1, filter.Item2!));
             var list = await new GossipClient(connection).GetMembersAsync(filters, cancellation);
-            var text = MembersText.Of(list.Members, parsed.GetValue(detailed));
-            output.Show(new GossipMembersOutput(list.Members), CliJson.Default.GossipMembersOutput, text);
+            var text = MembersText.Format(list.Members, parsed.GetValue(detailed));
+            output.Print(new GossipMembersOutput(list.Members), CliJson.Default.GossipMembersOutput, text);
             return ExitCode.Ok;
         }));
         return command;

@@ -6,7 +6,7 @@ namespace Keva.Cli.Commands.Gossip;
 /// <summary>Prints members in the format of <c>serf members</c>. Tags are ordered by name (ordinal).</summary>
 internal static class MembersText
 {
-    public static string Of(IEnumerable<GossipMemberModel> members, bool isDetailed) =>
+    public static string Format(IEnumerable<GossipMemberModel> members, bool isDetailed) =>
         Columns.Align([.. members.Select(member => Row(member, isDetailed))]);
 
     private static IReadOnlyList<string> Row(GossipMemberModel member, bool isDetailed)

@@ -28,9 +28,9 @@ internal static class MonitorCommand
 
     private static async Task<int> WatchAsync(GossipClient client, CommandOutput output, CancellationToken cancellation)
     {
-        await foreach (var news in await client.MonitorAsync(cancellation))
+        await foreach (var gossipEvent in await client.MonitorAsync(cancellation))
         {
-            Terminal.Line(output.IsJson ? news.GetRawText() : MonitorText.Of(news));
+            Terminal.Line(output.IsJson ? gossipEvent.GetRawText() : MonitorText.Format(gossipEvent));
         }
 
         Terminal.Error("the node ended the monitor; it has stopped or failed");

@@ -24,9 +24,9 @@ internal static class QueryCommand
         var node = new NodeOptions();
         var name = new Argument<string>("name") { Description = "the name of the query" };
         var payload = new Argument<string>("payload") { Description = "data that is sent with the query", Arity = ArgumentArity.ZeroOrOne };
-        var nodes = GossipOption.Of<string[]>("node", "ask only this node; may be repeated");
+        var nodes = GossipOption.Create<string[]>("node", "ask only this node; may be repeated");
         var tags = GossipOption.Tags();
-        var timeout = GossipOption.Of<string?>(
+        var timeout = GossipOption.Create<string?>(
             "timeout", "how long to wait for answers, as in 15s or 500ms; the default depends on the size of the cluster");
         timeout.Validators.Add(result =>
         {
@@ -41,8 +41,8 @@ internal static class QueryCommand
                 result.AddError("-timeout must be from 1ms to 1h");
             }
         });
-        var noAck = GossipOption.Of<bool>("no-ack", "ask nodes only for answers, not for acknowledgements");
-        var relay = GossipOption.Of<int>("relay-factor", "also send each answer through this many other nodes, 0 to 255");
+        var noAck = GossipOption.Create<bool>("no-ack", "ask nodes only for answers, not for acknowledgements");
+        var relay = GossipOption.Create<int>("relay-factor", "also send each answer through this many other nodes, 0 to 255");
         relay.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && !byte.TryParse(token.Value, NumberStyles.None, CultureInfo.InvariantCulture, out _))
@@ -94,14 +94,14 @@ internal static class QueryCommand
                 }
             }
 
-            output.Show(new QueryOutput(acks, responses), CliJson.Default.QueryOutput, "");
+            output.Print(new QueryOutput(acks, responses), CliJson.Default.QueryOutput, "");
             return ExitCode.Ok;
         }
 
         Terminal.Line($"Query '{question.Name}' dispatched");
         await foreach (var line in lines)
         {
-            foreach (var text in QueryText.Of(line, question.NoAck))
+            foreach (var text in QueryText.Format(line, question.NoAck))
             {
                 Terminal.Line(text);
             }

@@ -6,7 +6,7 @@ namespace Keva.Cli.Commands.Gossip;
 /// <summary>Prints the answers to a query in the format of <c>serf query</c>.</summary>
 internal static class QueryText
 {
-    public static IEnumerable<string> Of(QueryLine line, bool noAck) => line.Type switch
+    public static IEnumerable<string> Format(QueryLine line, bool noAck) => line.Type switch
     {
         "ack" => [$"Ack from '{line.From}'"],
         "response" => [$"Response from '{line.From}': {WithoutLineEnd(line.Text)}"],

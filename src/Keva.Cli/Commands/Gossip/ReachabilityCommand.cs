@@ -18,7 +18,7 @@ internal static class ReachabilityCommand
     public static Command Create()
     {
         var node = new NodeOptions();
-        var verbose = GossipOption.Of<bool>("verbose", "show each answer, and how long it took");
+        var verbose = GossipOption.Create<bool>("verbose", "show each answer, and how long it took");
         var command = new Command("reachability", Description) { verbose };
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(
@@ -32,10 +32,10 @@ internal static class ReachabilityCommand
     {
         var members = await client.GetMembersAsync([], cancellation);
         var report = new ReachabilityReport(members.Members);
-        Action<string> say = output.IsJson ? _ => { } : Terminal.Line;
-        say(report.Heading);
+        Action<string> print = output.IsJson ? _ => { } : Terminal.Line;
+        print(report.Heading);
         var lines = await client.QueryAsync(new QueryRequest("_serf_ping"), cancellation);
-        say("Starting reachability test...");
+        print("Starting reachability test...");
         var time = Stopwatch.StartNew();
         var last = TimeSpan.Zero;
         await foreach (var line in lines)
@@ -45,12 +45,12 @@ internal static class ReachabilityCommand
                 last = time.Elapsed;
                 foreach (var text in report.Acknowledge(from, isVerbose))
                 {
-                    say(text);
+                    print(text);
                 }
             }
         }
 
-        output.Show(report.ToOutput(), CliJson.Default.ReachabilityOutput, report.Conclusion(isVerbose ? (time.Elapsed, last) : null));
-        return report.IsGood ? ExitCode.Ok : ExitCode.Failure;
+        output.Print(report.ToOutput(), CliJson.Default.ReachabilityOutput, report.Conclusion(isVerbose ? (time.Elapsed, last) : null));
+        return report.IsSuccess ? ExitCode.Ok : ExitCode.Failure;
     }
 }

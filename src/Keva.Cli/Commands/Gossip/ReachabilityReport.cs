@@ -27,7 +27,7 @@ internal sealed class ReachabilityReport(IReadOnlyList<GossipMemberModel> member
 
     public string Heading => string.Create(CultureInfo.InvariantCulture, $"Total members: {members.Count}, live members: {live.Count}");
 
-    public bool IsGood => acknowledgements == live.Count && acknowledgements == answered.Count;
+    public bool IsSuccess => acknowledgements == live.Count && acknowledgements == answered.Count;
 
     private IEnumerable<string> Missing => live.Where(name => !answered.Contains(name));
 
@@ -85,5 +85,5 @@ internal sealed class ReachabilityReport(IReadOnlyList<GossipMemberModel> member
         Missing: Missing,
         Unexpected: Unexpected,
         Duplicates: acknowledgements - answered.Count,
-        Reachable: IsGood);
+        Reachable: IsSuccess);
 }

@@ -28,7 +28,7 @@ internal static class RttCommand
             var to = parsed.GetValue(second) is { } name ? "&to=" + Uri.EscapeDataString(name) : "";
             var estimate = await connection.GetAsync(
                 $"/v1/rtt?from={Uri.EscapeDataString(parsed.GetValue(first)!)}{to}", ApiJson.Default.RoundTripModel, cancellation);
-            output.Show(estimate, CliJson.Default.RoundTripModel, TextOf(estimate));
+            output.Print(estimate, CliJson.Default.RoundTripModel, TextOf(estimate));
             return ExitCode.Ok;
         }));
         return command;

@@ -11,7 +11,7 @@ namespace Keva.Cli.Commands.Locks;
 internal sealed class CommandSignals : IDisposable
 {
     // The signals that are passed on to the command, with their numbers on this system. .NET has names only for the first four.
-    private static readonly (PosixSignal Signal, int Number)[] PassedOn =
+    private static readonly (PosixSignal Signal, int Number)[] Forwarded =
     [
         (PosixSignal.SIGHUP, 1), (PosixSignal.SIGINT, 2), (PosixSignal.SIGQUIT, 3), (PosixSignal.SIGTERM, 15),
         .. UserSignals().Select(number => ((PosixSignal)number, number)),
@@ -25,7 +25,7 @@ internal sealed class CommandSignals : IDisposable
     public CommandSignals(CancellationToken cancellation)
     {
         stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        registrations = [.. PassedOn.Select(one => PosixSignalRegistration.Create(one.Signal, context => OnSignal(context, one.Number)))];
+        registrations = [.. Forwarded.Select(one => PosixSignalRegistration.Create(one.Signal, context => OnSignal(context, one.Number)))];
     }
 
     /// <summary>Cancelled by a signal that comes before the command has started.</summary>
@@ -81,7 +81,7 @@ internal sealed class CommandSignals : IDisposable
 
             // On Ctrl-C or Ctrl-\, a terminal sends the signal to its whole foreground process group, which includes the command. So do not
             // send it again: many programs treat a second signal as "stop at once".
-            HaveReachedAll = context.Signal is PosixSignal.SIGINT or PosixSignal.SIGQUIT && ProcessFamily.IsInForeground();
+            HaveReachedAll = context.Signal is PosixSignal.SIGINT or PosixSignal.SIGQUIT && ProcessTree.IsInForeground();
             HaveReachedCommand = true;
             if (!HaveReachedAll)
             {

@@ -78,11 +78,11 @@ internal static class LockCommand
         {
             await connection.CheckAsync(signals.Stop);
             await using var keva = new KevaClient(connection.ForCluster(RequestTimeout));
-            var options = new KevaLockOptions { Wait = wait, TimeToLive = LockedCommand.TimeToLive };
+            var options = new KevaLockOptions { Wait = wait, TimeToLive = LockedProcess.TimeToLive };
             await using var held = await keva.TryAcquireLockAsync(name, options, signals.Stop);
             if (held is not null)
             {
-                return await LockedCommand.RunAsync(command, held, signals);
+                return await LockedProcess.RunAsync(command, held, signals);
             }
 
             Terminal.Error($"another client holds the lock '{name}'");

@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Locks;
 internal sealed class SuspendSignals : IDisposable
 {
     private readonly PosixSignalRegistration[] registrations;
-    private int hasCome;
+    private int isPending;
 
     public SuspendSignals() => registrations = OperatingSystem.IsWindows()
         ? []
@@ -25,7 +25,7 @@ internal sealed class SuspendSignals : IDisposable
     /// Returns whether a signal has come since the last call. If so, the caller must resume the command, because the terminal has sent the
     /// same signal to the command.
     /// </summary>
-    public bool Take() => Interlocked.Exchange(ref hasCome, 0) != 0;
+    public bool TakePending() => Interlocked.Exchange(ref isPending, 0) != 0;
 
     public void Dispose()
     {
@@ -44,6 +44,6 @@ internal sealed class SuspendSignals : IDisposable
     private void Refuse(PosixSignalContext context)
     {
         context.Cancel = true;
-        Volatile.Write(ref hasCome, 1);
+        Volatile.Write(ref isPending, 1);
     }
 }

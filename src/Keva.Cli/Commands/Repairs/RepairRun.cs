@@ -20,11 +20,11 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
     /// <summary>The time in which nodes notice a loss, join a cluster, and elect their leaders.</summary>
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly RunningSurvivors running = new(connection.Node);
     private readonly List<SurvivingNode> stopped = [];
-    private BackupEvidence? backup;
+    private BackupInventory? backup;
     private SurvivingNode? leader;
     private ClusterId recovered;
 
@@ -99,8 +99,8 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
     private async Task<int> RepairAsync(RepairPlan plan, bool isConfirmed, CancellationToken cancellation)
     {
         var text = new RepairText(backupPath);
-        Terminal.Line(text.Of(plan));
-        var own = plan.Steps.Where(step => step is not RepairStep.ByHand).ToArray();
+        Terminal.Line(text.Format(plan));
+        var own = plan.Steps.Where(step => step is not RepairStep.Manual).ToArray();
         if (own.Length == 0)
         {
             return plan.Steps.Count == 0 ? ExitCode.Ok : ExitCode.Failure;
@@ -115,7 +115,7 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
         Terminal.Line("");
         foreach (var step in own)
         {
-            if (await TakeAsync(step, cancellation) is not ExitCode.Ok and var exitCode)
+            if (await RunStepAsync(step, cancellation) is not ExitCode.Ok and var exitCode)
             {
                 return exitCode;
             }
@@ -129,7 +129,7 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
             await new SpaceClient(cluster).AwaitAllReplicasAsync(cancellation);
         }
 
-        Terminal.Line(text.OfRest(rest));
+        Terminal.Line(text.FormatRemaining(rest));
         return rest.Count == 0 ? ExitCode.Ok : ExitCode.Failure;
     }
 
@@ -145,7 +145,7 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
             {
                 await using var file = BackupFile.Open(backupPath);
                 using var reader = new BackupReader(file, backupPath);
-                backup = await BackupEvidence.ReadAsync(reader, planner, cancellation) with { IsPreferred = preferredCluster is not null };
+                backup = await BackupInventory.ReadAsync(reader, planner, cancellation) with { IsPreferred = preferredCluster is not null };
             }
 
             var plan = planner.Plan(backup);
@@ -154,12 +154,12 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
                 return plan;
             }
 
-            progress.Show(() => $"waiting until {wait.Until}");
-            await Task.Delay(BetweenLooks, cancellation);
+            progress.Print(() => $"waiting until {wait.Until}");
+            await Task.Delay(PollInterval, cancellation);
         }
     }
 
-    private async Task<int> TakeAsync(RepairStep step, CancellationToken cancellation)
+    private async Task<int> RunStepAsync(RepairStep step, CancellationToken cancellation)
     {
         switch (step)
         {
@@ -179,14 +179,14 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
             default:
                 using (var cluster = ConnectToLeader())
                 {
-                    return await TakeInClusterAsync(step, cluster, cancellation);
+                    return await RunClusterStepAsync(step, cluster, cancellation);
                 }
         }
     }
 
     private NodeConnection ConnectToLeader() => new(running.AddressOf(leader!), SettleTimeout * 2);
 
-    private async Task<int> TakeInClusterAsync(RepairStep step, NodeConnection cluster, CancellationToken cancellation)
+    private async Task<int> RunClusterStepAsync(RepairStep step, NodeConnection cluster, CancellationToken cancellation)
     {
         switch (step)
         {

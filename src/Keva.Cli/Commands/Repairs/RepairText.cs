@@ -12,28 +12,28 @@ namespace Keva.Cli.Commands.Repairs;
 /// <param name="backupPath">Null if there is no backup.</param>
 internal sealed class RepairText(string? backupPath)
 {
-    private const string Again = "Then run this command again, without the directories of running nodes.";
+    private const string RerunAdvice = "Then run this command again, without the directories of running nodes.";
 
     private string Backup => backupPath is null ? "FILE" : ShellWords.Quote(backupPath);
 
-    public string Of(RepairPlan plan)
+    public string Format(RepairPlan plan)
     {
         string[] sections =
         [
             Columns.Align([["group", "source", "keys", "age", "you lose"], .. plan.Sources.Select(CellsOf)]),
             DescribeForeignBackup(plan),
             plan.Losses.Count == 0 ? "" : Listed("You also lose:", plan.Losses.Select(SentenceOf)),
-            Listed("Keva will:", plan.Steps.Where(step => step is not RepairStep.ByHand).Select(SentenceOf)),
-            plan.Steps.Count == 0 ? "nothing needs a repair" : OfOperator(plan.Steps),
+            Listed("Keva will:", plan.Steps.Where(step => step is not RepairStep.Manual).Select(SentenceOf)),
+            plan.Steps.Count == 0 ? "nothing needs a repair" : FormatManualSteps(plan.Steps),
         ];
         return string.Join("\n\n", sections.Where(section => section.Length > 0));
     }
 
     /// <param name="steps">The steps that are left after Keva has taken its own.</param>
-    public string OfRest(IReadOnlyList<RepairStep> steps) => steps switch
+    public string FormatRemaining(IReadOnlyList<RepairStep> steps) => steps switch
     {
         [] => "\nThe cluster is repaired. To replace the lost nodes, start new ones with empty directories and --join.",
-        [RepairStep.ByHand, ..] => $"\n{OfOperator(steps)}",
+        [RepairStep.Manual, ..] => $"\n{FormatManualSteps(steps)}",
         _ => "\nThe cluster has found further groups that need a repair. Run this command again.",
     };
 
@@ -60,7 +60,7 @@ internal sealed class RepairText(string? backupPath)
     private static string[] CellsOf(GroupSource source)
     {
         var keys = source.Keys?.ToString(CultureInfo.InvariantCulture) ?? "?";
-        var age = source.NewestAt is { } time ? CopyText.AgeOf(time) : "?";
+        var age = source.NewestAt is { } time ? ReplicaText.AgeOf(time) : "?";
         return source.Kind switch
         {
             SourceKind.Majority => [NameOf(source.Group), "its majority", keys, "-", "nothing"],
@@ -71,10 +71,10 @@ internal sealed class RepairText(string? backupPath)
         };
     }
 
-    private static string PlaceOf(SurvivingNode node) => ShellWords.Quote(node.Directory ?? "DIRECTORY");
+    private static string DirectoryOf(SurvivingNode node) => ShellWords.Quote(node.Directory ?? "DIRECTORY");
 
-    private string OfOperator(IReadOnlyList<RepairStep> steps) => steps.Any(step => step is RepairStep.ByHand)
-        ? $"{Listed("You must:", steps.OfType<RepairStep.ByHand>().Select(SentenceOf))}\n{Again}"
+    private string FormatManualSteps(IReadOnlyList<RepairStep> steps) => steps.Any(step => step is RepairStep.Manual)
+        ? $"{Listed("You must:", steps.OfType<RepairStep.Manual>().Select(SentenceOf))}\n{RerunAdvice}"
         : "";
 
     private string SentenceOf(RepairLoss loss)
@@ -95,15 +95,15 @@ internal sealed class RepairText(string? backupPath)
         RepairStep.Recover { Node: var node } =>
             $"make a new cluster of {node.Name}. Never do this if a majority of the old cluster may still run, even out of reach",
         RepairStep.Adopt { Node: var node } => $"prepare {node.Name} to join the recovered cluster, and first back up its data",
-        RepairStep.RemoveLost { Members: var members } => $"remove {NameList.Of(members)} as lost for good",
+        RepairStep.RemoveLost { Members: var members } => $"remove {NameList.Join(members)} as lost for good",
         RepairStep.Rebuild { Group: var group } => $"rebuild {NameOf(group)} from its best replica",
         RepairStep.Restore { Group: var group, Force: true } =>
             $"restore {NameOf(group)} from the backup, and set its replicas aside in their nodes' working directories",
         RepairStep.Restore { Group: var group } => $"restore {NameOf(group)} from the backup",
-        RepairStep.Start { Node: var node, Seed: var seed } => $"start {node.Name} as always, with --working-directory {PlaceOf(node)}"
+        RepairStep.Start { Node: var node, Seed: var seed } => $"start {node.Name} as always, with --working-directory {DirectoryOf(node)}"
             + (seed is null ? "" : $" and --join {seed.Self?.KevaAddress ?? "ADDRESS"}"),
-        RepairStep.RepairThere { Node: var node, Seed: var seed } =>
-            $"stop {node.Name}. On its machine, run: keva cluster repair --working-directory {PlaceOf(node)}"
+        RepairStep.RepairOnNode { Node: var node, Seed: var seed } =>
+            $"stop {node.Name}. On its machine, run: keva cluster repair --working-directory {DirectoryOf(node)}"
             + (seed is null ? "" : $" --address {seed.Self?.HttpAddress ?? "ADDRESS"}") + ". Then start the node as that command says",
         RepairStep.RestoreCluster => "stop all nodes, and move their directories aside. Make the first node of a new cluster with: "
             + $"keva restore {Backup} --working-directory DIRECTORY --node-identity NAME. If one node cannot hold all keys, start an empty "

@@ -11,7 +11,7 @@ internal sealed class RunningSurvivors(NodeAddress given)
 {
     private static readonly TimeSpan ContactTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<string, NodeAddress> addresses = new(StringComparer.Ordinal);
 
@@ -52,7 +52,7 @@ internal sealed class RunningSurvivors(NodeAddress given)
     private async Task AddFormerMembersAsync(List<SurvivingNode> found, HashSet<Uri> asked, CancellationToken cancellation)
     {
         var former = found.SelectMany(node => node.Replicas.FormerMembers ?? [])
-            .Select(member => (member.Id, Address: given.OfMember(member.HttpAddress, member.Tls)))
+            .Select(member => (member.Id, Address: given.ForMember(member.HttpAddress, member.Tls)))
             .Where(member => member.Address is not null && asked.Add(member.Address.Url))
             .ToArray();
         var answers = await Task.WhenAll(former.Select(member => AskAsync(member.Address!, cancellation)));
@@ -105,7 +105,7 @@ internal sealed class RunningSurvivors(NodeAddress given)
             }
             catch (KevaException exception) when (exception.Code == "not_ready" && waited.Elapsed < ReadTimeout)
             {
-                await Task.Delay(BetweenAttempts, cancellation);
+                await Task.Delay(RetryInterval, cancellation);
             }
         }
     }
@@ -114,5 +114,5 @@ internal sealed class RunningSurvivors(NodeAddress given)
         exception.InnerException is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
 
     private IEnumerable<NodeAddress> MembersOf(SurvivingNode node) =>
-        node.Replicas.Members.Select(member => given.OfMember(member.HttpAddress, member.Tls)).OfType<NodeAddress>();
+        node.Replicas.Members.Select(member => given.ForMember(member.HttpAddress, member.Tls)).OfType<NodeAddress>();
 }

@@ -27,15 +27,15 @@ internal sealed class LineBuffer
         Cursor = from + text.Length;
     }
 
-    public void Left() => Cursor = Before(Cursor);
+    public void Left() => Cursor = PreviousIndex(Cursor);
 
-    public void Right() => Cursor = Behind(Cursor);
+    public void Right() => Cursor = NextIndex(Cursor);
 
     public void Home() => Cursor = 0;
 
     public void End() => Cursor = Text.Length;
 
-    public void WordLeft() => Cursor = WordBegin();
+    public void WordLeft() => Cursor = WordStart();
 
     public void WordRight()
     {
@@ -50,31 +50,31 @@ internal sealed class LineBuffer
         }
     }
 
-    public void Backspace() => Replace(Before(Cursor), "");
+    public void Backspace() => Replace(PreviousIndex(Cursor), "");
 
-    public void Delete() => Text = Text.Remove(Cursor, Behind(Cursor) - Cursor);
+    public void Delete() => Text = Text.Remove(Cursor, NextIndex(Cursor) - Cursor);
 
     public void KillToEnd() => Text = Text[..Cursor];
 
-    public void KillToBegin() => Replace(0, "");
+    public void KillToStart() => Replace(0, "");
 
-    public void KillWord() => Replace(WordBegin(), "");
+    public void KillWord() => Replace(WordStart(), "");
 
-    private int Before(int place) => place switch
+    private int PreviousIndex(int place) => place switch
     {
         0 => 0,
         _ when place > 1 && char.IsLowSurrogate(Text[place - 1]) && char.IsHighSurrogate(Text[place - 2]) => place - 2,
         _ => place - 1,
     };
 
-    private int Behind(int place) => place switch
+    private int NextIndex(int place) => place switch
     {
         _ when place == Text.Length => place,
         _ when place + 1 < Text.Length && char.IsHighSurrogate(Text[place]) && char.IsLowSurrogate(Text[place + 1]) => place + 2,
         _ => place + 1,
     };
 
-    private int WordBegin()
+    private int WordStart()
     {
         var place = Cursor;
         while (place > 0 && char.IsWhiteSpace(Text[place - 1]))

@@ -21,11 +21,11 @@ internal enum KeyOutcome
 }
 
 /// <summary>Applies keystrokes to a line, with the key bindings of a POSIX shell. The arrow keys go through the earlier lines.</summary>
-/// <param name="earlier">The earlier lines, the oldest first.</param>
-internal sealed class LineEditor(IReadOnlyList<string> earlier)
+/// <param name="history">The earlier lines, the oldest first.</param>
+internal sealed class LineEditor(IReadOnlyList<string> history)
 {
-    private int place = earlier.Count;
-    private string unfinished = "";
+    private int historyIndex = history.Count;
+    private string draft = "";
 
     public LineBuffer Line { get; } = new();
 
@@ -46,8 +46,8 @@ internal sealed class LineEditor(IReadOnlyList<string> earlier)
             case ConsoleKey.RightArrow: Line.Right(); break;
             case ConsoleKey.Home: Line.Home(); break;
             case ConsoleKey.End: Line.End(); break;
-            case ConsoleKey.UpArrow: GoTo(place - 1); break;
-            case ConsoleKey.DownArrow: GoTo(place + 1); break;
+            case ConsoleKey.UpArrow: GoTo(historyIndex - 1); break;
+            case ConsoleKey.DownArrow: GoTo(historyIndex + 1); break;
             case ConsoleKey.Escape: Line.Set(""); break;
             default:
                 if (!char.IsControl(key.KeyChar))
@@ -77,10 +77,10 @@ internal sealed class LineEditor(IReadOnlyList<string> earlier)
             case ConsoleKey.F: Line.Right(); break;
             case ConsoleKey.H or ConsoleKey.Backspace: Line.Backspace(); break;
             case ConsoleKey.K: Line.KillToEnd(); break;
-            case ConsoleKey.U: Line.KillToBegin(); break;
+            case ConsoleKey.U: Line.KillToStart(); break;
             case ConsoleKey.W: Line.KillWord(); break;
-            case ConsoleKey.P: GoTo(place - 1); break;
-            case ConsoleKey.N: GoTo(place + 1); break;
+            case ConsoleKey.P: GoTo(historyIndex - 1); break;
+            case ConsoleKey.N: GoTo(historyIndex + 1); break;
             case ConsoleKey.LeftArrow: Line.WordLeft(); break;
             case ConsoleKey.RightArrow: Line.WordRight(); break;
         }
@@ -90,14 +90,14 @@ internal sealed class LineEditor(IReadOnlyList<string> earlier)
 
     private void GoTo(int wanted)
     {
-        if (wanted < 0 || wanted > earlier.Count)
+        if (wanted < 0 || wanted > history.Count)
         {
             return;
         }
 
         // Keep the unfinished line while the user looks at earlier ones.
-        unfinished = place == earlier.Count ? Line.Text : unfinished;
-        place = wanted;
-        Line.Set(place == earlier.Count ? unfinished : earlier[place]);
+        draft = historyIndex == history.Count ? Line.Text : draft;
+        historyIndex = wanted;
+        Line.Set(historyIndex == history.Count ? draft : history[historyIndex]);
     }
 }

@@ -9,7 +9,7 @@ namespace Keva.Cli.Commands.Shell;
 internal sealed record Completions(int From, string Typed, IReadOnlyList<string> Words)
 {
     /// <summary>The longest common prefix of these words.</summary>
-    public string Common => Words.Count == 0
+    public string CommonPrefix => Words.Count == 0
         ? ""
         : Words.Aggregate((one, other) => one[..one.Zip(other).TakeWhile(pair => pair.First == pair.Second).Count()]);
 }
@@ -22,8 +22,8 @@ internal static class ShellCompleter
     /// <param name="more">Additional words to suggest at the beginning of the line, such as <c>exit</c>.</param>
     public static Completions Complete(CompletionNode root, string typed, IEnumerable<string> more)
     {
-        var parsed = ShellWords.Part(typed);
-        var isNewWord = parsed.LastBegin == typed.Length;
+        var parsed = ShellWords.Split(typed);
+        var isNewWord = parsed.LastStart == typed.Length;
         var current = isNewWord ? "" : parsed.Words[^1];
         var before = isNewWord ? parsed.Words : [.. parsed.Words.SkipLast(1)];
         if (before is ["keva", ..])
@@ -43,6 +43,6 @@ internal static class ShellCompleter
         var names = node.Commands.Select(command => command.Name).Concat(node.Values).Concat(before.Count == 0 ? more : []).ToList();
         var offered = current.StartsWith('-') || names.Count == 0 ? node.Options.Select(one => one.Name) : names;
         var words = option is not null ? option.Values : offered;
-        return new Completions(parsed.LastBegin, current, [.. words.Where(word => word.StartsWith(current, StringComparison.Ordinal))]);
+        return new Completions(parsed.LastStart, current, [.. words.Where(word => word.StartsWith(current, StringComparison.Ordinal))]);
     }
 }

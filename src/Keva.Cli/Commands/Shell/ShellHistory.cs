@@ -9,7 +9,7 @@ namespace Keva.Cli.Commands.Shell;
 /// </summary>
 internal sealed class ShellHistory
 {
-    private const int Kept = 1_000;
+    private const int MaxLines = 1_000;
 
     private readonly string? file;
     private readonly RootCommand root;
@@ -41,16 +41,16 @@ internal sealed class ShellHistory
         }
 
         lines.Add(line);
-        if (file is not null && Presentable(line) is { } shown)
+        if (file is not null && Redact(line) is { } shown)
         {
             Append(file, shown);
         }
     }
 
     /// <summary>The part of a line that may be saved in the history file; null if no part may be saved.</summary>
-    internal string? Presentable(string line)
+    internal string? Redact(string line)
     {
-        var parsed = ShellWords.Part(line);
+        var parsed = ShellWords.Split(line);
         if (line.StartsWith(' ') || parsed.OpenQuote is not null)
         {
             return null;
@@ -75,7 +75,7 @@ internal sealed class ShellHistory
     {
         try
         {
-            return file is not null && File.Exists(file) ? [.. File.ReadLines(file).TakeLast(Kept)] : [];
+            return file is not null && File.Exists(file) ? [.. File.ReadLines(file).TakeLast(MaxLines)] : [];
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

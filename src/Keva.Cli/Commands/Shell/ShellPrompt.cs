@@ -67,9 +67,9 @@ internal sealed class ShellPrompt(string prompt, ShellHistory history, Func<stri
         {
             line.Replace(found.From, ShellWords.Quote(only) + " ");
         }
-        else if (found.Common.Length > found.Typed.Length)
+        else if (found.CommonPrefix.Length > found.Typed.Length)
         {
-            line.Replace(found.From, found.Common);
+            line.Replace(found.From, found.CommonPrefix);
         }
         else if (found.Words.Count > 1)
         {

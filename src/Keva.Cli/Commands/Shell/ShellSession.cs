@@ -11,7 +11,7 @@ namespace Keva.Cli.Commands.Shell;
 /// </summary>
 internal sealed class ShellSession(RootCommand root)
 {
-    private static readonly string[] OwnWords = ["help", "exit"];
+    private static readonly string[] BuiltIns = ["help", "exit"];
     private static readonly TimeSpan NamesTimeout = TimeSpan.FromSeconds(1);
 
     public async Task<int> RunScriptAsync(IAsyncEnumerable<string> lines, CancellationToken cancellation)
@@ -49,7 +49,7 @@ internal sealed class ShellSession(RootCommand root)
         var prompt = new ShellPrompt(
             $"keva {node.Url.Authority}{node.Url.AbsolutePath.TrimEnd('/')}> ",
             history,
-            typed => ShellCompleter.Complete(CompletionNode.Of(root), typed, OwnWords));
+            typed => ShellCompleter.Complete(CompletionNode.FromCommand(root), typed, BuiltIns));
         while (!cancellation.IsCancellationRequested && prompt.ReadLine() is { } line)
         {
             if (line.Trim().Length == 0)
@@ -84,7 +84,7 @@ internal sealed class ShellSession(RootCommand root)
 
     private async Task<(int ExitCode, bool IsOver)> RunLineAsync(string line, CancellationToken cancellation)
     {
-        var parsed = ShellWords.Part(line);
+        var parsed = ShellWords.Split(line);
         if (parsed.OpenQuote is { } quote)
         {
             Terminal.Error($"the quote {quote} is not closed");
@@ -110,7 +110,7 @@ internal sealed class ShellSession(RootCommand root)
         try
         {
             var cluster = await new ClusterClient(connection).GetAsync(cancellation);
-            MemberNames.Keep([.. cluster.Members.Select(member => member.Name)]);
+            MemberNames.Update([.. cluster.Members.Select(member => member.Name)]);
             if (isFirst)
             {
                 Terminal.Line(

@@ -10,13 +10,13 @@ internal static class ShellWords
 {
     /// <summary>The words of a line, and the word that the user is typing at its end.</summary>
     /// <param name="Words">All words, including the one at the end of the line.</param>
-    /// <param name="LastBegin">
+    /// <param name="LastStart">
     /// The index at which the word at the end of the line begins. If the line ends with a space, this is the length of the line.
     /// </param>
     /// <param name="OpenQuote">The quote that is not closed; null if all quotes are closed.</param>
-    public sealed record Parsed(IReadOnlyList<string> Words, int LastBegin, char? OpenQuote);
+    public sealed record Parsed(IReadOnlyList<string> Words, int LastStart, char? OpenQuote);
 
-    public static Parsed Part(string line)
+    public static Parsed Split(string line)
     {
         var words = new List<string>();
         var word = new StringBuilder();
@@ -71,7 +71,7 @@ internal static class ShellWords
         return new Parsed(words, begin, quote);
     }
 
-    /// <summary>Quotes a word if necessary, so that <see cref="Part"/> returns it as one word.</summary>
+    /// <summary>Quotes a word if necessary, so that <see cref="Split"/> returns it as one word.</summary>
     public static string Quote(string word) =>
         word.Length > 0 && word.All(c => char.IsLetterOrDigit(c) || "-_./:=@,+%".Contains(c, StringComparison.Ordinal))
             ? word

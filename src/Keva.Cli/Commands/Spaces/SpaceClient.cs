@@ -14,13 +14,13 @@ namespace Keva.Cli.Commands.Spaces;
 internal sealed class SpaceClient(NodeConnection node)
 {
     // If the cluster has ordered no move for this long, it has no node for a missing replica.
-    private static readonly TimeSpan BetweenMoves = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MoveIdleTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The time in which a group with a majority has normally elected a leader.</summary>
-    private static readonly TimeSpan Election = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The extra time that a node gets to found a Raft group.</summary>
-    private static readonly TimeSpan Founding = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FoundingTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Says on the standard error which replicas do not serve, if any.</summary>
     public static void WarnOfProblems(KevaSpace space)
@@ -37,8 +37,8 @@ internal sealed class SpaceClient(NodeConnection node)
     {
         try
         {
-            var request = new NodeRequest("spaces", HttpMethod.Get, "/v1/spaces?caught-up=true") { Wait = Founding };
-            var answer = await node.ForCluster(Election).AskAsync(request, cancellation);
+            var request = new NodeRequest("spaces", HttpMethod.Get, "/v1/spaces?caught-up=true") { Wait = FoundingTimeout };
+            var answer = await node.ForCluster(ElectionTimeout).AskAsync(request, cancellation);
             var spaces = KevaJson.Read(answer.Body.Span, ApiJson.Default.SpacesModel).ToPublic();
             foreach (var space in spaces.Where(space => isChanged(space.Prefix)))
             {
@@ -67,7 +67,8 @@ internal sealed class SpaceClient(NodeConnection node)
             force ? "force=true" : null,
         ];
         var path = $"{PathOf(prefix)}?{string.Join('&', parameters.OfType<string>())}".TrimEnd('?');
-        var answer = await node.Requester.AskAsync(new NodeRequest("space.create", HttpMethod.Put, path) { Wait = Founding }, cancellation);
+        var answer =
+            await node.Requester.AskAsync(new NodeRequest("space.create", HttpMethod.Put, path) { Wait = FoundingTimeout }, cancellation);
         return KevaJson.Read(answer.Body.Span, ApiJson.Default.SpaceModel).ToPublic();
     }
 
@@ -83,7 +84,7 @@ internal sealed class SpaceClient(NodeConnection node)
         var spaces = await Polling.UntilAsync(
             () => node.Keys.Operations.GetSpacesAsync(cancellation),
             all => all.Where(IsStopped).All(space => space.IsLost),
-            Election,
+            ElectionTimeout,
             TimeProvider.System,
             cancellation);
         return [.. spaces.Where(IsStopped).Select(space => space.Prefix)];
@@ -146,7 +147,7 @@ internal sealed class SpaceClient(NodeConnection node)
                 return true;
             }
 
-            progress.Show(() => $"{activity} {Terminal.OneLine(prefix)}: {space.Health.Sentence}");
+            progress.Print(() => $"{activity} {Terminal.OneLine(prefix)}: {space.Health.Sentence}");
             return false;
         }
     }
@@ -159,8 +160,8 @@ internal sealed class SpaceClient(NodeConnection node)
             return false;
         }
 
-        return spaces.All(space => space.Health.Problems.Count == 0) || sinceLastMove.Elapsed > BetweenMoves;
+        return spaces.All(space => space.Health.Problems.Count == 0) || sinceLastMove.Elapsed > MoveIdleTimeout;
     }
 
-    private static string PathOf(string prefix) => $"/v1/spaces/{KevaText.Escape(prefix)}";
+    private static string PathOf(string prefix) => $"/v1/spaces/{RequestText.Escape(prefix)}";
 }

@@ -58,7 +58,7 @@ internal static class SpaceRebuildCommand
 
         if (plans.Count > 0 && !isConfirmed && (output.IsJson || !Confirm(plans)))
         {
-            ShowJson(output, plans);
+            PrintJson(output, plans);
             Terminal.Error("nothing was changed. If the removed nodes are stopped, give the same command with --yes");
             return ExitCode.Usage;
         }
@@ -76,7 +76,7 @@ internal static class SpaceRebuildCommand
             }
         }
 
-        ShowJson(output, begun);
+        PrintJson(output, begun);
         if (stopped.Length == 0 && !output.IsJson)
         {
             Terminal.Line("no space needs a rebuild");
@@ -107,11 +107,11 @@ internal static class SpaceRebuildCommand
         return (answers, exitCode);
     }
 
-    private static void ShowJson(CommandOutput output, List<RebuildModel> spaces)
+    private static void PrintJson(CommandOutput output, List<RebuildModel> spaces)
     {
         if (output.IsJson)
         {
-            output.Show(new RebuildOutput(spaces), CliJson.Default.RebuildOutput, "");
+            output.Print(new RebuildOutput(spaces), CliJson.Default.RebuildOutput, "");
         }
     }
 
@@ -126,10 +126,10 @@ internal static class SpaceRebuildCommand
     private static string Describe(SurvivorModel replica) =>
         string.Create(CultureInfo.InvariantCulture, $"    {replica.Node}: last term {replica.LastTerm}, last index {replica.LastIndex}")
         + (replica.Keys is { } keys ? string.Create(CultureInfo.InvariantCulture, $", {keys} keys") : "")
-        + (replica.NewestAt is { } time ? $", at least {CopyText.AgeOf(time)} old" : "");
+        + (replica.NewestAt is { } time ? $", at least {ReplicaText.AgeOf(time)} old" : "");
 
     private static string KeysOf(RebuildModel plan) =>
-        SpreadModel.IsPart(plan.Prefix) && plan.Prefixes is { } prefixes ? $" ({CopyText.KeysUnder(prefixes)})" : "";
+        SpreadModel.IsPart(plan.Prefix) && plan.Prefixes is { } prefixes ? $" ({ReplicaText.KeysUnder(prefixes)})" : "";
 
     private static bool Confirm(List<RebuildModel> plans)
     {

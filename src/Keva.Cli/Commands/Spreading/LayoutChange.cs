@@ -11,7 +11,7 @@ namespace Keva.Cli.Commands.Spreading;
 internal sealed class LayoutChange(NodeConnection connection, CommandOutput output, string prefix, string verb)
 {
     /// <summary>Sends the request. The argument says whether the request is a dry run.</summary>
-    public required Func<bool, Task<SpreadPlanModel>> Ask { private get; init; }
+    public required Func<bool, Task<SpreadPlanModel>> Send { private get; init; }
 
     public required Func<SpreadPlanModel, string> Describe { private get; init; }
 
@@ -24,25 +24,25 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
     public async Task<int> RunAsync(bool isDryRun, bool isConfirmed, CancellationToken cancellation)
     {
         await connection.CheckAsync(cancellation);
-        var plan = await Ask(true);
-        if (!plan.Changes && FindHindrance(plan) is { } hindrance)
+        var plan = await Send(true);
+        if (!plan.Changes && FindBlocker(plan) is { } blocker)
         {
-            output.Show(plan, CliJson.Default.SpreadPlanModel, PlanText.KeptOf(plan));
+            output.Print(plan, CliJson.Default.SpreadPlanModel, SpreadPlanText.KeptOf(plan));
             Terminal.Error(
-                $"nothing can move, because {PlanText.ReasonOf(hindrance)}. Name another prefix, or break that program with --force");
+                $"nothing can move, because {SpreadPlanText.ReasonOf(blocker)}. Name another prefix, or break that program with --force");
             return ExitCode.Failure;
         }
 
-        Say(plan.Changes ? Describe(plan) + "\n" : "the layout is already as asked");
+        Print(plan.Changes ? Describe(plan) + "\n" : "the layout is already as asked");
         if (isDryRun)
         {
-            output.Show(plan, CliJson.Default.SpreadPlanModel, "nothing was changed");
+            output.Print(plan, CliJson.Default.SpreadPlanModel, "nothing was changed");
             return ExitCode.Ok;
         }
 
         if (plan.Changes && !isConfirmed && (output.IsJson || !Confirm()))
         {
-            ShowJson(plan);
+            PrintJson(plan);
             Terminal.Error("nothing was changed. To carry out this plan, give the same command with --yes");
             return ExitCode.Usage;
         }
@@ -52,10 +52,10 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         if (plan.Changes)
         {
             // The nodes have gone on counting while the user read the plan.
-            var begun = await Ask(false);
+            var begun = await Send(false);
             if (!begun.Kept.Select(kept => kept.Prefix).SequenceEqual(plan.Kept.Select(kept => kept.Prefix), StringComparer.Ordinal))
             {
-                Say($"The plan has changed meanwhile. {PlanText.KeptOf(begun)}");
+                Print($"The plan has changed meanwhile. {SpreadPlanText.KeptOf(begun)}");
             }
 
             plan = begun;
@@ -66,15 +66,15 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         var exitCode = await client.AwaitMoveAsync(plan.Changes ? layout + 1 : layout, cancellation);
         if (exitCode == ExitCode.Ok && plan.Changes)
         {
-            exitCode = await ConcludeAsync(client, plan, cancellation);
+            exitCode = await ReportOutcomeAsync(client, plan, cancellation);
         }
 
-        ShowJson(plan with { DryRun = false });
+        PrintJson(plan with { DryRun = false });
         return exitCode;
     }
 
     /// <summary>Says "done" only if the cluster is now as the plan has promised.</summary>
-    private async Task<int> ConcludeAsync(SpreadClient client, SpreadPlanModel plan, CancellationToken cancellation)
+    private async Task<int> ReportOutcomeAsync(SpreadClient client, SpreadPlanModel plan, CancellationToken cancellation)
     {
         var isKept = plan.Kept.Any(kept => kept.Prefix == prefix);
         if (!isKept && (client.Settled!.RuleOf(prefix)?.Home == SpreadRuleModel.InParts) != Spreads)
@@ -91,12 +91,12 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         }
 
         await new SpaceClient(connection).AwaitCatchUpAsync(name => Spreads && SpreadModel.IsPart(name), cancellation);
-        Say($"done: {Outcome}");
+        Print($"done: {Outcome}");
         return ExitCode.Ok;
     }
 
     /// <summary>The use by a program that keeps all keys with the prefix from moving; null if there is none.</summary>
-    private KeptModel? FindHindrance(SpreadPlanModel plan) =>
+    private KeptPrefixModel? FindBlocker(SpreadPlanModel plan) =>
         plan.Kept.FirstOrDefault(kept => kept.Reason != "asked" && prefix.StartsWith(kept.Prefix, StringComparison.Ordinal));
 
     private bool Confirm()
@@ -110,7 +110,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         return Console.ReadLine()?.Trim() is "yes";
     }
 
-    private void Say(string text)
+    private void Print(string text)
     {
         if (!output.IsJson)
         {
@@ -118,11 +118,11 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         }
     }
 
-    private void ShowJson(SpreadPlanModel plan)
+    private void PrintJson(SpreadPlanModel plan)
     {
         if (output.IsJson)
         {
-            output.Show(plan, CliJson.Default.SpreadPlanModel, "");
+            output.Print(plan, CliJson.Default.SpreadPlanModel, "");
         }
     }
 }

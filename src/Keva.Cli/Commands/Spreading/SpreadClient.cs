@@ -12,16 +12,16 @@ internal sealed class SpreadClient(NodeConnection node)
 {
     public const string Path = "/v1/spread";
 
-    private const string GoesOn = "the cluster goes on moving the keys; 'keva spread --status' shows the progress";
+    private const string MoveContinues = "the cluster goes on moving the keys; 'keva spread --status' shows the progress";
 
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LookTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>If the cluster has moved no replica for this long, it has no node for the missing ones.</summary>
-    private static readonly TimeSpan BetweenMoves = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MoveIdleTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Long enough for a restart of all nodes.</summary>
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>The layout with which the move has ended; null until then.</summary>
     public SpreadModel? Settled { get; private set; }
@@ -48,7 +48,7 @@ internal sealed class SpreadClient(NodeConnection node)
     }
 
     /// <summary>The path that deletes all keys with a prefix. Only a deletion that is not atomic may span several groups.</summary>
-    public static string PathOfDeletion(string prefix, bool isAtomic) =>
+    public static string DeletePath(string prefix, bool isAtomic) =>
         "/v1/storage/keys?prefix=" + Uri.EscapeDataString(prefix) + (isAtomic ? "" : "&atomic=false");
 
     /// <summary>
@@ -68,12 +68,12 @@ internal sealed class SpreadClient(NodeConnection node)
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            Terminal.Error($"stopped waiting, but {GoesOn}");
+            Terminal.Error($"stopped waiting, but {MoveContinues}");
             return ExitCode.Failure;
         }
         catch (KevaException exception)
         {
-            Terminal.Error($"{RequestFailure.Explain(exception, node.Node).TrimEnd('.')}. As soon as it can, {GoesOn}");
+            Terminal.Error($"{RequestFailure.Explain(exception, node.Node).TrimEnd('.')}. As soon as it can, {MoveContinues}");
             return RequestFailure.ExitCodeOf(exception);
         }
     }
@@ -82,10 +82,10 @@ internal sealed class SpreadClient(NodeConnection node)
     public async Task<bool> AwaitReplicasAsync(int replicas, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
-        await using var cluster = new KevaClient(node.ForCluster(MaxSilence));
-        var calm = Stopwatch.StartNew();
-        var fewest = int.MaxValue;
-        while (calm.Elapsed < BetweenMoves)
+        await using var cluster = new KevaClient(node.ForCluster(ProgressTimeout));
+        var sinceMove = Stopwatch.StartNew();
+        var min = int.MaxValue;
+        while (sinceMove.Elapsed < MoveIdleTimeout)
         {
             var parts = (await cluster.Operations.GetSpacesAsync(cancellation)).Where(space => SpreadModel.IsPart(space.Prefix)).ToArray();
             var missing = parts.Sum(part => part.IsEnding ? 0 : Math.Max(0, replicas - part.Members.Count));
@@ -94,14 +94,14 @@ internal sealed class SpreadClient(NodeConnection node)
                 return true;
             }
 
-            if (missing < fewest || parts.Any(part => part.MovingTo is not null))
+            if (missing < min || parts.Any(part => part.MovingTo is not null))
             {
-                fewest = Math.Min(fewest, missing);
-                calm.Restart();
+                min = Math.Min(min, missing);
+                sinceMove.Restart();
             }
 
-            progress.Show(() => $"waiting for {SpreadText.Count(missing, "replica")}");
-            await Task.Delay(BetweenLooks, cancellation);
+            progress.Print(() => $"waiting for {SpreadText.Count(missing, "replica")}");
+            await Task.Delay(PollInterval, cancellation);
         }
 
         return false;
@@ -110,20 +110,20 @@ internal sealed class SpreadClient(NodeConnection node)
     private async Task FollowAsync(long layout, CancellationToken cancellation)
     {
         using var progress = new ProgressLine();
-        var cluster = node.ForCluster(LookTimeout);
+        var cluster = node.ForCluster(PollTimeout);
         var silence = Stopwatch.StartNew();
-        string? told = null;
+        string? reported = null;
         while (true)
         {
             // Each node answers from its own copy of the layout. A node that lags behind may not know of the move yet.
-            var seen = await LookAsync(cluster, mayFail: silence.Elapsed < MaxSilence, cancellation);
+            var seen = await PollAsync(cluster, mayFail: silence.Elapsed < ProgressTimeout, cancellation);
             if (seen is null || seen.Layout <= layout)
             {
                 // This node may be cut off from the others.
-                cluster.PassOver();
+                cluster.FailOver();
             }
 
-            var obstacle = silence.Elapsed > LookTimeout ? "no node reports the progress" : null;
+            var obstacle = silence.Elapsed > PollTimeout ? "no node reports the progress" : null;
             if (seen is not null && seen.Layout >= layout)
             {
                 if (seen.Move is not { } move)
@@ -135,22 +135,22 @@ internal sealed class SpreadClient(NodeConnection node)
                 silence.Restart();
                 layout = seen.Layout;
                 obstacle = move.Obstacle;
-                progress.Show(() => SpreadText.BarOf(move));
+                progress.Print(() => SpreadText.BarOf(move));
             }
 
-            if (obstacle is not null && obstacle != told)
+            if (obstacle is not null && obstacle != reported)
             {
                 // An obstacle gets a line of its own, because it may be wider than the terminal, and a script's log needs it, too.
                 progress.Clear();
                 Terminal.Error($"waiting: {Terminal.OneLine(obstacle)}");
-                told = obstacle;
+                reported = obstacle;
             }
 
-            await Task.Delay(BetweenLooks, cancellation);
+            await Task.Delay(PollInterval, cancellation);
         }
     }
 
-    private static async Task<SpreadModel?> LookAsync(Requester cluster, bool mayFail, CancellationToken cancellation)
+    private static async Task<SpreadModel?> PollAsync(Requester cluster, bool mayFail, CancellationToken cancellation)
     {
         try
         {

@@ -79,7 +79,7 @@ internal static class SpreadCommand
             if (parsed.GetValue(status))
             {
                 var spread = await SpreadClient.GetAsync(connection.Requester, cancellation);
-                output.Show(SpreadOutput.Of(spread), CliJson.Default.SpreadOutput, SpreadText.Of(spread));
+                output.Print(SpreadOutput.Of(spread), CliJson.Default.SpreadOutput, SpreadText.Format(spread));
                 return ExitCode.Ok;
             }
 
@@ -94,13 +94,13 @@ internal static class SpreadCommand
             };
             var change = new LayoutChange(connection, output, request.Prefix, "spread")
             {
-                Ask = isDryRun => connection.AskAsync(
+                Send = isDryRun => connection.AskAsync(
                     HttpMethod.Put,
                     SpreadClient.Path,
                     ApiJson.Default.SpreadPlanModel,
                     cancellation,
                     KevaJson.Write(request with { IsDryRun = isDryRun }, ApiJson.Default.SpreadRequest)),
-                Describe = plan => PlanText.OfSpreading(plan, request.Prefix, request.Together),
+                Describe = plan => SpreadPlanText.FormatSpread(plan, request.Prefix, request.Together),
                 Outcome = "the keys are spread",
                 Spreads = true,
             };
@@ -121,12 +121,12 @@ internal static class SpreadCommand
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, (connection, output) =>
         {
             var keys = parsed.GetValue(prefix) ?? "";
-            var path = $"{SpreadClient.Path}?prefix={KevaText.EscapePart(keys)}{(parsed.GetValue(force) ? "&force=true" : "")}";
+            var path = $"{SpreadClient.Path}?prefix={RequestText.EscapePart(keys)}{(parsed.GetValue(force) ? "&force=true" : "")}";
             var change = new LayoutChange(connection, output, keys, "unspread")
             {
-                Ask = isDryRun => connection.AskAsync(
+                Send = isDryRun => connection.AskAsync(
                     HttpMethod.Delete, isDryRun ? path + "&dry-run=true" : path, ApiJson.Default.SpreadPlanModel, cancellation),
-                Describe = plan => PlanText.OfUnspreading(plan, keys),
+                Describe = plan => SpreadPlanText.FormatUnspread(plan, keys),
                 Outcome = "the keys are back in the main group",
                 Spreads = false,
             };

@@ -10,7 +10,7 @@ internal static class SpreadText
 {
     private const int BarWidth = 24;
 
-    public static string Of(SpreadModel spread)
+    public static string Format(SpreadModel spread)
     {
         string[][] rules = [.. spread.Rules.Select(rule => new[] { NameOf(rule.Prefix), HomeOf(rule, spread.Parts) })];
         var where = spread.Move is null ? "are in" : "are on their way to";

@@ -29,10 +29,10 @@ internal static class DevVerification
             end.CancelAfter(time);
         }
 
-        var faults = new NodeFaults(cluster, display.ShowFault, new Random()).RunAsync(end.Token);
+        var faults = new DevFaultInjector(cluster, display.PrintFault, new Random()).RunAsync(end.Token);
         try
         {
-            var load = VerifyLoad.Default with { Spaces = SpaceChoice.All };
+            var load = VerifyLoad.Default with { Spaces = SpaceSelection.All };
             return await VerifyCommand.RunAsync(connection, output, display, load, duration: null, end.Token);
         }
         catch (KevaException exception)

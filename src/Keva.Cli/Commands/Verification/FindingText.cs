@@ -7,7 +7,7 @@ namespace Keva.Cli.Commands.Verification;
 /// <summary>
 /// Explains a violation of a consistency guarantee. The text says what is wrong, and lists the few operations that show the violation.
 /// </summary>
-internal sealed class FindingText(VerifyFinding finding, RunTime time)
+internal sealed class FindingText(VerifyFinding finding, RunClock time)
 {
     private static readonly string[] Headings = ["sent", "answered", "client", "node", "request", "answer"];
 
@@ -15,9 +15,9 @@ internal sealed class FindingText(VerifyFinding finding, RunTime time)
     private readonly IReadOnlyList<Operation> conflict = finding.Violation.Conflict;
     private readonly Operation? missed = FindMissed(finding.Violation.Offender, finding.Violation.Conflict);
 
-    public string Headline => finding.Promise switch
+    public string Headline => finding.Guarantee switch
     {
-        BrokenPromise.AcknowledgedWrites => $"an acknowledged write of the key {offender.Key} was lost",
+        Guarantee.AcknowledgedWrites => $"an acknowledged write of the key {offender.Key} was lost",
         _ when offender.Kind == OperationKind.Read => $"a read of the key {offender.Key} did not return the latest value",
         _ => $"the answers about the key {offender.Key} contradict each other",
     };
@@ -42,7 +42,7 @@ internal sealed class FindingText(VerifyFinding finding, RunTime time)
     public IReadOnlyList<IReadOnlyList<string>> Rows => [Headings, .. conflict.Select(RowOf)];
 
     public FindingOutput ToOutput() => new(
-        Promise: finding.Promise == BrokenPromise.AcknowledgedWrites ? "acknowledged_writes" : "linearizability",
+        Promise: finding.Guarantee == Guarantee.AcknowledgedWrites ? "acknowledged_writes" : "linearizability",
         Key: offender.Key,
         Sentence: Sentence,
         Operations: conflict.Select(operation => new OperationOutput(
@@ -83,9 +83,9 @@ internal sealed class FindingText(VerifyFinding finding, RunTime time)
     [
         time.ExactTextOf(operation.Invoked),
         operation.Completed is { } completed
-            ? string.Create(CultureInfo.InvariantCulture, $"after {time.Between(operation.Invoked, completed).TotalMilliseconds:0.0} ms")
+            ? string.Create(CultureInfo.InvariantCulture, $"after {time.Elapsed(operation.Invoked, completed).TotalMilliseconds:0.0} ms")
             : "never",
-        operation.Client == KeyJudge.LastReader ? "last" : operation.Client.ToString(CultureInfo.InvariantCulture),
+        operation.Client == KeyVerifier.LastReader ? "last" : operation.Client.ToString(CultureInfo.InvariantCulture),
         operation.Note ?? "",
         operation.Kind == OperationKind.Set ? string.Create(CultureInfo.InvariantCulture, $"set {operation.Value}") : RequestOf(operation),
         AnswerOf(operation),

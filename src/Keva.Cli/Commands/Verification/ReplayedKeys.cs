@@ -14,7 +14,7 @@ internal sealed class ReplayedKeys(KevaPage first)
     private long complete = first.Revision;
 
     /// <summary>How many lists were equal to the replayed keys.</summary>
-    public long EqualLists { get; private set; }
+    public long MatchingLists { get; private set; }
 
     /// <summary>The first contradiction; null if there is none.</summary>
     public string? Contradiction { get; private set; }
@@ -26,7 +26,7 @@ internal sealed class ReplayedKeys(KevaPage first)
     {
         if (change.Revision <= complete)
         {
-            Contradiction ??= Say($"a watch reported {change.Key} at revision {change.Revision}, after it had completed {complete}");
+            Contradiction ??= Format($"a watch reported {change.Key} at revision {change.Revision}, after it had completed {complete}");
         }
 
         changes.Enqueue(change);
@@ -40,7 +40,7 @@ internal sealed class ReplayedKeys(KevaPage first)
         Compare();
     }
 
-    private static string Say(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
     private void Compare()
     {
@@ -57,20 +57,20 @@ internal sealed class ReplayedKeys(KevaPage first)
                 .FirstOrDefault(key => Describe(listed, key) != Describe(revisions, key));
             if (list.Revision < applied)
             {
-                Contradiction = Say($"a list is at revision {list.Revision}, but an earlier list had a change of revision {applied}");
+                Contradiction = Format($"a list is at revision {list.Revision}, but an earlier list had a change of revision {applied}");
             }
             else if (wrong is not null)
             {
-                Contradiction = Say($"at revision {list.Revision}, {wrong} {Describe(listed, wrong)} in a list, ")
+                Contradiction = Format($"at revision {list.Revision}, {wrong} {Describe(listed, wrong)} in a list, ")
                     + $"but {Describe(revisions, wrong)} by a watch";
             }
 
-            EqualLists += Contradiction is null ? 1 : 0;
+            MatchingLists += Contradiction is null ? 1 : 0;
         }
     }
 
     private static string Describe(Dictionary<string, long> keys, string key) =>
-        keys.TryGetValue(key, out var revision) ? Say($"has revision {revision}") : "is missing";
+        keys.TryGetValue(key, out var revision) ? Format($"has revision {revision}") : "is missing";
 
     private void Apply(KevaChange change)
     {

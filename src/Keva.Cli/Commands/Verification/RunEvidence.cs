@@ -23,7 +23,7 @@ internal sealed record Doubt(DoubtKind Kind, string Reason, string Advice);
 /// <param name="Failed">Requests without an answer, or with an error.</param>
 internal sealed record GroupCounts(string? Space, long Reads = 0, long Writes = 0, long Failed = 0)
 {
-    public bool IsEnough => Reads >= RunEvidence.FewestAnswers && Writes >= RunEvidence.FewestAnswers;
+    public bool IsEnough => Reads >= RunEvidence.MinAnswers && Writes >= RunEvidence.MinAnswers;
 
     public bool HasMostlyFailed => Failed > Reads + Writes;
 }
@@ -31,15 +31,15 @@ internal sealed record GroupCounts(string? Space, long Reads = 0, long Writes = 
 /// <summary>A space in which a run has no keys.</summary>
 /// <param name="Prefix">The prefix of the space; null if the run could not list the spaces.</param>
 /// <param name="Reason">Why the run has no keys there.</param>
-/// <param name="WasAskedFor">Whether the user wanted the space to be checked.</param>
-internal sealed record SkippedSpace(string? Prefix, string Reason, bool WasAskedFor);
+/// <param name="WasRequested">Whether the user wanted the space to be checked.</param>
+internal sealed record SkippedSpace(string? Prefix, string Reason, bool WasRequested);
 
 /// <summary>What a run has seen. Decides which verdict the evidence supports.</summary>
 /// <param name="Groups">The Raft groups in which the run has keys.</param>
 internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
 {
     /// <summary>Each Raft group must answer this many reads, and acknowledge this many writes. docs/CLI.md names the number.</summary>
-    public const int FewestAnswers = 100;
+    public const int MinAnswers = 100;
 
     private const int MaxNames = 5;
 
@@ -58,7 +58,7 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
     public long BrokenKeys { get; init; }
 
     /// <summary>The number of lists that were equal to what a watch had reported up to their revision.</summary>
-    public long EqualLists { get; init; }
+    public long MatchingLists { get; init; }
 
     /// <summary>Where a watch has contradicted a list, or itself.</summary>
     public IReadOnlyList<string> WatchContradictions { get; init; } = [];
@@ -76,54 +76,55 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
         }
     }
 
-    public IEnumerable<Doubt> Doubts => DoubtsAboutRequests().Concat(DoubtsAboutChecks());
+    public IEnumerable<Doubt> Doubts => RequestDoubts().Concat(CheckDoubts());
 
     /// <summary>Joins the first few texts, and counts the others. A cluster may have a hundred spaces.</summary>
-    public static string Some(IEnumerable<string> texts)
+    public static string JoinFirst(IEnumerable<string> texts)
     {
         string[] all = [.. texts];
-        return string.Join(", ", all.Take(MaxNames)) + (all.Length > MaxNames ? Say($" and {all.Length - MaxNames} more") : "");
+        return string.Join(", ", all.Take(MaxNames)) + (all.Length > MaxNames ? Format($" and {all.Length - MaxNames} more") : "");
     }
 
-    private static string Say(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-    private IEnumerable<Doubt> DoubtsAboutRequests()
+    private IEnumerable<Doubt> RequestDoubts()
     {
         if (Groups.Where(group => !group.IsEnough).ToArray() is [_, ..] few)
         {
-            var counts = Some(few.Select(group => Say($"{group.Reads} reads and {group.Writes} writes{PlaceOf(group)}")));
+            var counts = JoinFirst(few.Select(group => Format($"{group.Reads} reads and {group.Writes} writes{SpaceSuffix(group)}")));
             yield return new Doubt(
                 DoubtKind.TooFewAnswers,
                 $"the cluster has not answered enough requests: {counts}",
-                Say($"run longer, or with a higher --rate: a verdict needs {FewestAnswers} reads and {FewestAnswers} writes")
+                Format($"run longer, or with a higher --rate: a verdict needs {MinAnswers} reads and {MinAnswers} writes")
                 + (Groups.Count > 1 ? " in each space, and outside the spaces" : ""));
         }
 
         if (Groups.Where(group => group.HasMostlyFailed).ToArray() is [_, ..] failing)
         {
-            var counts = Some(failing.Select(each => Say($"{each.Failed} of {each.Failed + each.Reads + each.Writes}{PlaceOf(each)}")));
+            var counts =
+                JoinFirst(failing.Select(each => Format($"{each.Failed} of {each.Failed + each.Reads + each.Writes}{SpaceSuffix(each)}")));
             yield return new Doubt(
                 DoubtKind.MostRequestsFailed,
                 $"most requests failed: {counts}",
                 "let the cluster serve for longer between failures; 'keva cluster status' shows what is wrong");
         }
 
-        if (Skipped.Where(space => space.WasAskedFor).ToArray() is [_, ..] refused)
+        if (Skipped.Where(space => space.WasRequested).ToArray() is [_, ..] refused)
         {
             yield return new Doubt(
                 DoubtKind.SpaceRefused,
-                $"{Some(refused.Select(space => space.Prefix ?? "the spaces"))} could not be checked",
+                $"{JoinFirst(refused.Select(space => space.Prefix ?? "the spaces"))} could not be checked",
                 $"look at 'keva space list'; with tokens, a space such as cache/ needs the right write:cache/{VerifyRun.KeyPrefix}*");
         }
     }
 
-    private IEnumerable<Doubt> DoubtsAboutChecks()
+    private IEnumerable<Doubt> CheckDoubts()
     {
         if (UnreadKeys > 0)
         {
             yield return new Doubt(
                 DoubtKind.KeysUnread,
-                Say($"no node answered the last reads of {UnreadKeys} keys"),
+                Format($"no node answered the last reads of {UnreadKeys} keys"),
                 "end the run while the cluster serves, and wait for the last reads");
         }
 
@@ -139,12 +140,12 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
         {
             yield return new Doubt(
                 DoubtKind.CheckerGaveUp,
-                Say($"the requests on {UndecidedKeys} keys overlap too much to be checked"),
+                Format($"the requests on {UndecidedKeys} keys overlap too much to be checked"),
                 "run again with fewer --clients");
         }
     }
 
-    private string PlaceOf(GroupCounts group)
+    private string SpaceSuffix(GroupCounts group)
     {
         if (group.Space is { } space)
         {

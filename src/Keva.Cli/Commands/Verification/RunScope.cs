@@ -9,9 +9,9 @@ namespace Keva.Cli.Commands.Verification;
 /// The spaces that the user wants checked. The default is none, because applications that list or watch a space would take the run's keys
 /// for their own settings or jobs.
 /// </summary>
-internal sealed record SpaceChoice(IReadOnlyList<string> Named, bool IsAll)
+internal sealed record SpaceSelection(IReadOnlyList<string> Named, bool IsAll)
 {
-    public static SpaceChoice All { get; } = new([], IsAll: true);
+    public static SpaceSelection All { get; } = new([], IsAll: true);
 
     public bool IsAny => IsAll || Named.Count > 0;
 
@@ -23,10 +23,10 @@ internal sealed record SpaceChoice(IReadOnlyList<string> Named, bool IsAll)
 /// <param name="Skipped">The other spaces.</param>
 internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyList<SkippedSpace> Skipped)
 {
-    private const string NotAskedFor = "add --all-spaces or --space PREFIX";
+    private const string NotRequested = "add --all-spaces or --space PREFIX";
 
     // If a trial fails halfway, its key soon disappears by itself.
-    private static readonly TimeSpan TrialTimeToLive = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ProbeTimeToLive = TimeSpan.FromMinutes(1);
 
     /// <summary>Whether the keys of at least one of the <see cref="Groups"/> are spread over the parts.</summary>
     public bool IsSpread { get; private init; }
@@ -38,12 +38,12 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
     /// <param name="cancellation">Cancels the call.</param>
     /// <exception cref="KevaException">The cluster refuses the first key, or a named space does not exist.</exception>
     public static async Task<RunScope> FindAsync(
-        Func<Requester> connect, string prefix, SpaceChoice choice, CancellationToken cancellation)
+        Func<Requester> connect, string prefix, SpaceSelection choice, CancellationToken cancellation)
     {
         // After the trial's linearizable read, this requester's node knows all spaces.
         var cluster = connect();
         var first = new VerifiedGroup(Space: null, prefix);
-        await TryAsync(cluster, first, cancellation);
+        await ProbeAsync(cluster, first, cancellation);
         SpacesModel listed;
         try
         {
@@ -93,17 +93,17 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
         {
             if (!choice.Contains(group.Space!))
             {
-                return new SkippedSpace(group.Space, NotAskedFor, WasAskedFor: false);
+                return new SkippedSpace(group.Space, NotRequested, WasRequested: false);
             }
 
             try
             {
-                await TryAsync(connect(), group, cancellation);
+                await ProbeAsync(connect(), group, cancellation);
                 return null;
             }
             catch (KevaException exception)
             {
-                return new SkippedSpace(group.Space, RequestFailure.ReasonOf(exception), WasAskedFor: true);
+                return new SkippedSpace(group.Space, RequestFailure.ReasonOf(exception), WasRequested: true);
             }
         }
     }
@@ -112,14 +112,14 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
     public static IEnumerable<string> LinesOf(IEnumerable<SkippedSpace> skipped) =>
         skipped
             .GroupBy(space => space.Reason, space => space.Prefix ?? "spaces", StringComparer.Ordinal)
-            .Select(same => $"not checked: {RunEvidence.Some(same)} ({same.Key})");
+            .Select(same => $"not checked: {RunEvidence.JoinFirst(same)} ({same.Key})");
 
     /// <summary>Deletes the keys of a run. Not atomically, because somebody may spread the keys, even during the run.</summary>
     public static async Task DeleteAsync(Requester cluster, string prefix, CancellationToken cancellation)
     {
         try
         {
-            var path = SpreadClient.PathOfDeletion(prefix, isAtomic: false);
+            var path = SpreadClient.DeletePath(prefix, isAtomic: false);
             await cluster.AskAsync(new NodeRequest("delete", HttpMethod.Delete, path), cancellation);
         }
         catch (KevaException exception) when (exception.Code is "bad_request")
@@ -130,11 +130,11 @@ internal sealed record RunScope(IReadOnlyList<VerifiedGroup> Groups, IReadOnlyLi
     }
 
     /// <summary>Sets, reads and deletes one key before the run, so that the user learns at once if the token lacks a right.</summary>
-    private static async Task TryAsync(Requester cluster, VerifiedGroup group, CancellationToken cancellation)
+    private static async Task ProbeAsync(Requester cluster, VerifiedGroup group, CancellationToken cancellation)
     {
         var keva = new KevaClient(cluster);
-        await keva.SetAsync(group.TrialKey, "0", TrialTimeToLive, cancellation);
-        await keva.GetAsync(group.TrialKey, cancellation);
+        await keva.SetAsync(group.ProbeKey, "0", ProbeTimeToLive, cancellation);
+        await keva.GetAsync(group.ProbeKey, cancellation);
         await DeleteAsync(cluster, group.Prefix, cancellation);
     }
 }

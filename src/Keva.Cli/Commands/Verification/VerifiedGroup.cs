@@ -6,5 +6,5 @@ namespace Keva.Cli.Commands.Verification;
 internal sealed record VerifiedGroup(string? Space, string Prefix)
 {
     /// <summary>The key with which the run tests whether the group serves. This key is in no history.</summary>
-    public string TrialKey => Prefix + "0";
+    public string ProbeKey => Prefix + "0";
 }

@@ -3,7 +3,7 @@ using Keva.Linearizability;
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>
-/// A key, and all operations on it. <see cref="KeySupply"/> changes this object while clients use the key. After the clients have finished
+/// A key, and all operations on it. <see cref="KeyPool"/> changes this object while clients use the key. After the clients have finished
 /// with the key, only one task uses the object at a time.
 /// </summary>
 internal sealed class VerifiedKey(string key)
@@ -13,7 +13,7 @@ internal sealed class VerifiedKey(string key)
     public List<Operation> Operations { get; } = [];
 
     /// <summary>How many operations have begun.</summary>
-    public int Begun { get; set; }
+    public int Started { get; set; }
 
     /// <summary>How many operations have ended, with or without an answer.</summary>
     public int Ended { get; set; }

@@ -30,8 +30,8 @@ internal sealed class VerifiedNode(string name, string url, Func<KevaClient> con
 
     public string Url => url;
 
-    /// <summary>How many requests are in flight. Only <see cref="NodeRoster"/> uses this and the following properties.</summary>
-    public int UnderWay { get; set; }
+    /// <summary>How many requests are in flight. Only <see cref="NodeBalancer"/> uses this and the following properties.</summary>
+    public int InFlight { get; set; }
 
     /// <summary>Whether the node has ever answered.</summary>
     public bool HasServed { get; set; }
@@ -45,10 +45,10 @@ internal sealed class VerifiedNode(string name, string url, Func<KevaClient> con
     public NodeOutage? Failure { get; set; }
 
     /// <summary>Whether the node counts as failed. A failed node gets only one request at a time.</summary>
-    public bool IsOut => Failure is not null || (!HasServed && FailingSince is not null);
+    public bool IsDown => Failure is not null || (!HasServed && FailingSince is not null);
 
     /// <summary>If the node has failed, this is the earliest time at which it gets another request.</summary>
-    public long NextTry { get; set; }
+    public long RetryAt { get; set; }
 
     /// <summary>Whether the node has answered one of the final reads after the clients had ended.</summary>
     public bool HasLastRead { get; set; }

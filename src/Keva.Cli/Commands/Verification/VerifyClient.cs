@@ -8,12 +8,12 @@ namespace Keva.Cli.Commands.Verification;
 /// other.
 /// </summary>
 /// <param name="number">The number that identifies the client in histories. The first client is 1.</param>
-/// <param name="pace">
+/// <param name="interval">
 /// The time between the starts of two successive requests. If an answer takes longer than this, the next request is delayed.
 /// </param>
-/// <param name="supplies">The keys of each Raft group. The client uses the groups in turn.</param>
+/// <param name="pools">The keys of each Raft group. The client uses the groups in turn.</param>
 internal sealed class VerifyClient(
-    int number, TimeSpan pace, KeySupply[] supplies, NodeRoster nodes, KeyJudge judge, VerifyTally tally, TimeProvider clock)
+    int number, TimeSpan interval, KeyPool[] pools, NodeBalancer nodes, KeyVerifier verifier, VerifyTally tally, TimeProvider clock)
 {
     private readonly Random random = new(number);
     private int turn;
@@ -27,17 +27,17 @@ internal sealed class VerifyClient(
     public async Task RunAsync(Func<long> nextValue, CancellationToken stop)
     {
         // Clients that begin together should not all send their requests at the same moments.
-        var pause = random.NextDouble() * pace;
+        var pause = random.NextDouble() * interval;
         do
         {
             await Task.Delay(pause, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var began = clock.GetTimestamp();
-            if (!judge.IsFull)
+            if (!verifier.IsFull)
             {
                 await AskAsync(nextValue);
             }
 
-            pause = pace - clock.GetElapsedTime(began);
+            pause = interval - clock.GetElapsedTime(began);
             pause = pause > TimeSpan.Zero ? pause : TimeSpan.Zero;
         }
         while (!stop.IsCancellationRequested);
@@ -52,8 +52,8 @@ internal sealed class VerifyClient(
             _ => OperationKind.Delete,
         };
         var isWrite = kind != OperationKind.Read;
-        turn = (turn + 1) % supplies.Length;
-        var keys = supplies[(number + turn) % supplies.Length];
+        turn = (turn + 1) % pools.Length;
+        var keys = pools[(number + turn) % pools.Length];
         if (nodes.TryTake(random, keys.Group, isWrite) is not { } node)
         {
             return;
@@ -76,7 +76,7 @@ internal sealed class VerifyClient(
         // An unanswered read says nothing about the key.
         if (keys.Return(key, operation.IsOutcomeKnown || isWrite ? operation : null))
         {
-            judge.Add(key);
+            verifier.Add(key);
         }
     }
 }

@@ -13,7 +13,7 @@ namespace Keva.Cli.Commands.Verification;
 internal static class VerifyCommand
 {
     private const int MaxClients = 1000;
-    private const int HighestRate = 10_000;
+    private const int MaxRate = 10_000;
 
     private const string Description = """
         Checks whether your cluster keeps its consistency guarantees while nodes fail. The command runs clients that read and write test
@@ -37,9 +37,9 @@ internal static class VerifyCommand
             HelpName = "time",
             Description = "how long the clients run, such as 10m (default: until Ctrl-C)",
         };
-        var clients = Number("--clients", "how many clients there are", VerifyLoad.Default.Clients, MaxClients);
-        var rate = Number(
-            "--rate", "the maximum requests per second, for all clients together", VerifyLoad.Default.Rate, HighestRate);
+        var clients = NumberOption("--clients", "how many clients there are", VerifyLoad.Default.Clients, MaxClients);
+        var rate = NumberOption(
+            "--rate", "the maximum requests per second, for all clients together", VerifyLoad.Default.Rate, MaxRate);
         var space = new Option<string[]>("--space")
         {
             HelpName = "prefix",
@@ -57,7 +57,8 @@ internal static class VerifyCommand
         {
             using var signals = new StopSignals(cancellation);
             var load = new VerifyLoad(
-                parsed.GetValue(clients), parsed.GetValue(rate), new SpaceChoice(parsed.GetValue(space) ?? [], parsed.GetValue(allSpaces)));
+                parsed.GetValue(clients), parsed.GetValue(rate),
+                new SpaceSelection(parsed.GetValue(space) ?? [], parsed.GetValue(allSpaces)));
             var time = parsed.GetValue(duration) is { } text ? ReadTime(text) : null;
             using var display = new VerifyDisplay(output, TimeProvider.System);
             return await RunAsync(connection, output, display, load, time, signals.Token);
@@ -75,7 +76,7 @@ internal static class VerifyCommand
             var run = new VerifyRun(connection, load, Guid.NewGuid().ToString("N")[..8], display, TimeProvider.System);
             var report = await run.RunAsync(duration, stop);
             var text = new VerifyText(report);
-            output.Show(report.ToOutput(), CliJson.Default.VerifyOutput, () => "\n" + text.ToText(), text.ToTable);
+            output.Print(report.ToOutput(), CliJson.Default.VerifyOutput, () => "\n" + text.ToText(), text.ToTable);
             return report.ExitCode;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -103,21 +104,21 @@ internal static class VerifyCommand
             ? time
             : null;
 
-    private static Option<int> Number(string name, string description, int standard, int highest) => new(name)
+    private static Option<int> NumberOption(string name, string description, int defaultValue, int max) => new(name)
     {
         HelpName = "number",
         Description = description,
-        DefaultValueFactory = _ => standard,
+        DefaultValueFactory = _ => defaultValue,
         CustomParser = result =>
         {
             var text = result.Tokens[0].Value;
-            if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= highest)
+            if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max)
             {
                 return number;
             }
 
-            result.AddError(string.Create(CultureInfo.InvariantCulture, $"{name} is a number from 1 to {highest}, not '{text}'"));
-            return standard;
+            result.AddError(string.Create(CultureInfo.InvariantCulture, $"{name} is a number from 1 to {max}, not '{text}'"));
+            return defaultValue;
         },
     };
 }

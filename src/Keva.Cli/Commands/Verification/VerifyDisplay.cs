@@ -13,81 +13,81 @@ internal sealed class VerifyDisplay : IDisposable
     private readonly TimeProvider clock;
     private readonly Lock gate = new();
     private readonly ProgressLine progress = new();
-    private int findingsToShow = 3;
+    private int findingsToPrint = 3;
 
     public VerifyDisplay(CommandOutput output, TimeProvider clock)
     {
         this.output = output;
         this.clock = clock;
-        Time = new RunTime(clock, isLocal: output.IsTable);
+        Time = new RunClock(clock, isLocal: output.IsTable);
     }
 
-    public RunTime Time { get; }
+    public RunClock Time { get; }
 
-    public void ShowBeginning(string? cluster, IReadOnlyList<VerifiedNode> nodes, VerifyLoad load, RunScope scope)
+    public void PrintStart(string? cluster, IReadOnlyList<VerifiedNode> nodes, VerifyLoad load, RunScope scope)
     {
         var whole = cluster is null ? "a cluster" : $"the cluster '{cluster}'";
-        ShowText(string.Create(
+        PrintText(string.Create(
             CultureInfo.InvariantCulture,
             $"Verifying {whole}: "
             + $"{load.Clients} clients send up to {load.Rate} requests a second to {string.Join(", ", nodes.Select(node => node.Name))}."));
-        ShowText($"Their keys begin with {RunEvidence.Some(scope.Groups.Select(group => group.Prefix))} and are deleted at the end.");
+        PrintText($"Their keys begin with {RunEvidence.JoinFirst(scope.Groups.Select(group => group.Prefix))} and are deleted at the end.");
         foreach (var line in RunScope.LinesOf(scope.Skipped))
         {
-            ShowText($"Spaces {line}.");
+            PrintText($"Spaces {line}.");
         }
 
-        ShowText("Kill, pause or disconnect nodes as you like. Press Ctrl-C to stop.");
+        PrintText("Kill, pause or disconnect nodes as you like. Press Ctrl-C to stop.");
     }
 
-    public void ShowEnding()
+    public void PrintEnd()
     {
-        ShowText(
+        PrintText(
             "The clients have ended. All keys are read once more. "
             + "If a node does not answer, that takes up to a minute, and Ctrl-C skips it.");
 
         // Show no more findings: the report follows and contains them.
-        findingsToShow = 0;
+        findingsToPrint = 0;
     }
 
     /// <summary>Shows that a node has failed or has recovered.</summary>
-    public void Show(NodeOutage failure)
+    public void Print(NodeOutage failure)
     {
         if (failure.Ended is { } ended)
         {
             // A pause is known only when it ends. The node may answer a read before that, so zero does not mean that writes went on.
-            var pause = failure.LongestPause == 0 ? "" : $"; writes paused for {RunTime.TextOf(Time.Between(0, failure.LongestPause))}";
-            ShowEvent(
+            var pause = failure.LongestPause == 0 ? "" : $"; writes paused for {RunClock.TextOf(Time.Elapsed(0, failure.LongestPause))}";
+            PrintEvent(
                 ended,
-                $"{failure.Node} serves again after {RunTime.TextOf(Time.Between(failure.Began, ended))}{pause}",
+                $"{failure.Node} serves again after {RunClock.TextOf(Time.Elapsed(failure.Began, ended))}{pause}",
                 TerminalTable.Good);
         }
         else
         {
-            ShowEvent(
+            PrintEvent(
                 failure.Began,
                 $"{failure.Node}{(failure.WasLeader ? ", the leader," : "")} does not serve: {failure.Reason}",
-                TerminalTable.Doubtful);
+                TerminalTable.Warning);
         }
     }
 
     /// <summary>Shows that this program has injected a fault into a node, or has ended the fault.</summary>
-    public void ShowFault(string sentence) => ShowEvent(clock.GetTimestamp(), sentence, Style.Plain);
+    public void PrintFault(string sentence) => PrintEvent(clock.GetTimestamp(), sentence, Style.Plain);
 
     /// <summary>
     /// Shows a violation of a consistency guarantee. Shows only the first few, because one violation is usually followed by many more.
     /// </summary>
-    public void Show(VerifyFinding finding)
+    public void Print(VerifyFinding finding)
     {
-        if (Interlocked.Decrement(ref findingsToShow) >= 0)
+        if (Interlocked.Decrement(ref findingsToPrint) >= 0)
         {
-            ShowEvent(
+            PrintEvent(
                 clock.GetTimestamp(), $"BROKEN: {new FindingText(finding, Time).Headline}; Ctrl-C shows the report", TerminalTable.Bad);
         }
     }
 
     /// <summary>Shows the progress on a terminal, and announces when the run has enough answers. Runs until cancelled.</summary>
-    public async Task ShowProgressAsync(VerifyTally tally, CancellationToken stop)
+    public async Task PrintProgressAsync(VerifyTally tally, CancellationToken stop)
     {
         var began = clock.GetTimestamp();
         var isEnough = false;
@@ -96,14 +96,14 @@ internal sealed class VerifyDisplay : IDisposable
             if (!isEnough && tally.Evidence.Groups.All(group => group is { IsEnough: true, HasMostlyFailed: false }))
             {
                 isEnough = true;
-                ShowEvent(clock.GetTimestamp(), "enough requests are answered; Ctrl-C ends the run and prints the verdict", Style.Plain);
+                PrintEvent(clock.GetTimestamp(), "enough requests are answered; Ctrl-C ends the run and prints the verdict", Style.Plain);
             }
 
             lock (gate)
             {
-                progress.Show(() => string.Create(
+                progress.Print(() => string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{RunTime.TextOf(clock.GetElapsedTime(began))}: {tally.Writes} writes, {tally.Reads} reads"));
+                    $"{RunClock.TextOf(clock.GetElapsedTime(began))}: {tally.Writes} writes, {tally.Reads} reads"));
             }
 
             await Task.Delay(ProgressInterval, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -117,7 +117,7 @@ internal sealed class VerifyDisplay : IDisposable
 
     public void Dispose() => progress.Dispose();
 
-    private void ShowText(string sentence)
+    private void PrintText(string sentence)
     {
         if (!output.IsJson)
         {
@@ -129,16 +129,16 @@ internal sealed class VerifyDisplay : IDisposable
         }
     }
 
-    private void ShowEvent(long moment, string sentence, Style style)
+    private void PrintEvent(long moment, string sentence, Style style)
     {
         if (!output.IsTable)
         {
-            ShowText($"{Time.TextOf(moment)} {sentence}");
+            PrintText($"{Time.TextOf(moment)} {sentence}");
             return;
         }
 
-        var line = TerminalTable.Pairs();
-        line.AddRow(new Text(Time.TextOf(moment), TerminalTable.Quiet), new Text(sentence, style));
+        var line = TerminalTable.LabelGrid();
+        line.AddRow(new Text(Time.TextOf(moment), TerminalTable.Dim), new Text(sentence, style));
         lock (gate)
         {
             progress.Clear();

@@ -19,29 +19,29 @@ internal enum RunVerdict
 /// <param name="tally">The counts and findings.</param>
 /// <param name="evidence">The basis of the verdict.</param>
 /// <param name="failures">The failures of nodes.</param>
-/// <param name="lasted">How long the clients ran.</param>
+/// <param name="duration">How long the clients ran.</param>
 /// <param name="notes">What else the user should know.</param>
 /// <param name="time">Converts the timestamps of the run.</param>
 internal sealed class VerifyReport(
-    VerifyTally tally, RunEvidence evidence, FailureLog failures, TimeSpan lasted, IReadOnlyList<string> notes, RunTime time)
+    VerifyTally tally, RunEvidence evidence, OutageLog failures, TimeSpan duration, IReadOnlyList<string> notes, RunClock time)
 {
     public VerifyTally Tally => tally;
 
     public RunEvidence Evidence => evidence;
 
-    public FailureLog Failures => failures;
+    public OutageLog Failures => failures;
 
-    public TimeSpan Lasted => lasted;
+    public TimeSpan Duration => duration;
 
     public IReadOnlyList<string> Notes => notes;
 
-    public RunTime Time => time;
+    public RunClock Time => time;
 
     /// <summary>The violations of guarantees, with those that are easy to understand first.</summary>
     public IReadOnlyList<FindingText> Findings { get; } =
     [
         .. tally.Findings
-            .OrderBy(finding => finding.Promise)
+            .OrderBy(finding => finding.Guarantee)
             .Select(finding => new FindingText(finding, time))
             .OrderByDescending(finding => finding.IsClear)
             .ThenBy(finding => finding.OperationCount),
@@ -52,26 +52,26 @@ internal sealed class VerifyReport(
     public int ExitCode => Verdict switch
     {
         RunVerdict.Held => Cli.ExitCode.Ok,
-        RunVerdict.Broken => Cli.ExitCode.PromiseBroken,
+        RunVerdict.Broken => Cli.ExitCode.GuaranteeViolated,
         _ => Cli.ExitCode.Undecided,
     };
 
     public TimeSpan LongestPause => LengthOf(failures.Longest.Length);
 
-    public TimeSpan LengthOf(long ticks) => time.Between(0, ticks);
+    public TimeSpan LengthOf(long ticks) => time.Elapsed(0, ticks);
 
     public VerifyOutput ToOutput() => new(
         Verdict: Verdict.ToString().ToLowerInvariant(),
         Doubts: evidence.Doubts.Select(doubt => doubt.Reason),
         Advice: evidence.Doubts.Select(doubt => doubt.Advice),
-        Seconds: Seconds(lasted),
+        Seconds: Seconds(duration),
         Keys: tally.Keys,
         Reads: tally.Reads,
         Writes: tally.Writes,
         FailedRequests: tally.Failed,
         KeysWithLostWrites: tally.KeysWithLostWrites,
         KeysWithWrongAnswers: tally.KeysWithWrongAnswers,
-        CheckedLists: evidence.EqualLists,
+        CheckedLists: evidence.MatchingLists,
         WatchContradictions: evidence.WatchContradictions,
         LongestPause: Seconds(LongestPause),
         LongestPauseUnfinished: failures.IsLongestUnfinished,

@@ -8,9 +8,9 @@ namespace Keva.Cli.Commands.Verification;
 /// <param name="Clients">How many clients there are.</param>
 /// <param name="Rate">The maximum number of requests per second, for all clients together.</param>
 /// <param name="Spaces">The spaces that get a share of the requests.</param>
-internal sealed record VerifyLoad(int Clients, int Rate, SpaceChoice Spaces)
+internal sealed record VerifyLoad(int Clients, int Rate, SpaceSelection Spaces)
 {
-    public static VerifyLoad Default { get; } = new(Clients: 12, Rate: 200, new SpaceChoice([], IsAll: false));
+    public static VerifyLoad Default { get; } = new(Clients: 12, Rate: 200, new SpaceSelection([], IsAll: false));
 }
 
 /// <summary>
@@ -22,14 +22,14 @@ internal sealed class VerifyRun
     /// <summary>The prefix that the keys of all runs share. In a space, it follows the space's prefix.</summary>
     public const string KeyPrefix = "keva-verify/";
 
-    private const int ClientsForKey = 4;
+    private const int ClientsPerKey = 4;
 
     /// <summary>
     /// After the clients have ended, failed nodes get this long to recover. The final reads that follow have a separate time limit of the
     /// same length.
     /// </summary>
-    private static readonly TimeSpan LastTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan FinalReadTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly VerifyLoad load;
@@ -37,10 +37,10 @@ internal sealed class VerifyRun
     private readonly TimeProvider clock;
     private readonly string prefix;
     private readonly Func<Requester> connect;
-    private readonly NodeRoster nodes;
-    private readonly MemberWatch members;
+    private readonly NodeBalancer nodes;
+    private readonly MemberPoller members;
     private readonly VerifyTally tally = new();
-    private readonly KeyJudge judge;
+    private readonly KeyVerifier verifier;
     private long lastValue;
 
     /// <param name="connection">The connection to the cluster.</param>
@@ -55,9 +55,9 @@ internal sealed class VerifyRun
         this.clock = clock;
         prefix = $"{KeyPrefix}{run}/";
         connect = () => connection.ForCluster(RequestTimeout);
-        nodes = new NodeRoster(load.Clients, clock) { Changed = display.Show };
-        members = new MemberWatch(connection, nodes, clock);
-        judge = new KeyJudge(nodes, new KevaClient(connect()), tally, clock) { Found = display.Show };
+        nodes = new NodeBalancer(load.Clients, clock) { Changed = display.Print };
+        members = new MemberPoller(connection, nodes, clock);
+        verifier = new KeyVerifier(nodes, new KevaClient(connect()), tally, clock) { OnFinding = display.Print };
     }
 
     /// <summary>Runs until cancelled, or until the time limit is reached.</summary>
@@ -69,7 +69,7 @@ internal sealed class VerifyRun
         await members.FindAsync(stop);
         var scope = await RunScope.FindAsync(connect, prefix, load.Spaces, stop);
         tally.Begin(scope.Groups);
-        display.ShowBeginning(members.Cluster, nodes.Nodes, load, scope);
+        display.PrintStart(members.Cluster, nodes.Nodes, load, scope);
 
         var began = clock.GetTimestamp();
         var watching = new KevaClient(connect());
@@ -89,17 +89,18 @@ internal sealed class VerifyRun
 
         // A second Ctrl-C skips the remaining final reads.
         using var signals = new StopSignals(CancellationToken.None);
-        display.ShowEnding();
+        display.PrintEnd();
         var unread = await FinishAsync(scope.Groups[0], signals.Token);
         var leftover = await Task.WhenAll(scope.Groups.Select(group => DeleteAsync(group.Prefix, scope.IsSpread, signals.Token)));
         var evidence = tally.Evidence with
         {
             Skipped = scope.Skipped,
             UnreadMembers = unread,
-            EqualLists = checks.Sum(check => check.EqualLists),
+            MatchingLists = checks.Sum(check => check.MatchingLists),
             WatchContradictions = [.. checks.Select(check => check.Contradiction).OfType<string>()],
         };
-        var unwatched = checks.Select(check => check.Refusal).OfType<string>().Take(1).Select(why => $"A watch was not verified: {why}");
+        var unwatched =
+            checks.Select(check => check.Refusal).OfType<string>().Take(1).Select(reason => $"A watch was not verified: {reason}");
         string[] notes = [.. LimitsOf(scope), .. unwatched, .. leftover.OfType<string>()];
         return new VerifyReport(tally, evidence, failures, lasted, notes, display.Time);
     }
@@ -136,21 +137,21 @@ internal sealed class VerifyRun
     private async Task WorkAsync(IReadOnlyList<VerifiedGroup> groups, WatchCheck[] checks, CancellationTokenSource end)
     {
         var stop = end.Token;
-        var keysAtOnce = Math.Max(1, load.Clients / ClientsForKey / groups.Count);
-        KeySupply[] supplies = [.. groups.Select(group => new KeySupply(group, keysAtOnce))];
-        var pace = TimeSpan.FromSeconds((double)load.Clients / load.Rate);
+        var keysAtOnce = Math.Max(1, load.Clients / ClientsPerKey / groups.Count);
+        KeyPool[] pools = [.. groups.Select(group => new KeyPool(group, keysAtOnce))];
+        var interval = TimeSpan.FromSeconds((double)load.Clients / load.Rate);
         var clients = Enumerable.Range(1, load.Clients)
-            .Select(number => new VerifyClient(number, pace, supplies, nodes, judge, tally, clock)
+            .Select(number => new VerifyClient(number, interval, pools, nodes, verifier, tally, clock)
                 .RunAsync(() => Interlocked.Increment(ref lastValue), stop));
-        Task[] all = [.. clients, members.RunAsync(stop), judge.RunAsync(stop), display.ShowProgressAsync(tally, stop)];
-        await Task.WhenAll(all.Concat(checks.Select(check => check.RunAsync(stop))).Select(EndAllIfItFailsAsync));
-        foreach (var key in supplies.SelectMany(keys => keys.TakeRest()))
+        Task[] all = [.. clients, members.RunAsync(stop), verifier.RunAsync(stop), display.PrintProgressAsync(tally, stop)];
+        await Task.WhenAll(all.Concat(checks.Select(check => check.RunAsync(stop))).Select(CancelOnFailureAsync));
+        foreach (var key in pools.SelectMany(keys => keys.TakeRemaining()))
         {
-            judge.Add(key);
+            verifier.Add(key);
         }
 
         // If this program has a bug, end the run at once, so that the user does not have to wait for the end to see the error.
-        async Task EndAllIfItFailsAsync(Task task)
+        async Task CancelOnFailureAsync(Task task)
         {
             try
             {
@@ -173,12 +174,12 @@ internal sealed class VerifyRun
         var watch = members.RunAsync(end.Token);
 
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(hurry);
-        wait.CancelAfter(LastTimeout);
-        var answers = await Task.WhenAll(expected.Select(node => AnswersAsync(node, first.TrialKey, wait.Token)));
+        wait.CancelAfter(FinalReadTimeout);
+        var answers = await Task.WhenAll(expected.Select(node => AwaitAnswerAsync(node, first.ProbeKey, wait.Token)));
 
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(hurry);
-        deadline.CancelAfter(LastTimeout);
-        await judge.FinishAsync([.. expected.Where((_, number) => answers[number])], deadline.Token);
+        deadline.CancelAfter(FinalReadTimeout);
+        await verifier.FinishAsync([.. expected.Where((_, number) => answers[number])], deadline.Token);
 
         await end.CancelAsync();
         await watch;
@@ -189,13 +190,13 @@ internal sealed class VerifyRun
 
     /// <summary>Waits until the member answers a read. A member that has never answered is asked only once.</summary>
     /// <returns>Whether the member answers.</returns>
-    private async Task<bool> AnswersAsync(VerifiedNode member, string key, CancellationToken hurry)
+    private async Task<bool> AwaitAnswerAsync(VerifiedNode member, string key, CancellationToken hurry)
     {
         while (!hurry.IsCancellationRequested && nodes.Nodes.Contains(member))
         {
             var read = new Operation
             {
-                Client = KeyJudge.LastReader,
+                Client = KeyVerifier.LastReader,
                 Key = key,
                 Kind = OperationKind.Read,
                 Invoked = clock.GetTimestamp(),
@@ -210,7 +211,7 @@ internal sealed class VerifyRun
                 return false;
             }
 
-            await Task.Delay(RetryPause, clock, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryInterval, clock, hurry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return false;

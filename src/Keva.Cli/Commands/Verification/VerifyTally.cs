@@ -3,7 +3,7 @@ using Keva.Linearizability;
 namespace Keva.Cli.Commands.Verification;
 
 /// <summary>A violated consistency guarantee, with the operations that show the violation.</summary>
-internal sealed record VerifyFinding(BrokenPromise Promise, Violation Violation);
+internal sealed record VerifyFinding(Guarantee Guarantee, Violation Violation);
 
 /// <summary>Counts what a run did and found. Several threads use it.</summary>
 internal sealed class VerifyTally
@@ -91,9 +91,9 @@ internal sealed class VerifyTally
             Keys++;
             Undecided += result.Verdict == Verdict.Undecided ? 1 : 0;
             Unread += wasRead ? 0 : 1;
-            KeysWithLostWrites += result.Broken == BrokenPromise.AcknowledgedWrites ? 1 : 0;
-            KeysWithWrongAnswers += result.Broken == BrokenPromise.Linearizability ? 1 : 0;
-            if (result.Broken is not { } broken || findings.Count == MaxFindings)
+            KeysWithLostWrites += result.Violated == Guarantee.AcknowledgedWrites ? 1 : 0;
+            KeysWithWrongAnswers += result.Violated == Guarantee.Linearizability ? 1 : 0;
+            if (result.Violated is not { } broken || findings.Count == MaxFindings)
             {
                 return null;
             }

@@ -17,20 +17,21 @@ internal sealed class VerifyText(VerifyReport report)
     private readonly RunEvidence evidence = report.Evidence;
 
     public string ToText() => string.Join(
-        "\n\n", Parts().Select(part => part.Text).Prepend(Columns.Align([.. Facts().Select(fact => new[] { fact.Label, fact.Text })])));
+        "\n\n",
+        Sections().Select(part => part.Text).Prepend(Columns.Align([.. SummaryRows().Select(fact => new[] { fact.Label, fact.Text })])));
 
     public IRenderable ToTable()
     {
-        var facts = TerminalTable.Pairs();
-        foreach (var (label, text, style) in Facts())
+        var facts = TerminalTable.LabelGrid();
+        foreach (var (label, text, style) in SummaryRows())
         {
-            facts.AddRow(new Text(label, TerminalTable.Quiet), new Text(text, style));
+            facts.AddRow(new Text(label, TerminalTable.Dim), new Text(text, style));
         }
 
-        return new Rows([new Text(""), facts, .. Parts().Select(part => new Text("\n" + part.Text, part.Style))]);
+        return new Rows([new Text(""), facts, .. Sections().Select(part => new Text("\n" + part.Text, part.Style))]);
     }
 
-    private IEnumerable<(string Label, string Text, Style Style)> Facts()
+    private IEnumerable<(string Label, string Text, Style Style)> SummaryRows()
     {
         yield return report.Verdict switch
         {
@@ -38,7 +39,7 @@ internal sealed class VerifyText(VerifyReport report)
                 ("verdict", "everything held for the checked keys, but spaces were left out", TerminalTable.Good),
             RunVerdict.Held => ("verdict", "everything held", TerminalTable.Good),
             RunVerdict.Broken => ("verdict", "A PROMISE WAS BROKEN", TerminalTable.Bad),
-            _ => ("verdict", $"NOT CERTAIN: {string.Join("; ", evidence.Doubts.Select(doubt => doubt.Reason))}", TerminalTable.Doubtful),
+            _ => ("verdict", $"NOT CERTAIN: {string.Join("; ", evidence.Doubts.Select(doubt => doubt.Reason))}", TerminalTable.Warning),
         };
         foreach (var (number, doubt) in evidence.Doubts.Where(_ => report.Verdict == RunVerdict.Undecided).Index())
         {
@@ -60,12 +61,12 @@ internal sealed class VerifyText(VerifyReport report)
             {
                 0 => "none was seen, so the run does not show how the cluster handles failures",
                 1 => "one node failed once",
-                var count => Say($"nodes failed {count} times"),
+                var count => Format($"nodes failed {count} times"),
             },
             Style.Plain);
         yield return (
             "run",
-            Say($"{RunTime.TextOf(report.Lasted)}, {tally.Keys} keys, {tally.Failed} requests without an answer or with an error"),
+            Format($"{RunClock.TextOf(report.Duration)}, {tally.Keys} keys, {tally.Failed} requests without an answer or with an error"),
             Style.Plain);
     }
 
@@ -74,7 +75,7 @@ internal sealed class VerifyText(VerifyReport report)
     {
         if (tally.KeysWithLostWrites > 0)
         {
-            return Say($"LOST: acknowledged writes of {tally.KeysWithLostWrites} keys are gone");
+            return Format($"LOST: acknowledged writes of {tally.KeysWithLostWrites} keys are gone");
         }
 
         if (tally.Writes == 0)
@@ -83,15 +84,15 @@ internal sealed class VerifyText(VerifyReport report)
         }
 
         return report.Verdict == RunVerdict.Held
-            ? Say($"no loss found among {tally.Writes} acknowledged writes")
-            : Say($"not certain: {tally.Writes} writes were acknowledged");
+            ? Format($"no loss found among {tally.Writes} acknowledged writes")
+            : Format($"not certain: {tally.Writes} writes were acknowledged");
     }
 
     private string Reads()
     {
         if (evidence.BrokenKeys > 0)
         {
-            return Say($"NOT LINEARIZABLE: the answers about {evidence.BrokenKeys} of {tally.Keys} keys contradict each other");
+            return Format($"NOT LINEARIZABLE: the answers about {evidence.BrokenKeys} of {tally.Keys} keys contradict each other");
         }
 
         if (tally.Reads == 0)
@@ -100,22 +101,22 @@ internal sealed class VerifyText(VerifyReport report)
         }
 
         return report.Verdict == RunVerdict.Held
-            ? Say($"linearizable: {tally.Reads} reads returned the latest value")
-            : Say($"not certain: {tally.Reads} reads were answered");
+            ? Format($"linearizable: {tally.Reads} reads returned the latest value")
+            : Format($"not certain: {tally.Reads} reads were answered");
     }
 
     private string Watches() => evidence switch
     {
         { WatchContradictions: [var first, ..] } => $"BROKEN: {first}",
-        { EqualLists: 0 } => "not checked: no watch has reached the revision of a list",
-        _ => Say($"no gap and no repeat: {evidence.EqualLists} lists were equal to the watched changes"),
+        { MatchingLists: 0 } => "not checked: no watch has reached the revision of a list",
+        _ => Format($"no gap and no repeat: {evidence.MatchingLists} lists were equal to the watched changes"),
     };
 
     private IEnumerable<string> Spaces()
     {
         string[] used = [.. evidence.Groups.Select(group => group.Space).OfType<string>()];
         var skipped = RunScope.LinesOf(evidence.Skipped);
-        return used.Length > 0 ? skipped.Prepend($"test keys in {RunEvidence.Some(used)}") : skipped;
+        return used.Length > 0 ? skipped.Prepend($"test keys in {RunEvidence.JoinFirst(used)}") : skipped;
     }
 
     private string Pauses()
@@ -127,14 +128,14 @@ internal sealed class VerifyText(VerifyReport report)
 
         if (report.Failures.IsLongestUnfinished)
         {
-            return $"no acknowledged write in the last {RunTime.TextOf(report.LongestPause)} of the run"
+            return $"no acknowledged write in the last {RunClock.TextOf(report.LongestPause)} of the run"
                 + (evidence.Groups.Count > 1 ? ", in at least one Raft group" : "");
         }
 
-        return $"at most {RunTime.TextOf(report.LongestPause)} without an acknowledged write";
+        return $"at most {RunClock.TextOf(report.LongestPause)} without an acknowledged write";
     }
 
-    private IEnumerable<(string Text, Style Style)> Parts()
+    private IEnumerable<(string Text, Style Style)> Sections()
     {
         if (report.Failures.Failures is { Count: > 0 } failures)
         {
@@ -154,12 +155,12 @@ internal sealed class VerifyText(VerifyReport report)
 
         if (tally.KeysWithLostWrites + tally.KeysWithWrongAnswers - MaxFindings is > 0 and var more)
         {
-            yield return (Say($"{more} more keys have contradictions; --format json shows more of them."), Style.Plain);
+            yield return (Format($"{more} more keys have contradictions; --format json shows more of them."), Style.Plain);
         }
 
         foreach (var note in report.Notes)
         {
-            yield return (note, TerminalTable.Doubtful);
+            yield return (note, TerminalTable.Warning);
         }
     }
 
@@ -167,12 +168,12 @@ internal sealed class VerifyText(VerifyReport report)
     [
         report.Time.TextOf(failure.Began),
         failure.WasLeader ? $"{failure.Node} (leader)" : failure.Node,
-        failure.Ended is { } ended ? "after " + RunTime.TextOf(report.Time.Between(failure.Began, ended)) : "not yet",
-        failure.LongestPause == 0 ? "none seen" : RunTime.TextOf(report.LengthOf(failure.LongestPause)),
+        failure.Ended is { } ended ? "after " + RunClock.TextOf(report.Time.Elapsed(failure.Began, ended)) : "not yet",
+        failure.LongestPause == 0 ? "none seen" : RunClock.TextOf(report.LengthOf(failure.LongestPause)),
         failure.Reason,
     ];
 
-    private static string More(int count, string what) => count > 0 ? Say($"\n{count} more {what}") : "";
+    private static string More(int count, string what) => count > 0 ? Format($"\n{count} more {what}") : "";
 
-    private static string Say(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

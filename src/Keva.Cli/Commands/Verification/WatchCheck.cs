@@ -9,12 +9,12 @@ internal sealed class WatchCheck(KevaClient keva, string prefix, TimeProvider cl
     // If lists or the watch fail for long, the check begins again instead of collecting more.
     private const int MaxWaiting = 100_000;
 
-    private static readonly TimeSpan BetweenLists = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ListInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock gate = new();
 
     /// <summary>How many lists were equal to what the watch had reported.</summary>
-    public long EqualLists { get; private set; }
+    public long MatchingLists { get; private set; }
 
     /// <summary>The first contradiction; null if there is none.</summary>
     public string? Contradiction { get; private set; }
@@ -31,11 +31,11 @@ internal sealed class WatchCheck(KevaClient keva, string prefix, TimeProvider cl
                 var keys = new ReplayedKeys(first);
                 using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
                 await Task.WhenAll(WatchAsync(keys, first.Revision, end), ListAsync(keys, end));
-                EqualLists += keys.EqualLists;
+                MatchingLists += keys.MatchingLists;
                 Contradiction = keys.Contradiction;
             }
 
-            await Task.Delay(BetweenLists, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(ListInterval, clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class WatchCheck(KevaClient keva, string prefix, TimeProvider cl
     {
         for (var goesOn = true; goesOn && !end.IsCancellationRequested;)
         {
-            await Task.Delay(BetweenLists, clock, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(ListInterval, clock, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var list = await TryListAsync(end.Token);
             lock (gate)
             {

@@ -12,13 +12,13 @@ internal readonly record struct WritePause(long Began, long Ended)
 /// <summary>Finds the pauses between acknowledged writes. A period in which no client tries to write does not count.</summary>
 internal sealed class WritePauses
 {
-    private int underWay;
+    private int inFlight;
     private long? waitingSince;
 
     /// <summary>Records that a client sends a write.</summary>
     public void Begin(long now)
     {
-        underWay++;
+        inFlight++;
         waitingSince ??= now;
     }
 
@@ -26,14 +26,14 @@ internal sealed class WritePauses
     /// <returns>The pause that ends with this write; null if the write was not acknowledged.</returns>
     public WritePause? End(long now, bool isAcknowledged)
     {
-        underWay--;
+        inFlight--;
         if (!isAcknowledged)
         {
             return null;
         }
 
         var pause = new WritePause(waitingSince ?? now, now);
-        waitingSince = underWay > 0 ? now : null;
+        waitingSince = inFlight > 0 ? now : null;
         return pause;
     }
 

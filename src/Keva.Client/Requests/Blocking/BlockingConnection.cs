@@ -18,7 +18,7 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
     public bool IsKeptAlive { get; private set; }
 
     /// <summary>Whether any part of the current answer has arrived.</summary>
-    public bool HasAnswered => reader.HasBegun;
+    public bool HasAnswered => reader.HasStarted;
 
     /// <summary>
     /// Whether an idle connection can take a request. If the idle socket is readable, that means that the node has closed the connection.
@@ -36,12 +36,12 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
     }
 
     /// <param name="request">The request.</param>
-    /// <param name="end">The deadline for the complete answer, as a value of <see cref="Environment.TickCount64"/>.</param>
+    /// <param name="deadline">The deadline for the complete answer, as a value of <see cref="Environment.TickCount64"/>.</param>
     /// <exception cref="IOException">The connection has ended, the time limit is reached, or the answer is not HTTP.</exception>
-    public HttpResponseMessage Exchange(HttpRequestMessage request, long end)
+    public HttpResponseMessage Exchange(HttpRequestMessage request, long deadline)
     {
-        connection.End = end;
-        reader.Begin();
+        connection.Deadline = deadline;
+        reader.Reset();
         Write(request);
         var (status, isHttp11) = reader.ReadStatus();
         var response = new HttpResponseMessage((HttpStatusCode)status) { RequestMessage = request };

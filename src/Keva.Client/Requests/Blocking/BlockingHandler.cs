@@ -17,7 +17,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
     /// </summary>
     public static readonly HttpRequestOptionsKey<TimeSpan> TimeLimit = new("Keva.TimeLimit");
 
-    private readonly IdleConnections idle = new(settings.ConnectionLifetime);
+    private readonly IdleConnectionPool idle = new(settings.ConnectionLifetime);
 
     /// <summary>The task is complete when this method returns.</summary>
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -36,13 +36,13 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
     {
         var node = request.RequestUri!;
         var timeout = request.Options.TryGetValue(TimeLimit, out var time) ? time : TimeSpan.MaxValue;
-        var end = Environment.TickCount64 + (long)Math.Min(timeout.TotalMilliseconds, int.MaxValue);
+        var deadline = Environment.TickCount64 + (long)Math.Min(timeout.TotalMilliseconds, int.MaxValue);
         while (idle.TryTake(node.GetLeftPart(UriPartial.Authority)) is { } connection)
         {
             // The node may have closed this idle connection just now. If the connection ends before any of the answer arrives, try the next
             // connection. Resending does no harm: either the node has not seen the request, or the request is idempotent.
             if (connection.IsUsable(settings.ConnectionLifetime)
-                && Exchange(connection, request, end, mayFail: true, cancellationToken) is { } response)
+                && Exchange(connection, request, deadline, mayFail: true, cancellationToken) is { } response)
             {
                 return response;
             }
@@ -50,7 +50,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
             connection.Dispose();
         }
 
-        return Exchange(Open(node, end, cancellationToken), request, end, mayFail: false, cancellationToken)!;
+        return Exchange(Open(node, deadline, cancellationToken), request, deadline, mayFail: false, cancellationToken)!;
     }
 
     protected override void Dispose(bool disposing)
@@ -64,12 +64,12 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
     /// arrives, returns null instead of throwing.
     /// </summary>
     private HttpResponseMessage? Exchange(
-        BlockingConnection connection, HttpRequestMessage request, long end, bool mayFail, CancellationToken cancellation)
+        BlockingConnection connection, HttpRequestMessage request, long deadline, bool mayFail, CancellationToken cancellation)
     {
         try
         {
             using var stop = cancellation.UnsafeRegister(static connection => ((BlockingConnection)connection!).Dispose(), connection);
-            var response = connection.Exchange(request, end);
+            var response = connection.Exchange(request, deadline);
             if (!cancellation.IsCancellationRequested && connection.IsKeptAlive)
             {
                 idle.Return(request.RequestUri!.GetLeftPart(UriPartial.Authority), connection);
@@ -96,7 +96,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         }
     }
 
-    private BlockingConnection Open(Uri node, long end, CancellationToken cancellation)
+    private BlockingConnection Open(Uri node, long deadline, CancellationToken cancellation)
     {
         TimedConnection? connection = null;
         try
@@ -104,11 +104,11 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
             connection = TimedConnection.Open(
                 Dns.GetHostAddresses(node.IdnHost),
                 node.Port,
-                Math.Min(end, Environment.TickCount64 + (long)ClientSettings.TcpTimeout.TotalMilliseconds),
+                Math.Min(deadline, Environment.TickCount64 + (long)ClientSettings.TcpTimeout.TotalMilliseconds),
                 cancellation);
-            connection.End = end;
+            connection.Deadline = deadline;
             return new BlockingConnection(
-                connection, node.Scheme == Uri.UriSchemeHttps ? Secure(connection, node.IdnHost, cancellation) : connection);
+                connection, node.Scheme == Uri.UriSchemeHttps ? StartTls(connection, node.IdnHost, cancellation) : connection);
         }
         catch (Exception exception) when (TimedConnection.IsTimeout(exception))
         {
@@ -126,7 +126,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         }
     }
 
-    private SslStream Secure(TimedConnection connection, string host, CancellationToken cancellation)
+    private SslStream StartTls(TimedConnection connection, string host, CancellationToken cancellation)
     {
         using var stop = cancellation.UnsafeRegister(static connection => ((TimedConnection)connection!).Dispose(), connection);
         var secured = new SslStream(connection);

@@ -15,12 +15,12 @@ internal sealed class ResponseReader(Stream stream)
     private int headBytes;
 
     /// <summary>Whether any part of the response has arrived.</summary>
-    public bool HasBegun { get; private set; }
+    public bool HasStarted { get; private set; }
 
     /// <summary>Resets the reader for the next response.</summary>
-    public void Begin()
+    public void Reset()
     {
-        HasBegun = false;
+        HasStarted = false;
         headBytes = 0;
     }
 
@@ -149,7 +149,7 @@ internal sealed class ResponseReader(Stream stream)
     {
         start = 0;
         end = stream.Read(buffer);
-        HasBegun |= end > 0;
+        HasStarted |= end > 0;
         return end > 0;
     }
 }

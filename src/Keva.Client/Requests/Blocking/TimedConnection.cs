@@ -10,17 +10,17 @@ namespace Keva.Client.Requests.Blocking;
 internal sealed class TimedConnection : NetworkStream
 {
     /// <summary>How often a connecting thread checks whether the caller has cancelled.</summary>
-    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    private TimedConnection(Socket socket, long end)
-        : base(socket, ownsSocket: true) => End = end;
+    private TimedConnection(Socket socket, long deadline)
+        : base(socket, ownsSocket: true) => Deadline = deadline;
 
     /// <summary>The deadline after which reads and writes fail, as a value of <see cref="Environment.TickCount64"/>.</summary>
-    public long End { get; set; }
+    public long Deadline { get; set; }
 
     /// <summary>Connects to the first address that accepts the connection. Attempts overlap, as in <see cref="Dialer"/>.</summary>
     /// <exception cref="SocketException">No address accepts the connection, or the time limit is reached.</exception>
-    public static TimedConnection Open(IPAddress[] addresses, int port, long end, CancellationToken cancellation)
+    public static TimedConnection Open(IPAddress[] addresses, int port, long deadline, CancellationToken cancellation)
     {
         var attempts = new List<Socket>();
         var next = 0;
@@ -32,16 +32,16 @@ internal sealed class TimedConnection : NetworkStream
             {
                 if (next < addresses.Length && (attempts.Count == 0 || Environment.TickCount64 >= nextDue))
                 {
-                    error = Begin(new IPEndPoint(addresses[next++], port), attempts) ?? error;
+                    error = StartConnect(new IPEndPoint(addresses[next++], port), attempts) ?? error;
                     nextDue = Environment.TickCount64 + (long)Dialer.HeadStart.TotalMilliseconds;
                 }
-                else if (TakeEnded(attempts) is { } socket)
+                else if (TakeCompleted(attempts) is { } socket)
                 {
                     error = (SocketError)(int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error)!;
                     if (error == SocketError.Success)
                     {
                         socket.Blocking = true;
-                        return new TimedConnection(socket, end);
+                        return new TimedConnection(socket, deadline);
                     }
 
                     socket.Dispose();
@@ -49,7 +49,7 @@ internal sealed class TimedConnection : NetworkStream
                 else
                 {
                     cancellation.ThrowIfCancellationRequested();
-                    if (Environment.TickCount64 >= end)
+                    if (Environment.TickCount64 >= deadline)
                     {
                         throw new SocketException((int)SocketError.TimedOut);
                     }
@@ -70,24 +70,24 @@ internal sealed class TimedConnection : NetworkStream
 
     public override int Read(byte[] buffer, int offset, int count)
     {
-        ReadTimeout = TimeLeft(End);
+        ReadTimeout = TimeLeft(Deadline);
         return base.Read(buffer, offset, count);
     }
 
     public override void Write(byte[] buffer, int offset, int count)
     {
-        WriteTimeout = TimeLeft(End);
+        WriteTimeout = TimeLeft(Deadline);
         base.Write(buffer, offset, count);
     }
 
     /// <summary>Never returns zero, because sockets treat a timeout of zero as "no limit".</summary>
-    private static int TimeLeft(long end) => (int)Math.Clamp(end - Environment.TickCount64, 1, int.MaxValue);
+    private static int TimeLeft(long deadline) => (int)Math.Clamp(deadline - Environment.TickCount64, 1, int.MaxValue);
 
     /// <summary>
     /// Starts an attempt in non-blocking mode, because a blocking connect has no time limit. Returns the error if the attempt fails at
     /// once.
     /// </summary>
-    private static SocketError? Begin(IPEndPoint address, List<Socket> attempts)
+    private static SocketError? StartConnect(IPEndPoint address, List<Socket> attempts)
     {
         Socket? socket = null;
         try
@@ -109,10 +109,10 @@ internal sealed class TimedConnection : NetworkStream
     }
 
     /// <summary>Waits for a moment, and takes an attempt that has succeeded or failed out of the list.</summary>
-    private static Socket? TakeEnded(List<Socket> attempts)
+    private static Socket? TakeCompleted(List<Socket> attempts)
     {
         List<Socket> writable = [.. attempts], failed = [.. attempts];
-        Socket.Select(checkRead: null, writable, failed, Slice);
+        Socket.Select(checkRead: null, writable, failed, PollInterval);
         var ended = writable.Concat(failed).FirstOrDefault();
         return ended is not null && attempts.Remove(ended) ? ended : null;
     }

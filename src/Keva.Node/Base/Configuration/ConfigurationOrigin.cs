@@ -36,7 +36,7 @@ public sealed class ConfigurationProblem(ConfigurationOrigin origin, string mess
 {
     public ConfigurationOrigin Origin { get; } = origin;
 
-    public string Message { get; } = OneLine.Of(message);
+    public string Message { get; } = OneLine.Format(message);
 
     /// <summary>The line that the user sees.</summary>
     public override string ToString() => $"{Origin}: {Message}";

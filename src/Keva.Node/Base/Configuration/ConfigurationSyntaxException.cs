@@ -8,10 +8,10 @@ namespace Keva.Node.Configuration;
 public sealed class ConfigurationSyntaxException : FormatException
 {
     public ConfigurationSyntaxException(SourcePosition position, string problem, Exception? inner = null)
-        : base($"{position}: {OneLine.Of(problem)}", inner)
+        : base($"{position}: {OneLine.Format(problem)}", inner)
     {
         Position = position;
-        Problem = OneLine.Of(problem);
+        Problem = OneLine.Format(problem);
     }
 
     public SourcePosition Position { get; }

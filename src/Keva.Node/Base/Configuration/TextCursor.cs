@@ -45,16 +45,16 @@ internal sealed class TextCursor
     /// PowerShell and some editors write such files. The cursor skips the mark.
     /// </summary>
     /// <exception cref="ConfigurationSyntaxException">The bytes are neither valid UTF-8 nor valid UTF-16.</exception>
-    public static TextCursor Over(string file, ReadOnlySpan<byte> bytes) => bytes switch
+    public static TextCursor FromBytes(string file, ReadOnlySpan<byte> bytes) => bytes switch
     {
-        [0xFF, 0xFE, .. var text] => OverUtf16(file, text, bigEndian: false),
-        [0xFE, 0xFF, .. var text] => OverUtf16(file, text, bigEndian: true),
-        [0xEF, 0xBB, 0xBF, .. var text] => OverUtf8(file, text),
+        [0xFF, 0xFE, .. var text] => FromUtf16(file, text, bigEndian: false),
+        [0xFE, 0xFF, .. var text] => FromUtf16(file, text, bigEndian: true),
+        [0xEF, 0xBB, 0xBF, .. var text] => FromUtf8(file, text),
 
         // A configuration file begins with an ASCII character. In UTF-16, one of that character's two bytes is zero.
         [0, _, ..] or [_, 0, ..] => throw new ConfigurationSyntaxException(
             new SourcePosition(file, 1, 1), "the file looks like UTF-16 without a byte order mark; save it as UTF-8"),
-        _ => OverUtf8(file, bytes),
+        _ => FromUtf8(file, bytes),
     };
 
     /// <summary>
@@ -120,7 +120,7 @@ internal sealed class TextCursor
 
     public ConfigurationSyntaxException Error(string problem) => new(Position, problem);
 
-    private static TextCursor OverUtf16(string file, ReadOnlySpan<byte> utf16, bool bigEndian)
+    private static TextCursor FromUtf16(string file, ReadOnlySpan<byte> utf16, bool bigEndian)
     {
         try
         {
@@ -135,7 +135,7 @@ internal sealed class TextCursor
         }
     }
 
-    private static TextCursor OverUtf8(string file, ReadOnlySpan<byte> utf8)
+    private static TextCursor FromUtf8(string file, ReadOnlySpan<byte> utf8)
     {
         // Refuse invalid bytes instead of replacing them. With a replacement character, a setting would have a value that the user did not
         // write.

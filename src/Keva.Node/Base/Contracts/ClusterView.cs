@@ -49,7 +49,7 @@ public sealed record MemberView(
     public TlsMode? Tls { get; init; }
 
     /// <summary>The features that the member's release supports and earlier releases lack.</summary>
-    internal NodeAbilities? Abilities { get; init; }
+    internal NodeAbilities? Capabilities { get; init; }
 
     /// <summary>The highest command version that the member can read; the first version if the member does not answer.</summary>
     internal int CommandVersion { get; init; } = CommandVersions.First;
@@ -61,7 +61,7 @@ public sealed record MemberView(
     internal bool HasConfiguration { get; init; }
 
     /// <summary>Whether the member's clock differs by seconds from the leader's time. Only the leader knows this.</summary>
-    internal bool IsClockOff { get; init; }
+    internal bool HasClockSkew { get; init; }
 
     /// <summary>The member's zone; empty if it has none, or if gossip does not know the member.</summary>
     internal string Zone { get; init; } = "";
@@ -117,14 +117,14 @@ public sealed record ClusterView(
     /// </summary>
     public IReadOnlyList<string> CommandsHeldBackBy { get; init; } = [];
 
-    /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="JudgeAll()"/>.</summary>
-    internal ClusterHealth Health { get; init; } = ClusterHealth.Nothing;
+    /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="EvaluateAll()"/>.</summary>
+    internal ClusterHealth Health { get; init; } = ClusterHealth.Empty;
 
     /// <summary>Whether this node lacks entries that were committed seconds ago, while the group serves without this node.</summary>
     internal bool IsFarBehind { get; init; }
 
     /// <summary>Judges the spaces by what this node has last heard of them. The cost grows with the number of spaces.</summary>
-    internal Func<ClusterView, IReadOnlyList<SpaceHealth>> SpaceJudge { get; init; } = static _ => [];
+    internal Func<ClusterView, IReadOnlyList<SpaceHealth>> SpaceEvaluator { get; init; } = static _ => [];
 
     /// <summary>Whether the table of spaces marks the member as about to leave.</summary>
     internal Func<NodeId, bool> IsLeaving { get; init; } = static _ => false;
@@ -145,7 +145,7 @@ public sealed record ClusterView(
     /// other node. A starting node may need seconds to catch up with the writes that it has missed, whereas another node can serve the
     /// client at once.
     /// </summary>
-    internal KevaFailure? WhyStarting => IsReady || IsAlone
+    internal KevaFailure? StartingFailure => IsReady || IsAlone
         ? null
         : new KevaFailure(KevaError.Joining, $"this node has just started ({NotReadyReason}); nothing was done, ask another node");
 
@@ -153,19 +153,19 @@ public sealed record ClusterView(
     public MemberView? LeaderMember => Leader.IsNone ? null : FindMember(Leader);
 
     /// <summary>The members that would prevent the cluster from using this command version, if a user asked for it now.</summary>
-    internal IReadOnlyList<string> HeldBackBy(int version) => CommandVersion >= version
+    internal IReadOnlyList<string> UpgradeBlockers(int version) => CommandVersion >= version
         ? []
         : [.. Members.Where(member => IsMember(member.Id) && member.CommandVersion < version).Select(member => member.Name)];
 
-    internal IReadOnlyList<SpaceHealth> JudgeSpaces() => SpaceJudge(this);
+    internal IReadOnlyList<SpaceHealth> EvaluateSpaces() => SpaceEvaluator(this);
 
-    internal OverallHealth JudgeAll() => JudgeAll(JudgeSpaces());
+    internal OverallHealth EvaluateAll() => EvaluateAll(EvaluateSpaces());
 
-    internal OverallHealth JudgeAll(IReadOnlyList<SpaceHealth> spaces)
+    internal OverallHealth EvaluateAll(IReadOnlyList<SpaceHealth> spaces)
     {
         var leaving = Members.Where(member => IsLeaving(member.Id)).Select(member => member.Name);
         var main = HasUnusableCertificate() ? Health.WithUnusableCertificate(Self) : Health;
-        return new OverallHealth(main, SpaceSummaries.Of(spaces) with { Leaving = [.. leaving] });
+        return new OverallHealth(main, SpaceSummaries.Summarize(spaces) with { Leaving = [.. leaving] });
     }
 
     /// <summary>Whether the node is in the Raft configuration. A node that only asks to join is not.</summary>

@@ -31,11 +31,12 @@ public sealed class ClusterViewHolder(ClusterView initial)
     public void Publish(ViewPublished view)
     {
         wasReady |= view.View.IsReady;
-        if (SpaceJudge is { } judge)
+        if (SpaceEvaluator is { } evaluator)
         {
             view = view with
             {
-                View = view.View with { SpaceJudge = judge, IsLeaving = IsLeaving, HasUnusableCertificate = HasUnusableCertificate },
+                View =
+                    view.View with { SpaceEvaluator = evaluator, IsLeaving = IsLeaving, HasUnusableCertificate = HasUnusableCertificate },
             };
         }
 
@@ -44,8 +45,8 @@ public sealed class ClusterViewHolder(ClusterView initial)
             : view;
     }
 
-    /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceJudge"/>.</summary>
-    internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceJudge { get; set; }
+    /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceEvaluator"/>.</summary>
+    internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceEvaluator { get; set; }
 
     /// <inheritdoc cref="ClusterView.IsLeaving"/>
     internal Func<NodeId, bool> IsLeaving { get; set; } = static _ => false;

@@ -8,5 +8,5 @@ internal static class ErrorCodes
 {
     private static readonly string[] Codes = [.. Enum.GetNames<KevaError>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)];
 
-    public static string Of(KevaError error) => Codes[(int)error];
+    public static string CodeOf(KevaError error) => Codes[(int)error];
 }

@@ -104,14 +104,14 @@ public readonly record struct ReadOutcome(
 public sealed record KevaFailure(KevaError Error, string Message, long? Limit = null)
 {
     /// <summary>The keys are in another Raft group, or on their way to one. The router then repeats the request.</summary>
-    internal static KevaFailure Elsewhere { get; } =
-        new(KevaError.NotReady, "The keys are moving to another Raft group; nothing was done, try again.") { IsElsewhere = true };
+    internal static KevaFailure WrongGroup { get; } =
+        new(KevaError.NotReady, "The keys are moving to another Raft group; nothing was done, try again.") { IsWrongGroup = true };
 
     /// <summary>For <see cref="KevaError.StoreFull"/>: how many bytes the fullest node uses.</summary>
     internal long? Used { get; init; }
 
     /// <summary>Whether the keys belong to another Raft group. Nothing was done, so the request may be sent to that group.</summary>
-    internal bool IsElsewhere { get; init; }
+    internal bool IsWrongGroup { get; init; }
 
     /// <summary>For <see cref="KevaError.PreconditionFailed"/>: the revision of the key's last change; 0 if there is no such key.</summary>
     public long? Revision { get; init; }

@@ -34,5 +34,5 @@ public interface IKeyValueStore : IKeyValueService
 
     /// <summary>Watches a prefix whose keys may be in several Raft groups, now or later.</summary>
     internal async Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        MergedWatch.Of(await WatchAsync(prefix, since?.Revision, cancellation), since?.Revision);
+        MergedWatch.FromWatch(await WatchAsync(prefix, since?.Revision, cancellation), since?.Revision);
 }

@@ -22,7 +22,7 @@ public sealed record KeyChanges(IReadOnlyList<KeyChange> Changes, long Revision)
 /// <param name="stop">Ends the subscription.</param>
 public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReader<KeyChanges> changes, Action stop) : IDisposable
 {
-    private static readonly KeyChanges Nothing = new([], 0);
+    private static readonly KeyChanges NoChanges = new([], 0);
 
     private KeyChanges missed = missed;
     private Action stop = stop;
@@ -40,11 +40,11 @@ public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReade
     {
         var nothing = Channel.CreateBounded<KeyChanges>(1);
         nothing.Writer.Complete();
-        return new KeyWatch(failure, Nothing, nothing.Reader, static () => { });
+        return new KeyWatch(failure, NoChanges, nothing.Reader, static () => { });
     }
 
     /// <summary>Call this after handling <see cref="Missed"/>. A long subscription would otherwise keep these changes in memory.</summary>
-    internal void ForgetMissed() => missed = new KeyChanges([], missed.Revision);
+    internal void ClearMissed() => missed = new KeyChanges([], missed.Revision);
 
     /// <summary>Adds an action for the end of the subscription.</summary>
     internal void OnDispose(Action action) => stop += action;

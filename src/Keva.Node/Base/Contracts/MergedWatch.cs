@@ -30,7 +30,7 @@ internal sealed class MergedWatch(IReadOnlyList<GroupWatch> watches) : IDisposab
     private int current;
 
     // The revision of the last change that was read from the current group.
-    private long begun;
+    private long lastRead;
 
     public IReadOnlyList<GroupWatch> Watches => watches;
 
@@ -46,11 +46,11 @@ internal sealed class MergedWatch(IReadOnlyList<GroupWatch> watches) : IDisposab
         ? string.Concat(Ahead.Select(group => string.Create(CultureInfo.InvariantCulture, $",{group.Key}:{group.Value}")))
         : "";
 
-    private bool IsInRevision => begun > watches[current].Sent;
+    private bool IsInRevision => lastRead > watches[current].Sent;
 
-    public static MergedWatch Of(KeyWatch watch, long? since) => new([new GroupWatch(0, watch, since)]);
+    public static MergedWatch FromWatch(KeyWatch watch, long? since) => new([new GroupWatch(0, watch, since)]);
 
-    public static MergedWatch Refused(KevaFailure failure) => Of(KeyWatch.Refused(failure), since: null);
+    public static MergedWatch Refused(KevaFailure failure) => FromWatch(KeyWatch.Refused(failure), since: null);
 
     /// <summary>Returns the next changes, beginning with the missed changes of each group; null if none are ready.</summary>
     public (GroupWatch Part, KeyChanges Changes, bool WereMissed)? TryRead()
@@ -58,16 +58,16 @@ internal sealed class MergedWatch(IReadOnlyList<GroupWatch> watches) : IDisposab
         if (!IsInRevision && watchesBegun < watches.Count)
         {
             current = watchesBegun++;
-            begun = 0;
+            lastRead = 0;
             var missed = watches[current].Watch.Missed;
-            watches[current].Watch.ForgetMissed();
+            watches[current].Watch.ClearMissed();
             return Take(missed, wereMissed: true);
         }
 
         // The watches take turns, so that a busy group delays no other.
         for (var left = IsInRevision ? 1 : watches.Count; left > 0; left--)
         {
-            (current, begun) = IsInRevision ? (current, begun) : ((current + 1) % watches.Count, 0);
+            (current, lastRead) = IsInRevision ? (current, lastRead) : ((current + 1) % watches.Count, 0);
             var reader = watches[current].Watch.Changes;
             if (reader.TryRead(out var next))
             {
@@ -114,7 +114,7 @@ internal sealed class MergedWatch(IReadOnlyList<GroupWatch> watches) : IDisposab
 
     private (GroupWatch, KeyChanges, bool) Take(KeyChanges changes, bool wereMissed)
     {
-        begun = changes.Changes is [.., var last] ? last.Revision : begun;
+        lastRead = changes.Changes is [.., var last] ? last.Revision : lastRead;
         return (watches[current], changes, wereMissed);
     }
 }

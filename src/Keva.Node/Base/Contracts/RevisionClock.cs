@@ -14,7 +14,7 @@ internal sealed class RevisionClock(TimeProvider clock)
     public const long PerMillisecond = 500;
 
     // Clocks that differ by 1 % drift apart by a quarter of a millisecond in this time, which is less than a write takes.
-    private const long BetweenAnnouncements = 25 * PerMillisecond;
+    private const long AnnounceInterval = 25 * PerMillisecond;
 
     private readonly long startedAt = clock.GetTimestamp();
     private long offset;
@@ -45,7 +45,7 @@ internal sealed class RevisionClock(TimeProvider clock)
     private long Elapsed => clock.GetElapsedTime(startedAt).Ticks / (TimeSpan.TicksPerMillisecond / PerMillisecond);
 
     /// <summary>Raises the counter to at least this revision.</summary>
-    public void Meet(long revision)
+    public void AdvanceTo(long revision)
     {
         var wanted = revision - Elapsed;
         for (var known = Volatile.Read(ref offset); known < wanted;)
@@ -56,5 +56,5 @@ internal sealed class RevisionClock(TimeProvider clock)
 
     /// <summary>Call this before a write gets the reading. Returns whether the caller must tell the other nodes of the reading.</summary>
     public bool TakeAnnouncement(long reading) => Volatile.Read(ref announced) is var last
-        && reading - last >= BetweenAnnouncements && Interlocked.CompareExchange(ref announced, reading, last) == last;
+        && reading - last >= AnnounceInterval && Interlocked.CompareExchange(ref announced, reading, last) == last;
 }

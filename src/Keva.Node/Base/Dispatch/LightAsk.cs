@@ -17,41 +17,41 @@ internal static class LightAsk
     /// If true, the caller continues on the thread of the answering actor, after that actor has handled its queued messages. No other
     /// thread then has to wake up. Only callers that never block may pass true.
     /// </param>
-    /// <param name="late">Creates the answer for a question that has timed out.</param>
-    public static Task<T> AskLightly<T>(this IActorRef receiver, object message, TimeSpan timeout, bool inTurn, Func<object, T> late)
+    /// <param name="onTimeout">Creates the answer for a question that has timed out.</param>
+    public static Task<T> AskLightly<T>(this IActorRef receiver, object message, TimeSpan timeout, bool inTurn, Func<object, T> onTimeout)
     {
-        var question = new Question<T>(((IInternalActorRef)receiver).Provider, message, timeout, inTurn, late);
-        receiver.Tell(message, question);
-        return question.Answer;
+        var request = new PendingAsk<T>(((IInternalActorRef)receiver).Provider, message, timeout, inTurn, onTimeout);
+        receiver.Tell(message, request);
+        return request.Answer;
     }
 
     /// <summary>
     /// The sender of a question. It is not registered with the actor system, so nothing needs to be cleaned up after the answer.
     /// </summary>
-    private sealed class Question<T> : MinimalActorRef, IThreadPoolWorkItem
+    private sealed class PendingAsk<T> : MinimalActorRef, IThreadPoolWorkItem
     {
         private readonly TaskCompletionSource<T> completion;
         private readonly IActorRefProvider provider;
-        private readonly object question;
+        private readonly object request;
         private readonly bool inTurn;
-        private readonly Func<object, T> late;
+        private readonly Func<object, T> onTimeout;
         private readonly ITimer timer;
         private ActorPath? path;
         private object? answer;
-        private int isOver;
+        private int isCompleted;
 
-        public Question(IActorRefProvider provider, object question, TimeSpan timeout, bool inTurn, Func<object, T> late)
+        public PendingAsk(IActorRefProvider provider, object request, TimeSpan timeout, bool inTurn, Func<object, T> onTimeout)
         {
             this.provider = provider;
-            this.question = question;
+            this.request = request;
             this.inTurn = inTurn;
-            this.late = late;
+            this.onTimeout = onTimeout;
             completion = new TaskCompletionSource<T>(
                 inTurn ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
             // This timer has no finalizer. The finalizer of a System.Threading.Timer would make each request more expensive.
             timer = TimeProvider.System.CreateTimer(
-                static self => ((Question<T>)self!).OnTimeout(), this, timeout, Timeout.InfiniteTimeSpan);
+                static self => ((PendingAsk<T>)self!).OnTimeout(), this, timeout, Timeout.InfiniteTimeSpan);
         }
 
         public Task<T> Answer => completion.Task;
@@ -72,7 +72,7 @@ internal static class LightAsk
                     break;
                 default:
                     completion.TrySetException(
-                        new ArgumentException($"the answer to {question.GetType()} is a {answer?.GetType()}, not a {typeof(T)}"));
+                        new ArgumentException($"the answer to {request.GetType()} is a {answer?.GetType()}, not a {typeof(T)}"));
                     break;
             }
         }
@@ -85,7 +85,7 @@ internal static class LightAsk
         protected override void TellInternal(object message, IActorRef sender)
         {
             // The answer can race with the timeout. Whichever gets here first completes the task.
-            if (Interlocked.Exchange(ref isOver, 1) != 0)
+            if (Interlocked.Exchange(ref isCompleted, 1) != 0)
             {
                 provider.DeadLetters.Tell(message, sender);
                 return;
@@ -107,9 +107,9 @@ internal static class LightAsk
         {
             // Do not dispose of the timer here: the constructor may not have stored it yet. A timer that fires only once needs no disposal
             // after it has fired.
-            if (Interlocked.Exchange(ref isOver, 1) == 0)
+            if (Interlocked.Exchange(ref isCompleted, 1) == 0)
             {
-                completion.TrySetResult(late(question));
+                completion.TrySetResult(onTimeout(request));
             }
         }
     }

@@ -7,23 +7,24 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 public sealed class RequestsUnderWay
 {
-    private const int Few = 4;
+    private const int LowLoadLimit = 4;
 
     // Even under high load, the count is low for a moment after many clients were answered together, because their next requests arrive one
     // by one. So a low count means low load only if the count stays low for this long.
-    private const long CalmMilliseconds = 20;
+    private const long CooldownMilliseconds = 20;
 
     private int count;
-    private long lastMany = long.MinValue / 2;
+    private long lastHighLoad = long.MinValue / 2;
 
     /// <summary>Whether only a few requests are in progress, and the count has been this low for a while.</summary>
-    internal bool AreFew => Volatile.Read(ref count) <= Few && Environment.TickCount64 - Volatile.Read(ref lastMany) > CalmMilliseconds;
+    internal bool IsLowLoad =>
+        Volatile.Read(ref count) <= LowLoadLimit && Environment.TickCount64 - Volatile.Read(ref lastHighLoad) > CooldownMilliseconds;
 
     internal void Begin()
     {
-        if (Interlocked.Increment(ref count) > Few)
+        if (Interlocked.Increment(ref count) > LowLoadLimit)
         {
-            Volatile.Write(ref lastMany, Environment.TickCount64);
+            Volatile.Write(ref lastHighLoad, Environment.TickCount64);
         }
     }
 

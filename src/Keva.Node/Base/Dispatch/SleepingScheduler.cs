@@ -12,7 +12,7 @@ namespace Keva.Node.Dispatch;
 public sealed class SleepingScheduler : ActionScheduler, IDisposable
 {
     // Actions with an interval of a second or more are all aligned to whole seconds, so that an idle node wakes up once for all of them.
-    private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Alignment = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider time = TimeProvider.System;
     private readonly Lock gate = new();
@@ -56,11 +56,11 @@ public sealed class SleepingScheduler : ActionScheduler, IDisposable
             }
 
             var due = MonotonicClock + delay;
-            Wait(entry, interval >= Beat ? Beat * Math.Ceiling(due / Beat) : due);
+            Enqueue(entry, interval >= Alignment ? Alignment * Math.Ceiling(due / Alignment) : due);
         }
     }
 
-    private void Wait(Entry entry, TimeSpan due)
+    private void Enqueue(Entry entry, TimeSpan due)
     {
         entry.Due = due;
         entry.Number = ++lastNumber;
@@ -119,7 +119,7 @@ public sealed class SleepingScheduler : ActionScheduler, IDisposable
             {
                 // After a pause of the process, a periodic action runs only once, however many intervals it has missed.
                 var missed = (MonotonicClock - next.Due).Ticks / interval.Ticks;
-                Wait(next, next.Due + (interval * (missed + 1)));
+                Enqueue(next, next.Due + (interval * (missed + 1)));
             }
 
             return next;

@@ -9,18 +9,18 @@ internal sealed class ThreadTimer : ITimer
     // Protects the timer's state. The timer's thread waits for Monitor.Pulse on this lock.
     private readonly object gate = new();
     private readonly TimeProvider time;
-    private readonly Action onRing;
+    private readonly Action callback;
     private long? dueTimestamp;
     private bool isDisposed;
 
-    /// <param name="onRing">Called on the timer's thread, one call after the other. A slow call delays the next ones.</param>
+    /// <param name="callback">Called on the timer's thread, one call after the other. A slow call delays the next ones.</param>
     /// <param name="time">The clock that decides when the timer is due. The thread waits in real time and then checks this clock.</param>
     /// <param name="threadName">
     /// The name of the thread in a debugger or a list of threads. Linux shows only the first 15 characters.
     /// </param>
-    public ThreadTimer(Action onRing, TimeProvider time, string threadName)
+    public ThreadTimer(Action callback, TimeProvider time, string threadName)
     {
-        this.onRing = onRing;
+        this.callback = callback;
         this.time = time;
         new Thread(Run) { IsBackground = true, Name = threadName }.UnsafeStart();
     }
@@ -62,7 +62,7 @@ internal sealed class ThreadTimer : ITimer
     {
         while (WaitUntilDue())
         {
-            onRing();
+            callback();
         }
     }
 

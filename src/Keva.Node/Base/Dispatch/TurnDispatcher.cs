@@ -34,14 +34,14 @@ internal sealed class TurnDispatcher : MessageDispatcher
     }
 
     protected override void ExecuteTask(IRunnable run) =>
-        Turns.Continue(run is Mailbox { MessageQueue: TurnQueue queue } mailbox ? queue.WorkOf(mailbox) : new OtherWork(run));
+        Turns.Continue(run is Mailbox { MessageQueue: TurnQueue queue } mailbox ? queue.WorkOf(mailbox) : new RunnableWorkItem(run));
 
     protected override void Shutdown()
     {
         // Nothing to release: the threads belong to the process.
     }
 
-    private sealed class OtherWork(IRunnable run) : IThreadPoolWorkItem
+    private sealed class RunnableWorkItem(IRunnable run) : IThreadPoolWorkItem
     {
         public void Execute()
         {
@@ -73,7 +73,7 @@ internal sealed class TurnQueue : IMessageQueue, IUnboundedMessageQueueSemantics
     // If an actor handles more than this many messages in one turn, the actors that wait for its thread go to the thread pool. The limit is
     // two rather than one, because an actor often sends itself a message to finish its work. Handling that second message takes little
     // time.
-    private const int FewMessages = 2;
+    private const int HandOffThreshold = 2;
 
     private readonly ConcurrentQueue<Envelope> messages = new();
     private Mailbox? owner;
@@ -99,7 +99,7 @@ internal sealed class TurnQueue : IMessageQueue, IUnboundedMessageQueueSemantics
             return false;
         }
 
-        if (++taken > FewMessages)
+        if (++taken > HandOffThreshold)
         {
             Turns.ReleaseNext();
         }

@@ -13,17 +13,17 @@ internal static class Turns
     private const int MaxTurnsInARow = 16;
 
     [ThreadStatic]
-    private static ScheduledHere? here;
+    private static LocalWork? current;
 
     /// <summary>
     /// Begins a turn on the calling thread, as if the thread were running an actor. When the turn ends, the thread runs the actors to which
     /// it has sent messages. Meant for a thread that delivers a message from a socket or a timer, and has nothing else to do afterwards.
     /// </summary>
     /// <returns>The turn. Dispose of it on the same thread.</returns>
-    public static Turn BeginTurn() => new(Mine());
+    public static Turn BeginTurn() => new(GetLocalWork());
 
     /// <summary>Whether the calling thread is in a turn. If so, other actors may be waiting for the turn to end.</summary>
-    public static bool IsInTurn => here is { IsRunning: true };
+    public static bool IsInTurn => current is { IsRunning: true };
 
     /// <summary>Runs <paramref name="work"/> soon: on this thread after the current actor's turn, or on any other thread.</summary>
     /// <param name="work">Short work that does not block.</param>
@@ -33,29 +33,29 @@ internal static class Turns
     /// </param>
     public static void Continue(IThreadPoolWorkItem work, bool next = false)
     {
-        if (here is not { IsRunning: true } mine || !mine.TryAdd(work, next))
+        if (current is not { IsRunning: true } local || !local.TryAdd(work, next))
         {
             Queue(work);
         }
     }
 
     /// <summary>Call this if the current turn may take a while. Other threads then run the work that was scheduled in this turn.</summary>
-    public static void ReleaseNext() => here?.Release();
+    public static void ReleaseNext() => current?.Release();
 
-    private static ScheduledHere Mine() => here ??= new ScheduledHere();
+    private static LocalWork GetLocalWork() => current ??= new LocalWork();
 
     private static void Queue(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
     /// <summary>The turn of a thread. It ends when it is disposed.</summary>
     public readonly ref struct Turn
     {
-        private readonly ScheduledHere? began;
+        private readonly LocalWork? began;
 
-        internal Turn(ScheduledHere mine)
+        internal Turn(LocalWork local)
         {
             // A turn inside another turn is part of the outer one.
-            began = mine.IsRunning ? null : mine;
-            mine.IsRunning = true;
+            began = local.IsRunning ? null : local;
+            local.IsRunning = true;
         }
 
         /// <summary>Runs the work that was scheduled during the turn.</summary>
@@ -88,7 +88,7 @@ internal static class Turns
     /// their way to a socket. If the journal's thread woke up before these actors had run, it could take the CPU away from them and delay
     /// sending the entries.
     /// </summary>
-    internal sealed class ScheduledHere
+    internal sealed class LocalWork
     {
         // A stack: the last item runs next. If a turn schedules more work than fits, the rest goes to the thread pool.
         private readonly IThreadPoolWorkItem?[] items = new IThreadPoolWorkItem?[4];
@@ -106,13 +106,13 @@ internal static class Turns
                 return false;
             }
 
-            var place = next ? count : older;
-            for (var i = count++; i > place; i--)
+            var index = next ? count : older;
+            for (var i = count++; i > index; i--)
             {
                 items[i] = items[i - 1];
             }
 
-            items[place] = work;
+            items[index] = work;
             return true;
         }
 

@@ -15,12 +15,12 @@ namespace Keva.Node.Base.Health;
 internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOnlyList<BrokenLink> brokenLinks, bool hasLeader)
 {
     /// <summary>The health of a cluster about which the node knows nothing yet.</summary>
-    public static readonly ClusterHealth Nothing = new([], [], hasLeader: false);
+    public static readonly ClusterHealth Empty = new([], [], hasLeader: false);
 
     // How many failures the cluster survives. Some voters' health may be unknown: 'least' assumes that none of these voters is healthy, and
     // 'most' assumes that all of them are.
-    private readonly int least = SpareAmong(members, brokenLinks, Serves);
-    private readonly int most = SpareAmong(members, brokenLinks, member => Serves(member) || member.Standing == MemberStanding.Unknown);
+    private readonly int minSpare = SpareAmong(members, brokenLinks, Serves);
+    private readonly int maxSpare = SpareAmong(members, brokenLinks, member => Serves(member) || member.Standing == MemberStanding.Unknown);
 
     public IReadOnlyList<MemberHealth> Members => members;
 
@@ -32,7 +32,7 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     /// The leader that assessed the health of the members. None if this node had no recent report from a leader, and had to estimate their
     /// health itself.
     /// </summary>
-    public NodeId Judge { get; init; }
+    public NodeId EvaluatedBy { get; init; }
 
     public int Voters { get; } = members.Count(IsVoter);
 
@@ -40,19 +40,19 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     public int Serving { get; } = members.Count(member => IsVoter(member) && Serves(member));
 
     /// <summary>The number of voters that make a majority.</summary>
-    public int Needed => (Voters / 2) + 1;
+    public int Quorum => (Voters / 2) + 1;
 
     /// <summary>Whether a majority of the voters is healthy, so that the cluster accepts writes. Null if this is not known.</summary>
     public bool? HasMajority
     {
         get
         {
-            if (least >= 0)
+            if (minSpare >= 0)
             {
                 return true;
             }
 
-            return most < 0 && Voters > 0 ? false : null;
+            return maxSpare < 0 && Voters > 0 ? false : null;
         }
     }
 
@@ -60,23 +60,23 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     /// The number of further failures that the cluster survives, no matter which voters fail. A negative value, -N, means that the cluster
     /// accepts no writes until N more voters are healthy. The value is also zero if it is unknown whether a majority is healthy.
     /// </summary>
-    public int Spare => least >= 0 ? least : Math.Min(most, 0);
+    public int Spare => minSpare >= 0 ? minSpare : Math.Min(maxSpare, 0);
 
     /// <summary>
     /// The members that an operator can safely stop. The cluster keeps accepting writes if any one of them stops, but not necessarily if
     /// several stop. Empty while a certificate is unusable, because a restarted node needs new connections to all members.
     /// </summary>
     public IEnumerable<MemberHealth> MayStop =>
-        HasMajority == true && UnusableCertificates is [] ? members.Where(member => GoesOnWithout(member.Id)) : [];
+        HasMajority == true && UnusableCertificates is [] ? members.Where(member => SurvivesWithout(member.Id)) : [];
 
     /// <summary>The names of the members that are known to have an unusable certificate.</summary>
     public string[] UnusableCertificates => [.. members.Where(member => member.HasUnusableCertificate).Select(member => member.Name)];
 
     /// <summary>Whether the cluster will certainly accept writes after this member has stopped.</summary>
-    public bool GoesOnWithout(NodeId stopped) => GoesOnWithout([stopped]);
+    public bool SurvivesWithout(NodeId stopped) => SurvivesWithout([stopped]);
 
     /// <summary>Whether the cluster will certainly accept writes after all these members have stopped.</summary>
-    public bool GoesOnWithout(IReadOnlyCollection<NodeId> stopped) =>
+    public bool SurvivesWithout(IReadOnlyCollection<NodeId> stopped) =>
         SpareAmong(members, brokenLinks, member => !stopped.Contains(member.Id) && Serves(member)) >= 0;
 
     /// <summary>Whether the other voters would be a majority if all of them were healthy.</summary>
@@ -85,12 +85,12 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
 
     /// <summary>The health of the cluster after the member is removed from it.</summary>
     public ClusterHealth Without(NodeId removed) =>
-        new([.. members.Where(member => member.Id != removed)], brokenLinks, hasLeader) { Judge = Judge };
+        new([.. members.Where(member => member.Id != removed)], brokenLinks, hasLeader) { EvaluatedBy = EvaluatedBy };
 
     public ClusterHealth WithUnusableCertificate(NodeId owner)
     {
         var marked = members.Select(member => member.Id == owner ? member with { HasUnusableCertificate = true } : member);
-        return new ClusterHealth([.. marked], brokenLinks, hasLeader) { Judge = Judge };
+        return new ClusterHealth([.. marked], brokenLinks, hasLeader) { EvaluatedBy = EvaluatedBy };
     }
 
     public override string ToString()
@@ -98,7 +98,7 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
         var knownToServe = Serving == 1 ? "is known to serve" : "are known to serve";
         var verb = HasUnknown ? knownToServe : "serve";
         return string.Create(
-            CultureInfo.InvariantCulture, $"{Serving} of {Voters} voters {verb}, {Needed} {(Needed == 1 ? "is" : "are")} needed");
+            CultureInfo.InvariantCulture, $"{Serving} of {Voters} voters {verb}, {Quorum} {(Quorum == 1 ? "is" : "are")} needed");
     }
 
     private bool HasUnknown => members.Any(member => IsVoter(member) && member.Standing == MemberStanding.Unknown);

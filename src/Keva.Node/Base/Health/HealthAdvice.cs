@@ -11,21 +11,21 @@ namespace Keva.Node.Base.Health;
 /// </summary>
 internal sealed class HealthAdvice(OverallHealth overall)
 {
-    private const int FewestThatSurviveOne = 3;
+    private const int MinToSurviveOne = 3;
 
     private readonly ClusterHealth health = overall.Main;
     private readonly SpaceSummary spaces = overall.Spaces;
 
     /// <summary>How many voters are healthy, and how many more failures the cluster survives.</summary>
-    public string Sentence => health switch
+    public string Summary => health switch
     {
         { Voters: 0 } => "no voters are known",
-        { HasLeader: false } => LeaderlessSentence,
+        { HasLeader: false } => LeaderlessSummary,
         { HasMajority: null } => $"{health}: not known to survive a failure",
         { HasMajority: false } =>
             $"{health}: NO QUORUM, nothing can be written until {Count(-health.Spare)} more {(health.Spare == -1 ? "serves" : "serve")}",
         _ when spaces.WithoutQuorum + spaces.Restoring + spaces.Unknown > 0 => $"{health}, but {SpaceAdvice.ProblemsOf(spaces).First()}",
-        _ => $"{health}: {SpaceAdvice.SurvivalOf(overall.Spare)}"
+        _ => $"{health}: {SpaceAdvice.DescribeTolerance(overall.Spare)}"
             + (overall.Spare < health.Spare ? $", because a {spaces.Noun} has fewer voters" : ""),
     };
 
@@ -44,7 +44,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
     /// Advice for the operator, the most urgent first. If there is a leader, the last item says which nodes, or how many, can safely be
     /// stopped.
     /// </summary>
-    public IEnumerable<string> ToDo
+    public IEnumerable<string> Steps
     {
         get
         {
@@ -54,19 +54,19 @@ internal sealed class HealthAdvice(OverallHealth overall)
             }
 
             return health.HasLeader
-                ? [.. CertificateRemedies(), .. Remedies(), WhatMayStop()]
-                : [.. CertificateRemedies(), .. DiskRemedies(), .. WaysToALeader()];
+                ? [.. CertificateRemedies(), .. Remedies(), DescribeSafeStops()]
+                : [.. CertificateRemedies(), .. DiskRemedies(), .. LeaderRemedies()];
         }
     }
 
     // A node without a leader knows nothing about the other nodes. So this text gives the number of running voters only if the caller has
     // asked each node directly, as 'keva cluster status' does.
-    private string LeaderlessSentence => (Running.Length, health.Needed - Running.Length) switch
+    private string LeaderlessSummary => (Running.Length, health.Quorum - Running.Length) switch
     {
         (0, _) => $"{health}: this node knows no leader",
         (var running, > 0 and var missing) => string.Create(
             CultureInfo.InvariantCulture,
-            $"{running} of {health.Voters} voters {(running == 1 ? "runs" : "run")}, {health.Needed} are needed: ")
+            $"{running} of {health.Voters} voters {(running == 1 ? "runs" : "run")}, {health.Quorum} are needed: ")
             + $"NO QUORUM, nothing can be written until {Count(missing)} more {(missing == 1 ? "runs" : "run")}",
         var (running, _) => string.Create(
             CultureInfo.InvariantCulture,
@@ -76,21 +76,21 @@ internal sealed class HealthAdvice(OverallHealth overall)
     private string[] Running => Names(member => member.Answered == true);
 
     /// <summary>The nodes that must not stop, because the main Raft group or a space would then accept no writes.</summary>
-    private string[] Indispensable =>
+    private string[] RequiredNodes =>
     [
-        .. Names(member => member.Standing == MemberStanding.Serves && !health.GoesOnWithout(member.Id))
+        .. Names(member => member.Standing == MemberStanding.Serves && !health.SurvivesWithout(member.Id))
             .Union(spaces.Needed, StringComparer.Ordinal)
             .Order(StringComparer.Ordinal),
     ];
 
-    private string WhatMayStop() => health switch
+    private string DescribeSafeStops() => health switch
     {
         { HasMajority: not true } or { UnusableCertificates: not [] } => "until then, stop no node",
         _ when overall.Spare > 0 && !Problems.Any() => $"safe: stopping any {Count(overall.Spare)} at a time",
         { Spare: 0 } when !Problems.Any() =>
-            $"any failure stops writes: add nodes until there are {FewestThatSurviveOne} voters "
+            $"any failure stops writes: add nodes until there are {MinToSurviveOne} voters "
             + $"(keva start --join {health.Members[0].Address})",
-        _ when overall.Spare <= 0 && Indispensable is { Length: > 0 } needed =>
+        _ when overall.Spare <= 0 && RequiredNodes is { Length: > 0 } needed =>
             $"{(Problems.Any() ? "until then" : "while replicas move")}, do not stop {List(needed, "or")}"
             + (health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1 ? "; stop the others only one at a time" : ""),
         _ => $"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped",
@@ -104,7 +104,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 + "look at the network between the nodes, on keva_port";
         }
 
-        if (Gone() is { Length: > 0 } gone)
+        if (MissingNames() is { Length: > 0 } gone)
         {
             // This node cannot tell whether a member is silent because its process has stopped or because the network has failed. So the
             // advice covers both cases.
@@ -126,9 +126,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
             yield return $"wait until {List(behind)} {Verb(behind, "is", "are")} ready";
         }
 
-        if (Names(member => member is { Standing: MemberStanding.Unknown, Answered: false }) is { Length: > 0 } unheard)
+        if (Names(member => member is { Standing: MemberStanding.Unknown, Answered: false }) is { Length: > 0 } unresponsive)
         {
-            yield return $"find out why {List(unheard)} {Verb(unheard, "does", "do")} not answer this command";
+            yield return $"find out why {List(unresponsive)} {Verb(unresponsive, "does", "do")} not answer this command";
         }
 
         foreach (var link in health.BrokenLinks)
@@ -148,7 +148,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
     }
 
     // A learner of the main Raft group can be a voter in a space.
-    private string[] Gone() =>
+    private string[] MissingNames() =>
     [
         .. health.Members
             .Where(member => member is { Standing: MemberStanding.Silent, Answered: not true })
@@ -180,11 +180,11 @@ internal sealed class HealthAdvice(OverallHealth overall)
         }
     }
 
-    private IEnumerable<string> WaysToALeader()
+    private IEnumerable<string> LeaderRemedies()
     {
         var running = Running;
         var silent = Names(member => member.Answered == false || (member.Answered is null && member.Standing == MemberStanding.Silent));
-        if (running.Length >= health.Needed)
+        if (running.Length >= health.Quorum)
         {
             yield return $"{List(running)} run, but cannot agree on a leader: "
                 + "unless one leads within seconds, look at the network between the nodes, on keva_port";
@@ -208,14 +208,15 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     private string[] Voters(MemberStanding standing) => Names(member => member.Standing == standing);
 
-    private string[] Names(Func<MemberHealth, bool> which) =>
-        [.. health.Members.Where(member => member.IsVoter && which(member)).Select(member => member.Name).Order(StringComparer.Ordinal)];
+    private string[] Names(Func<MemberHealth, bool> predicate) =>
+        [.. health.Members.Where(member => member.IsVoter && predicate(member))
+            .Select(member => member.Name).Order(StringComparer.Ordinal)];
 
     private string NameOf(NodeId id) => health.Members.FirstOrDefault(member => member.Id == id)?.Name ?? id.ToString();
 
     private static string Verb(string[] names, string one, string several) => names.Length == 1 ? one : several;
 
-    private static string List(string[] names, string conjunction = "and") => NameList.Of(names, conjunction);
+    private static string List(string[] names, string conjunction = "and") => NameList.Join(names, conjunction);
 
     private static string Count(int number) => number == 1 ? "one" : number.ToString(CultureInfo.InvariantCulture);
 }

@@ -8,17 +8,17 @@ namespace Keva.Node.Base.Health;
 /// <summary>Describes the health of spaces for people: what is wrong, and what to do.</summary>
 internal static class SpaceAdvice
 {
-    public static string SentenceOf(SpaceHealth space) => space switch
+    public static string Summarize(SpaceHealth space) => space switch
     {
         { IsRestoring: true } => "waits for its keys, and serves nothing until then",
-        { IsLost: true } => $"{space.Replicas}: LOST, because {NameList.Of(space.Removed.Select(member => member.Name))} "
+        { IsLost: true } => $"{space.Replicas}: LOST, because {NameList.Join(space.Removed.Select(member => member.Name))} "
             + $"{(space.Removed.Count == 1 ? "is" : "are")} no longer in the cluster",
         { HasMajority: false } => $"{space.Replicas}: NO QUORUM, nothing can be written",
         { HasMajority: null } => $"{space.Replicas}: not known to take writes",
-        _ => $"{space.Replicas}: {SurvivalOf(space.Spare)}",
+        _ => $"{space.Replicas}: {DescribeTolerance(space.Spare)}",
     };
 
-    public static string SurvivalOf(int spare) => spare == 0
+    public static string DescribeTolerance(int spare) => spare == 0
         ? "survives no more failure"
         : string.Create(CultureInfo.InvariantCulture, $"survives {spare} more failure{(spare == 1 ? "" : "s")}");
 
@@ -50,7 +50,7 @@ internal static class SpaceAdvice
                 .Select(member => member.Problem),
         ];
         var noun = SpreadModel.IsPart(space.Prefix) ? "part" : "space";
-        if (space.IsWhole)
+        if (space.IsHealthy)
         {
             return [];
         }
@@ -69,7 +69,7 @@ internal static class SpaceAdvice
     public static IEnumerable<string> StepsFor(SpaceHealth space) =>
     [
         .. space.Missing.Select(member => $"start {member.Name} again with its directory"),
-        .. RepairsOf(SpaceSummaries.Of([space])),
+        .. RepairsOf(SpaceSummaries.Summarize([space])),
         "before you stop a node, see keva cluster status",
     ];
 
@@ -78,7 +78,7 @@ internal static class SpaceAdvice
     {
         if (spaces.WithoutQuorum > spaces.Lost && spaces.Missing.Count > 0)
         {
-            yield return $"keep the data of {NameList.Of(spaces.Missing)}: a {spaces.Noun} without a quorum may have its last writes "
+            yield return $"keep the data of {NameList.Join(spaces.Missing)}: a {spaces.Noun} without a quorum may have its last writes "
                 + "only there. Only if the data is lost for good: keva cluster repair";
         }
 

@@ -52,7 +52,7 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     public bool IsLost => !IsRestoring && !Replicas.CanHaveMajorityWithout([.. Removed.Select(member => member.Id)]);
 
     /// <summary>Whether the space has all its replicas, and all of them serve.</summary>
-    public bool IsWhole => HasMajority == true && Replicas.Voters >= WantedReplicas && Replicas.BrokenLinks.Count == 0
+    public bool IsHealthy => HasMajority == true && Replicas.Voters >= WantedReplicas && Replicas.BrokenLinks.Count == 0
         && Voters.All(member => member.Standing == MemberStanding.Serves);
 
     /// <inheritdoc cref="ClusterHealth.Spare"/>
@@ -78,8 +78,8 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     public bool Needs(NodeId node, params IEnumerable<NodeId> leaving)
     {
         NodeId[] gone = [node, .. leaving];
-        var goesOn = Replicas.GoesOnWithout(gone) && Planned?.GoesOnWithout(gone) != false
-            && (Possible ?? []).All(voters => voters.GoesOnWithout(gone));
-        return HasUnknownVoters || (IsOn(node) && !goesOn);
+        var survives = Replicas.SurvivesWithout(gone) && Planned?.SurvivesWithout(gone) != false
+            && (Possible ?? []).All(voters => voters.SurvivesWithout(gone));
+        return HasUnknownVoters || (IsOn(node) && !survives);
     }
 }

@@ -5,11 +5,11 @@ namespace Keva.Node.Base.Health;
 /// <summary>Sums up the health of spaces.</summary>
 internal static class SpaceSummaries
 {
-    public static SpaceSummary Of(IReadOnlyList<SpaceHealth> spaces) => spaces.Count == 0 ? SpaceSummary.None : new SpaceSummary
+    public static SpaceSummary Summarize(IReadOnlyList<SpaceHealth> spaces) => spaces.Count == 0 ? SpaceSummary.None : new SpaceSummary
     {
         Count = spaces.Count,
         Parts = spaces.Count(space => SpreadModel.IsPart(space.Prefix)),
-        Whole = spaces.Count(space => space.IsWhole),
+        Whole = spaces.Count(space => space.IsHealthy),
         WithoutQuorum = spaces.Count(space => space is { HasMajority: false, IsRestoring: false }),
         Lost = spaces.Count(space => space.IsLost),
         Restoring = spaces.Count(space => space.IsRestoring),

@@ -57,9 +57,9 @@ public sealed record GatewayOpened(IActorRef Consensus, IActorRef Store, IActorR
 /// Tells the gateway that this node has founded a new Raft group. A new group has no earlier writes to catch up with, so the gateway need
 /// not send clients to another node while this node starts.
 /// </summary>
-internal sealed record GroupBegins
+internal sealed record GroupFounded
 {
-    public static readonly GroupBegins Instance = new();
+    public static readonly GroupFounded Instance = new();
 }
 
 /// <summary>The node is stopping. The gateway finishes waiting requests and refuses new ones.</summary>

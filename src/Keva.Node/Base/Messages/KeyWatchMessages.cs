@@ -33,7 +33,7 @@ public sealed record HistoryBegins(long Revision, IReadOnlyList<KeyChange> Befor
 public sealed record WatchKeys(ReadOnlyMemory<byte> Prefix, long? Since, ChannelWriter<KeyChanges> Watcher)
 {
     /// <summary>Whether the watcher needs only the key that equals the prefix, so that longer keys may be in other groups.</summary>
-    internal bool IsOfKey { get; init; }
+    internal bool IsSingleKey { get; init; }
 
     /// <summary>
     /// Whether the watcher also follows every other group that may have the keys. It then needs only the changes that this group has made,

@@ -16,7 +16,7 @@ internal sealed record RangeOutcome(KevaFailure? Error, RangeResult? Result = nu
 /// Asks up to which revision all watches of this node have their changes in their queues. The answer is a <see cref="RangeOutcome"/>
 /// without a result.
 /// </summary>
-internal sealed record AskWatchProgress
+internal sealed record GetWatchProgress
 {
-    public static readonly AskWatchProgress Instance = new();
+    public static readonly GetWatchProgress Instance = new();
 }

@@ -6,7 +6,7 @@ namespace Keva.Node.Base.Network;
 internal static class ConnectionErrors
 {
     /// <summary>Whether this exception means that the connection, or the machine at its other end, is gone.</summary>
-    public static bool Include(Exception exception) =>
+    public static bool IsDisconnect(Exception exception) =>
         exception is SocketException or IOException or ObjectDisposedException or OperationCanceledException;
 
     /// <summary>The operating system's error message, without the exceptions wrapped around it.</summary>

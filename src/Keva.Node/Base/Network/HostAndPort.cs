@@ -73,7 +73,7 @@ public sealed record HostAndPort(string Host, int Port)
     /// <summary>Reads a port from 1 to 65535.</summary>
     public static bool TryParsePort(string text, out int port, [NotNullWhen(false)] out string? problem)
     {
-        var isPort = NumberText.TryParse(text, NumberStyles.None, out port) && port is >= 1 and <= 65535;
+        var isPort = NumberParser.TryParse(text, NumberStyles.None, out port) && port is >= 1 and <= 65535;
         problem = isPort ? null : $"'{text}' is not a port: it must be a number from 1 to 65535";
         return isPort;
     }

@@ -10,15 +10,15 @@ internal static class ListeningAddresses
 
     /// <summary>The host's addresses that belong to this machine.</summary>
     /// <exception cref="SocketException">The name cannot be resolved.</exception>
-    public static IPAddress[] Of(string host) => OfThisMachine(Resolve(host));
+    public static IPAddress[] ForHost(string host) => FilterLocal(Resolve(host));
 
     /// <summary>
     /// Returns those of the addresses that belong to this machine. If none does, returns all of them, so that binding them fails with an
     /// error for the user.
     /// </summary>
-    internal static IPAddress[] OfThisMachine(IPAddress[] addresses)
+    internal static IPAddress[] FilterLocal(IPAddress[] addresses)
     {
-        var own = Array.FindAll(addresses, IsHere);
+        var own = Array.FindAll(addresses, IsLocal);
         return own.Length > 0 ? own : addresses;
     }
 
@@ -63,7 +63,7 @@ internal static class ListeningAddresses
         return addresses.Count > 0 ? [.. addresses] : throw unknown ?? new SocketException((int)SocketError.HostNotFound);
     }
 
-    private static bool IsHere(IPAddress address)
+    private static bool IsLocal(IPAddress address)
     {
         try
         {

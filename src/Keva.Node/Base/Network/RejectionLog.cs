@@ -12,19 +12,19 @@ internal sealed class RejectionLog(ILogger logger, TimeProvider clock)
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
     private readonly Lock gate = new();
-    private readonly HashSet<string> said = new(StringComparer.Ordinal);
-    private long periodBegan = clock.GetTimestamp();
-    private int unsaid;
+    private readonly HashSet<string> logged = new(StringComparer.Ordinal);
+    private long periodStart = clock.GetTimestamp();
+    private int suppressed;
 
     public void Add(string remoteEndPoint, string reason)
     {
         int before;
         lock (gate)
         {
-            before = TakeUnsaidOfLastPeriod();
-            if (said.Count >= MaxReasons || !said.Add(reason))
+            before = TakeSuppressedCount();
+            if (logged.Count >= MaxReasons || !logged.Add(reason))
             {
-                unsaid++;
+                suppressed++;
                 return;
             }
         }
@@ -39,18 +39,18 @@ internal sealed class RejectionLog(ILogger logger, TimeProvider clock)
 
     // If a new rate-limiting period has begun, returns the number of rejections that were not logged in the previous period. The first
     // rejection of a new period is always logged, so its log line can report this number.
-    private int TakeUnsaidOfLastPeriod()
+    private int TakeSuppressedCount()
     {
         var now = clock.GetTimestamp();
-        if (clock.GetElapsedTime(periodBegan, now) < Period)
+        if (clock.GetElapsedTime(periodStart, now) < Period)
         {
             return 0;
         }
 
-        periodBegan = now;
-        said.Clear();
-        var taken = unsaid;
-        unsaid = 0;
+        periodStart = now;
+        logged.Clear();
+        var taken = suppressed;
+        suppressed = 0;
         return taken;
     }
 }

@@ -22,11 +22,11 @@ public enum TlsMode
 /// <summary>What a <see cref="TlsMode"/> allows, and its name.</summary>
 internal static class TlsModes
 {
-    public static bool TakesClear(this TlsMode mode) => mode != TlsMode.Required;
+    public static bool AcceptsPlaintext(this TlsMode mode) => mode != TlsMode.Required;
 
-    public static bool TakesSecured(this TlsMode mode) => mode != TlsMode.Off;
+    public static bool AcceptsTls(this TlsMode mode) => mode != TlsMode.Off;
 
-    public static bool DialsSecured(this TlsMode mode) => mode is TlsMode.Send or TlsMode.Required;
+    public static bool DialsTls(this TlsMode mode) => mode is TlsMode.Send or TlsMode.Required;
 
     /// <summary>The name of the mode in the answer to <c>GET /v1/cluster</c>.</summary>
     public static string NameOf(this TlsMode mode) => mode switch

@@ -9,10 +9,10 @@ namespace Keva.Node.Base.Security;
 /// </summary>
 internal sealed class AccessRights
 {
-    /// <summary>The maximum number of rights of one token. Each right has at most <see cref="MostBytes"/> bytes.</summary>
+    /// <summary>The maximum number of rights of one token. Each right has at most <see cref="MaxBytes"/> bytes.</summary>
     public const int MaxCount = 64;
 
-    public const int MostBytes = 1024;
+    public const int MaxBytes = 1024;
 
     private const string Read = "read:";
     private const string Write = "write:";
@@ -77,11 +77,11 @@ internal sealed class AccessRights
     public bool IsClient => MayOperate || readable.Count > 0;
 
     /// <summary>Why a new token cannot have this right; null if it can.</summary>
-    public static string? WhyNot(string right)
+    public static string? Validate(string right)
     {
-        if (Encoding.UTF8.GetByteCount(right) > MostBytes)
+        if (Encoding.UTF8.GetByteCount(right) > MaxBytes)
         {
-            return $"a right has {MostBytes} bytes at most";
+            return $"a right has {MaxBytes} bytes at most";
         }
 
         if (right is Metrics or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null)
@@ -94,31 +94,31 @@ internal sealed class AccessRights
     }
 
     /// <summary>Why requests without a token cannot have this right; null if they can.</summary>
-    public static string? WhyNotAnonymous(string right) => right == Admin
+    public static string? ValidateAnonymous(string right) => right == Admin
         ? "requests without a token cannot have the right 'admin': anybody who reaches a node could create tokens"
-        : WhyNot(right);
+        : Validate(right);
 
     /// <summary>Whether these rights contain every right of <paramref name="others"/>, compared by their exact text.</summary>
-    public bool Include(AccessRights others) => others.Texts.All(Texts.Contains);
+    public bool ContainsAll(AccessRights others) => others.Texts.All(Texts.Contains);
 
-    public bool MayRead(ReadOnlySpan<byte> key) => Has(readable, key);
+    public bool MayRead(ReadOnlySpan<byte> key) => Matches(readable, key);
 
-    public bool MayWrite(ReadOnlySpan<byte> key) => Has(writable, key);
+    public bool MayWrite(ReadOnlySpan<byte> key) => Matches(writable, key);
 
-    public bool MayReadAllBelow(ReadOnlySpan<byte> prefix) => HasAllBelow(readable, prefix);
+    public bool MayReadAllBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(readable, prefix);
 
-    public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.HasAnyBelow(prefix.Span));
+    public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.MatchesAnyBelow(prefix.Span));
 
-    public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => HasAllBelow(writable, prefix);
+    public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(writable, prefix);
 
     private static KeyPattern? PatternOf(string right, string kind) =>
-        right.StartsWith(kind, StringComparison.Ordinal) ? KeyPattern.Of(right[kind.Length..]) : null;
+        right.StartsWith(kind, StringComparison.Ordinal) ? KeyPattern.Parse(right[kind.Length..]) : null;
 
-    private static bool Has(List<KeyPattern> patterns, ReadOnlySpan<byte> key)
+    private static bool Matches(List<KeyPattern> patterns, ReadOnlySpan<byte> key)
     {
         foreach (var pattern in patterns)
         {
-            if (pattern.Has(key))
+            if (pattern.Matches(key))
             {
                 return true;
             }
@@ -127,11 +127,11 @@ internal sealed class AccessRights
         return false;
     }
 
-    private static bool HasAllBelow(List<KeyPattern> patterns, ReadOnlySpan<byte> prefix)
+    private static bool MatchesAllBelow(List<KeyPattern> patterns, ReadOnlySpan<byte> prefix)
     {
         foreach (var pattern in patterns)
         {
-            if (pattern.HasAllBelow(prefix))
+            if (pattern.MatchesAllBelow(prefix))
             {
                 return true;
             }

@@ -9,10 +9,10 @@ namespace Keva.Node.Base.Security;
 /// <summary>A token as the cluster stores it. The cluster stores only a hash of the token's secret.</summary>
 /// <param name="Name">The name, for people and logs.</param>
 /// <param name="Hash">The hash of the secret (<see cref="TokenSecret.HashOf"/>).</param>
-/// <param name="EndsAt">When the token expires; null if it is valid until it is revoked.</param>
+/// <param name="ExpiresAt">When the token expires; null if it is valid until it is revoked.</param>
 /// <param name="CreatedBy">The name of the token that created this one; null for the first token.</param>
 internal sealed record AccessToken(
-    string Name, string Hash, AccessRights Rights, DateTimeOffset CreatedAt, string? CreatedBy, DateTimeOffset? EndsAt)
+    string Name, string Hash, AccessRights Rights, DateTimeOffset CreatedAt, string? CreatedBy, DateTimeOffset? ExpiresAt)
 {
     private readonly CancellationTokenSource revocation = new();
 
@@ -26,7 +26,7 @@ internal sealed record AccessToken(
 
     /// <summary>The object that stands for all requests without a token.</summary>
     public static AccessToken Anonymous(AccessRights rights, DateTimeOffset createdAt, string? createdBy) =>
-        new(Name: "", Hash: "", rights, createdAt, createdBy, EndsAt: null);
+        new(Name: "", Hash: "", rights, createdAt, createdBy, ExpiresAt: null);
 
     /// <summary>
     /// Reads the record of a token. Returns null if this release does not understand the record; requests with such a token are refused.

@@ -16,16 +16,16 @@ internal sealed class CertificateAuthority : IDisposable
     private const int SerialNumberBytes = 16;
 
     // A certificate is backdated by this much, because nodes use a new certificate at once, and their clocks may be behind.
-    private static readonly TimeSpan ClockDifference = TimeSpan.FromHours(1);
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromHours(1);
 
     private readonly X509Certificate2 own;
 
     private CertificateAuthority(X509Certificate2 own) => this.own = own;
 
     /// <summary>When the authority's certificate expires. No certificate that the authority issues is valid beyond that time.</summary>
-    public DateTimeOffset Ends => new(own.NotAfter.ToUniversalTime(), TimeSpan.Zero);
+    public DateTimeOffset NotAfter => new(own.NotAfter.ToUniversalTime(), TimeSpan.Zero);
 
-    private DateTimeOffset Begins => new(own.NotBefore.ToUniversalTime(), TimeSpan.Zero);
+    private DateTimeOffset NotBefore => new(own.NotBefore.ToUniversalTime(), TimeSpan.Zero);
 
     /// <summary>Creates an authority.</summary>
     /// <param name="name">The name of the authority, for people.</param>
@@ -40,7 +40,7 @@ internal sealed class CertificateAuthority : IDisposable
         request.CertificateExtensions.Add(
             new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        using var certificate = request.CreateSelfSigned(now - ClockDifference, now + validity);
+        using var certificate = request.CreateSelfSigned(now - ClockSkew, now + validity);
         return new IssuedCertificate(certificate.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }
 
@@ -99,13 +99,13 @@ internal sealed class CertificateAuthority : IDisposable
                 X509AuthorityKeyIdentifierExtension.CreateFromCertificate(own, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         }
 
-        var begins = now - ClockDifference;
-        var ends = now + validity;
+        var notBefore = now - ClockSkew;
+        var notAfter = now + validity;
         using var certificate = request.Create(
             own.SubjectName,
             CreateSigner(),
-            begins > Begins ? begins : Begins,
-            ends < Ends ? ends : Ends,
+            notBefore > NotBefore ? notBefore : NotBefore,
+            notAfter < NotAfter ? notAfter : NotAfter,
             RandomNumberGenerator.GetBytes(SerialNumberBytes));
 
         // If this authority's own certificate was issued by another authority, some clients might know only the root authority. So append

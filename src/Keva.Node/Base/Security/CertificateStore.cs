@@ -12,11 +12,11 @@ namespace Keva.Node.Base.Security;
 /// </summary>
 internal sealed class CertificateStore : IDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     private readonly SecuritySettings settings;
     private readonly Lock gate = new();
-    private PemFile[] inForce;
+    private PemFile[] activeFiles;
     private string? lastProblem;
     private ILogger logger = NullLogger.Instance;
     private TimeProvider time = TimeProvider.System;
@@ -29,8 +29,8 @@ internal sealed class CertificateStore : IDisposable
     public CertificateStore(SecuritySettings settings)
     {
         this.settings = settings;
-        inForce = Read();
-        current = Parse(inForce);
+        activeFiles = Read();
+        current = Parse(activeFiles);
         Lifetimes.Update(current.Authorities);
     }
 
@@ -50,18 +50,18 @@ internal sealed class CertificateStore : IDisposable
     public Func<string?> RequiredName { get; set; } = static () => null;
 
     /// <summary>Starts to check the files every few seconds, and logs each change.</summary>
-    public void Watch(TimeProvider clock, ILogger log)
+    public void StartPolling(TimeProvider clock, ILogger log)
     {
         lock (gate)
         {
             logger = log;
             time = clock;
-            timer = isDisposed ? null : clock.CreateTimer(_ => OnRing(), state: null, Interval, Timeout.InfiniteTimeSpan);
+            timer = isDisposed ? null : clock.CreateTimer(_ => OnTimer(), state: null, PollInterval, Timeout.InfiniteTimeSpan);
         }
     }
 
     /// <summary>Reads the files again. Uses them if they have changed and are valid.</summary>
-    public void Look()
+    public void Reload()
     {
         string? found = null;
         try
@@ -88,14 +88,14 @@ internal sealed class CertificateStore : IDisposable
         }
     }
 
-    private void OnRing()
+    private void OnTimer()
     {
         lock (gate)
         {
             if (!isDisposed)
             {
-                Look();
-                timer!.Change(Interval, Timeout.InfiniteTimeSpan);
+                Reload();
+                timer!.Change(PollInterval, Timeout.InfiniteTimeSpan);
             }
         }
     }
@@ -103,7 +103,7 @@ internal sealed class CertificateStore : IDisposable
     /// <exception cref="IOException">The files cannot be used.</exception>
     private void Use(PemFile[] files)
     {
-        if (!files.Zip(inForce).Any(pair => IsChanged(pair.First, pair.Second)))
+        if (!files.Zip(activeFiles).Any(pair => IsChanged(pair.First, pair.Second)))
         {
             return;
         }
@@ -116,8 +116,8 @@ internal sealed class CertificateStore : IDisposable
 
         Lifetimes.Update(next.Authorities);
         current = next;
-        LogChanges(from: inForce, to: files);
-        inForce = files;
+        LogChanges(from: activeFiles, to: files);
+        activeFiles = files;
     }
 
     // A defect that the certificate in use has, too, is no reason to refuse the files: they may remove an authority.
@@ -129,8 +129,8 @@ internal sealed class CertificateStore : IDisposable
             return reason;
         }
 
-        return RequiredName() is { } name && PeerTrust.WhyNot(current.Certificate, name) is null
-            ? PeerTrust.WhyNot(next.Certificate, name)
+        return RequiredName() is { } name && PeerTrust.ValidateName(current.Certificate, name) is null
+            ? PeerTrust.ValidateName(next.Certificate, name)
             : null;
     }
 
@@ -139,7 +139,7 @@ internal sealed class CertificateStore : IDisposable
     {
         try
         {
-            Use([inForce[0], inForce[1], ReadAuthorities()]);
+            Use([activeFiles[0], activeFiles[1], ReadAuthorities()]);
         }
         catch (IOException)
         {
@@ -151,7 +151,7 @@ internal sealed class CertificateStore : IDisposable
     {
         if (IsChanged(from[0], to[0]) || IsChanged(from[1], to[1]))
         {
-            NodeLog.CertificateRenewed(logger, settings.Certificate, CertificateText.TimeOf(current.Ends));
+            NodeLog.CertificateRenewed(logger, settings.Certificate, CertificateText.TimeOf(current.NotAfter));
         }
 
         if (IsChanged(from[2], to[2]))
@@ -159,7 +159,7 @@ internal sealed class CertificateStore : IDisposable
             NodeLog.AuthoritiesChanged(
                 logger,
                 settings.Ca,
-                PrintableText.Sentence(string.Join(
+                PrintableText.Sanitize(string.Join(
                     ", ",
                     current.Authorities.Select(authority => $"{authority.Subject} until {CertificateText.TimeOf(authority.NotAfter)}"))));
         }
@@ -176,5 +176,5 @@ internal sealed class CertificateStore : IDisposable
 
     private PemFile ReadAuthorities() => PemFile.Read("security.ca", settings.Ca);
 
-    private static NodeCertificate Parse(PemFile[] files) => NodeCertificate.Of(files[0], files[1], files[2]);
+    private static NodeCertificate Parse(PemFile[] files) => NodeCertificate.FromPem(files[0], files[1], files[2]);
 }

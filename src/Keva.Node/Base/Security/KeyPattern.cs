@@ -9,34 +9,34 @@ internal readonly struct KeyPattern
 {
     private const byte Star = (byte)'*';
 
-    private readonly byte[] beginning;
+    private readonly byte[] literal;
     private readonly bool isPrefix;
 
-    private KeyPattern(byte[] beginning, bool isPrefix)
+    private KeyPattern(byte[] literal, bool isPrefix)
     {
-        this.beginning = beginning;
+        this.literal = literal;
         this.isPrefix = isPrefix;
     }
 
     public static KeyPattern All { get; } = new([], isPrefix: true);
 
     /// <summary>Reads a pattern. Returns null if the text is empty.</summary>
-    public static KeyPattern? Of(string text)
+    public static KeyPattern? Parse(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
         return bytes switch
         {
             [] => null,
-            [.. var beginning, Star] => new KeyPattern(beginning, isPrefix: true),
+            [.. var literal, Star] => new KeyPattern(literal, isPrefix: true),
             _ => new KeyPattern(bytes, isPrefix: false),
         };
     }
 
-    public bool Has(ReadOnlySpan<byte> key) => isPrefix ? key.StartsWith(beginning) : key.SequenceEqual(beginning);
+    public bool Matches(ReadOnlySpan<byte> key) => isPrefix ? key.StartsWith(literal) : key.SequenceEqual(literal);
 
     /// <summary>Whether the pattern includes all keys that begin with <paramref name="prefix"/>.</summary>
-    public bool HasAllBelow(ReadOnlySpan<byte> prefix) => isPrefix && prefix.StartsWith(beginning);
+    public bool MatchesAllBelow(ReadOnlySpan<byte> prefix) => isPrefix && prefix.StartsWith(literal);
 
     /// <summary>Whether the pattern includes any key that begins with <paramref name="prefix"/>.</summary>
-    public bool HasAnyBelow(ReadOnlySpan<byte> prefix) => HasAllBelow(prefix) || beginning.AsSpan().StartsWith(prefix);
+    public bool MatchesAnyBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(prefix) || literal.AsSpan().StartsWith(prefix);
 }

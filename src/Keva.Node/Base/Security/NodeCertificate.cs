@@ -30,19 +30,19 @@ internal sealed class NodeCertificate
     /// <summary>
     /// The earliest expiry among the certificates of the chain (UTC). The chain includes the node's own certificate and the authority's.
     /// </summary>
-    public DateTime Ends { get; private init; }
+    public DateTime NotAfter { get; private init; }
 
     /// <summary>When all certificates of the chain have become valid (UTC).</summary>
-    public DateTime Begins { get; private init; }
+    public DateTime NotBefore { get; private init; }
 
     /// <summary>Returns null if the chain is valid at this time, and the reason otherwise.</summary>
-    public string? ValidateTime(DateTimeOffset now) => now.UtcDateTime >= Begins && now.UtcDateTime <= Ends
+    public string? ValidateTime(DateTimeOffset now) => now.UtcDateTime >= NotBefore && now.UtcDateTime <= NotAfter
         ? null
-        : $"it is valid from {CertificateText.TimeOf(Begins)} to {CertificateText.TimeOf(Ends)}, "
+        : $"it is valid from {CertificateText.TimeOf(NotBefore)} to {CertificateText.TimeOf(NotAfter)}, "
             + "and not now: other nodes and users refuse it";
 
     /// <exception cref="TlsFileException">One of the files cannot be used, or they do not belong together.</exception>
-    public static NodeCertificate Of(PemFile certificate, PemFile key, PemFile ca)
+    public static NodeCertificate FromPem(PemFile certificate, PemFile key, PemFile ca)
     {
         try
         {
@@ -76,10 +76,10 @@ internal sealed class NodeCertificate
 
         var read = new NodeCertificate(own, between, trusted)
         {
-            Begins = path.Max(element => element.Certificate.NotBefore.ToUniversalTime()),
-            Ends = path.Min(element => element.Certificate.NotAfter.ToUniversalTime()),
+            NotBefore = path.Max(element => element.Certificate.NotBefore.ToUniversalTime()),
+            NotAfter = path.Min(element => element.Certificate.NotAfter.ToUniversalTime()),
         };
-        return TrialHandshake.FindProblem(read.Context) is { } problem
+        return TlsSelfTest.Validate(read.Context) is { } problem
             ? throw certificate.Problem($"TLS is not possible with it: {problem}")
             : read;
     }
@@ -118,7 +118,7 @@ internal sealed class NodeCertificate
             try
             {
                 var own = X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), text);
-                return OperatingSystem.IsWindows() ? Kept(own) : own;
+                return OperatingSystem.IsWindows() ? WithStoredKey(own) : own;
             }
             catch (Exception exception) when (exception is CryptographicException or ArgumentException)
             {
@@ -130,6 +130,6 @@ internal sealed class NodeCertificate
     }
 
     // On Windows, TLS can use only keys that are in the operating system's key store.
-    private static X509Certificate2 Kept(X509Certificate2 certificate) =>
+    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate) =>
         X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pfx), password: null);
 }

@@ -14,16 +14,16 @@ internal static class PeerTrust
     /// <param name="certificate">The certificate that the other side sent.</param>
     /// <param name="chain">Built by <see cref="NodeCertificate.Policy"/>.</param>
     /// <param name="errors">
-    /// The errors that .NET found. This method ignores a mismatch of the certificate's name; <see cref="WhyNot"/> checks the name.
+    /// The errors that .NET found. This method ignores a mismatch of the certificate's name; <see cref="ValidateName"/> checks the name.
     /// </param>
-    public static string? WhyUntrusted(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    public static string? ValidateChain(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is null || chain is null)
         {
             return "it shows no certificate";
         }
 
-        return !AuthorityTrust.Correct(chain, errors).HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
+        return !AuthorityTrust.FilterErrors(chain, errors).HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
             ? null
             : $"its certificate is not trusted here: {Describe(chain)}";
     }
@@ -32,12 +32,12 @@ internal static class PeerTrust
     /// Returns null if the certificate belongs to the named node. Otherwise returns a sentence that says why not. Only the node's name is
     /// checked, not its address: a node keeps its name when it moves, and another node may later get its old address.
     /// </summary>
-    public static string? WhyNot(X509Certificate2 certificate, string node)
+    public static string? ValidateName(X509Certificate2 certificate, string node)
     {
         var names = NamesOf(certificate);
         return names.Contains(node, StringComparer.OrdinalIgnoreCase)
             ? null
-            : PrintableText.Sentence(
+            : PrintableText.Sanitize(
                 $"'{node}' shows a certificate that is not its own: it is for {(names.Count == 0 ? "nobody" : string.Join(", ", names))}; "
                 + "a node's identity must be among the names in its certificate");
     }
@@ -49,7 +49,7 @@ internal static class PeerTrust
     /// certificate comes from an unknown authority.
     /// </param>
     public static string Describe(X509Chain chain, string trusted = "in security.ca") =>
-        PrintableText.Sentence(CertificateText.ProblemOf(chain, trusted));
+        PrintableText.Sanitize(CertificateText.ProblemOf(chain, trusted));
 
     /// <inheritdoc cref="CertificateText.NamesOf"/>
     public static IReadOnlyList<string> NamesOf(X509Certificate2 certificate) => CertificateText.NamesOf(certificate);

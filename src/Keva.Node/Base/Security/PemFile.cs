@@ -47,7 +47,7 @@ internal sealed record PemFile(string Setting, string Path, byte[] Bytes)
             throw Problem("the key is locked with a password; openssl pkey -in FILE -out NEW writes it without");
         }
 
-        return IsUsable(text) ? text : throw Problem(FindStrangeKind(text) is { } kind
+        return IsUsable(text) ? text : throw Problem(FindUnsupportedAlgorithm(text) is { } kind
             ? $"the key is of the kind {kind}, and .NET uses only RSA and ECDSA for TLS; openssl genpkey -algorithm EC -pkeyopt "
                 + "ec_paramgen_curve:P-256 -out NEW makes another key, which needs a certificate of its own"
             : $"the {label} in it is damaged, or of a kind that .NET does not know");
@@ -92,7 +92,7 @@ internal sealed record PemFile(string Setting, string Path, byte[] Bytes)
     /// Returns the algorithm of a PKCS#8 key if that algorithm is neither RSA nor ECDSA. Otherwise, or if the key cannot be read, returns
     /// null. In PKCS#8, the algorithm's identifier comes right after the version number.
     /// </summary>
-    private static string? FindStrangeKind(string key)
+    private static string? FindUnsupportedAlgorithm(string key)
     {
         try
         {

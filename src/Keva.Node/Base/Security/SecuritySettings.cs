@@ -8,7 +8,7 @@ namespace Keva.Node.Security.Tls;
 /// </summary>
 public sealed record SecuritySettings
 {
-    private const string IdentityInPath = "{identity}";
+    private const string IdentityPlaceholder = "{identity}";
 
     /// <summary>The file with the node's certificate and its intermediate certificates, in PEM. Empty if the node uses no TLS.</summary>
     public required string Certificate { get; init; }
@@ -45,10 +45,10 @@ public sealed record SecuritySettings
     };
 
     /// <summary>Replaces <c>{identity}</c> in the paths with the node's name, so that all nodes can share one configuration file.</summary>
-    internal SecuritySettings Of(string identity) => this with
+    internal SecuritySettings ForNode(string identity) => this with
     {
-        Certificate = Certificate.Replace(IdentityInPath, identity, StringComparison.Ordinal),
-        Key = Key.Replace(IdentityInPath, identity, StringComparison.Ordinal),
-        Ca = Ca.Replace(IdentityInPath, identity, StringComparison.Ordinal),
+        Certificate = Certificate.Replace(IdentityPlaceholder, identity, StringComparison.Ordinal),
+        Key = Key.Replace(IdentityPlaceholder, identity, StringComparison.Ordinal),
+        Ca = Ca.Replace(IdentityPlaceholder, identity, StringComparison.Ordinal),
     };
 }

@@ -12,19 +12,19 @@ namespace Keva.Node.Base.Security;
 internal static class TokenSecret
 {
     /// <summary>All secrets begin with this text, so that secret scanners can recognize them.</summary>
-    public const string Beginning = "keva_";
+    public const string Prefix = "keva_";
 
     private const string Bearer = "Bearer ";
     private const string Basic = "Basic ";
     private const int Size = 32;
     private const int MaxCharacters = 512;
 
-    public static string Create() => Beginning + Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(Size));
+    public static string Create() => Prefix + Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(Size));
 
     public static string HashOf(string secret) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(secret)));
 
     /// <summary>Compares two secrets in constant time, so that the duration does not tell where they differ.</summary>
-    public static bool AreSame(string one, string other) =>
+    public static bool AreEqual(string one, string other) =>
         CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(one), Encoding.UTF8.GetBytes(other));
 
     /// <summary>

@@ -45,7 +45,7 @@ public sealed class GatewayStatistics
 
     internal void ReadFailed(KevaError error) => Interlocked.Add(ref failedReads[(int)error], 1);
 
-    internal void NoteReadIndex(TimeSpan wait) => (Total ?? this).ReadIndexWaited?.Invoke(wait);
+    internal void RecordReadIndex(TimeSpan wait) => (Total ?? this).ReadIndexWaited?.Invoke(wait);
 
     internal void ProposalsRefused(ProposalRefusal reason, int count)
     {
@@ -56,7 +56,7 @@ public sealed class GatewayStatistics
         }
     }
 
-    internal void Pending(int writes, int reads, long bytes)
+    internal void PublishPending(int writes, int reads, long bytes)
     {
         Volatile.Write(ref pendingWrites, writes);
         Volatile.Write(ref pendingReads, reads);

@@ -36,12 +36,12 @@ public sealed class GossipStatistics
     public Action<string, TimeSpan>? RoundTripMeasured { get; set; }
 
     /// <summary>The seeds that are in another cluster with this cluster's name.</summary>
-    internal RivalSeeds Rivals { get; } = new();
+    internal ForeignSeeds ForeignSeeds { get; } = new();
 
     /// <summary>The number of members with this status, including Serf agents.</summary>
     public long Members(MemberStatus status) => Volatile.Read(ref members[(int)status]);
 
-    internal void Show(SerfNode node, long droppedByNetwork)
+    internal void Publish(SerfNode node, long droppedByNetwork)
     {
         Volatile.Write(ref healthScore, node.HealthScore);
         Volatile.Write(ref refusedMessages, node.RefusedMessages);
@@ -50,7 +50,7 @@ public sealed class GossipStatistics
         Volatile.Write(ref failedProbes, node.FailedProbes);
     }
 
-    internal void Show(IReadOnlyList<Member> all)
+    internal void Publish(IReadOnlyList<Member> all)
     {
         Span<long> counts = stackalloc long[members.Length];
         counts.Clear();

@@ -53,14 +53,14 @@ public sealed class StoreStatistics
 
     public long HistoryBytes => Volatile.Read(ref historyBytes);
 
-    internal void ShowWatching(int clients, int changes, long changeBytes)
+    internal void PublishWatches(int clients, int changes, long changeBytes)
     {
         Volatile.Write(ref watchers, clients);
         Volatile.Write(ref history, changes);
         Volatile.Write(ref historyBytes, changeBytes);
     }
 
-    internal void Show(StateMachine state, long checkpointedIndex, int readsThatWait)
+    internal void Publish(StateMachine state, long checkpointedIndex, int pendingReads)
     {
         Volatile.Write(ref keys, state.Count);
         Volatile.Write(ref bytes, state.ContentBytes);
@@ -71,6 +71,6 @@ public sealed class StoreStatistics
         Volatile.Write(ref checkpointIndex, checkpointedIndex);
         Volatile.Write(ref dirtyKeys, state.DirtyCount);
         Volatile.Write(ref dirtyBytes, state.DirtyBytes);
-        Volatile.Write(ref waitingReads, readsThatWait);
+        Volatile.Write(ref waitingReads, pendingReads);
     }
 }

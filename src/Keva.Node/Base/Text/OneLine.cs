@@ -6,17 +6,17 @@ namespace Keva.Node.Base.Text;
 /// <summary>Keeps an error message on one readable line, even if it quotes arbitrary text from a file or a command-line option.</summary>
 internal static class OneLine
 {
-    private const int MaxMessage = 500;
+    private const int MaxLength = 500;
 
-    public static string Of(string message)
+    public static string Format(string message)
     {
-        if (message.Length <= MaxMessage && !message.Any(char.IsControl))
+        if (message.Length <= MaxLength && !message.Any(char.IsControl))
         {
             return message;
         }
 
         var line = new StringBuilder();
-        foreach (var c in WholeCharacters.First(message, MaxMessage))
+        foreach (var c in TextTruncation.Truncate(message, MaxLength))
         {
             if (char.IsControl(c))
             {
@@ -28,6 +28,6 @@ internal static class OneLine
             }
         }
 
-        return message.Length > MaxMessage ? line.Append('…').ToString() : line.ToString();
+        return message.Length > MaxLength ? line.Append('…').ToString() : line.ToString();
     }
 }

@@ -11,10 +11,10 @@ internal static class PrintableText
 {
     public const int MaxNameBytes = 255;
     public const int MaxAddressBytes = 300;
-    private const int MaxSentenceCharacters = 1000;
+    private const int MaxLength = 1000;
 
     /// <summary>What is wrong with a peer's text; null if it is valid.</summary>
-    public static string? ProblemWith(string text, string name, int maxBytes)
+    public static string? Validate(string text, string name, int maxBytes)
     {
         if (Encoding.UTF8.GetByteCount(text) > maxBytes)
         {
@@ -25,9 +25,9 @@ internal static class PrintableText
     }
 
     /// <summary>Returns a peer's text in a form that is safe to log.</summary>
-    public static string Sentence(string text)
+    public static string Sanitize(string text)
     {
-        var shortened = WholeCharacters.First(text, MaxSentenceCharacters).ToString();
+        var shortened = TextTruncation.Truncate(text, MaxLength).ToString();
         return string.Create(shortened.Length, shortened, static (characters, source) =>
         {
             for (var i = 0; i < source.Length; i++)

@@ -7,7 +7,7 @@ namespace Keva.Node.Base.Text;
 internal static class RoundedSize
 {
     /// <summary>For sentences: <c>2048 MiB</c>.</summary>
-    public static string Of(long bytes) => Format(bytes, "0.#", usesGiB: bytes >= 10L << 30);
+    public static string Format(long bytes) => Format(bytes, "0.#", usesGiB: bytes >= 10L << 30);
 
     /// <summary>For tables and progress lines: <c>2.0 GiB</c>.</summary>
     public static string Short(long bytes) =>

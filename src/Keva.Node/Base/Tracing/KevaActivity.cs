@@ -23,7 +23,7 @@ public static class KevaActivity
     /// <summary>
     /// Starts a span that ends on another thread. It does not become the current span, so other work on this thread is not part of it.
     /// </summary>
-    internal static Activity? StartElsewhere(string name, ActivityKind kind, ActivityContext parent)
+    internal static Activity? StartDetached(string name, ActivityKind kind, ActivityContext parent)
     {
         var current = Activity.Current;
         var activity = Source.StartActivity(name, kind, parent);

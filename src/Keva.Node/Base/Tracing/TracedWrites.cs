@@ -65,7 +65,7 @@ public sealed class TracedWrites
 
     private void Start(ProposalOrigin origin, string name, ActivityKind kind, ref List<Activity>? spans)
     {
-        if (open.TryGetValue(origin, out var parent) && KevaActivity.StartElsewhere(name, kind, parent) is { } span)
+        if (open.TryGetValue(origin, out var parent) && KevaActivity.StartDetached(name, kind, parent) is { } span)
         {
             (spans ??= []).Add(span);
         }

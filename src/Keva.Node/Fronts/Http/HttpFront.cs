@@ -21,12 +21,12 @@ internal static class HttpFront
         var requests = new RequestsUnderWay();
         var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         var services = layer.ForNonBlockingFront(requests) with { Routing = routing };
-        var guard = new AccessGuard(services, access.Book, access.Memory, access.Anonymous, options.Settings.LeaderWait, access.Logger);
-        var routes = RoutesOf(services, access, telemetry, loggers.CreateLogger("Keva"));
+        var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, options.Settings.LeaderWait, access.Logger);
+        var routes = CreateRoutes(services, access, telemetry, loggers.CreateLogger("Keva"));
         return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard);
     }
 
-    private static HttpRoute[] RoutesOf(Services services, AccessControl access, NodeTelemetry telemetry, ILogger logger)
+    private static HttpRoute[] CreateRoutes(Services services, AccessControl access, NodeTelemetry telemetry, ILogger logger)
     {
         var operations = services.Operations;
         var views = operations.Views;
@@ -46,8 +46,8 @@ internal static class HttpFront
             new BackupEndpoint(operations.Backups.OpenAsync, services.Keys, clock, logger).Route,
             .. GossipRoutes.Of(operations.Gossip),
             new MetricsEndpoint(telemetry.Metrics, logger).Route,
-            new WarningsEndpoint(telemetry.NodeName, telemetry.WarningBoard).Route,
-            .. DashboardRoutes.Of(
+            new WarningsEndpoint(telemetry.NodeName, telemetry.WarningRegistry).Route,
+            .. DashboardRoutes.Create(
                 dashboard, operations.Events, range => services.Keys.ListAsync(range, ReadConsistency.Stale), services.Keys),
         ];
     }

@@ -2,11 +2,11 @@ using Keva.Store;
 
 namespace Keva.Node.Group.Capacity;
 
-/// <summary>Asks the store by how much each of these commands would raise the use. The answer is <see cref="WritesWeighed"/>.</summary>
-internal sealed record WeighWrites(IReadOnlyList<ReadOnlyMemory<byte>> Payloads);
+/// <summary>Asks the store by how much each of these commands would raise the use. The answer is <see cref="WritesMeasured"/>.</summary>
+internal sealed record MeasureWrites(IReadOnlyList<ReadOnlyMemory<byte>> Payloads);
 
 /// <param name="Growths">In the order of the payloads.</param>
-internal sealed record WritesWeighed(Growth[] Growths);
+internal sealed record WritesMeasured(Growth[] Growths);
 
 /// <summary>Asks the store which keys to evict to free this many bytes. The answer is <see cref="VictimsFound"/>.</summary>
 internal sealed record FindVictims(long Bytes);

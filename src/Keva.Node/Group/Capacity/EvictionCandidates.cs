@@ -56,7 +56,7 @@ internal sealed class EvictionCandidates(ImmutableArray<byte[]> prefixes)
     }
 
     /// <summary>Forgets the candidates if none was needed since the last call. Newer keys may deserve eviction more by now.</summary>
-    public void ForgetIfUnused()
+    public void ClearIfUnused()
     {
         if (!wasUsed && chosen.Count > 0)
         {

@@ -9,13 +9,13 @@ internal sealed class StoreEviction(NodeMemory.Account memory, TimeProvider cloc
     // One scan for keys to evict picks this fraction of the limit.
     private const int ScansPerLimit = 32;
 
-    private readonly EvictableCount evictable = new(memory.Node.Budgets.EvictPrefixes);
+    private readonly EvictableCounter evictable = new(memory.Node.Budgets.EvictPrefixes);
     private EvictionCandidates candidates = new(memory.Node.Budgets.EvictPrefixes);
     private long revisionAtLastTick = long.MaxValue;
 
     public void Tick(long revision)
     {
-        candidates.ForgetIfUnused();
+        candidates.ClearIfUnused();
         revisionAtLastTick = revision;
     }
 
@@ -42,7 +42,7 @@ internal sealed class StoreEviction(NodeMemory.Account memory, TimeProvider cloc
     {
         // The count decides which of the node's groups must evict, so a node with one group needs none.
         var isNeeded = !memory.Node.Budgets.EvictPrefixes.IsEmpty && (memory.Node.GroupCount > 1 || !spaces.IsEmpty);
-        return isNeeded ? evictable.Plan(clock.GetElapsedTime(0)) : null;
+        return isNeeded ? evictable.Schedule(clock.GetElapsedTime(0)) : null;
     }
 
     /// <summary>Returns null if the count needs another call.</summary>

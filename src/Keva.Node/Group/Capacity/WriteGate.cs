@@ -15,7 +15,7 @@ internal sealed record Submission(NodeId From, Term Term, IReadOnlyList<Proposal
 }
 
 /// <summary>Which commands the disks of a group can store.</summary>
-internal enum DiskRoom
+internal enum DiskCapacity
 {
     Enough,
 
@@ -28,15 +28,15 @@ internal enum DiskRoom
 /// <summary>The log behind a <see cref="WriteGate"/>.</summary>
 internal interface IGatedLog
 {
-    DiskRoom Disks { get; }
+    DiskCapacity Disks { get; }
 
-    /// <inheritdoc cref="CapacityWatch.Fullest"/>
+    /// <inheritdoc cref="CapacityMonitor.Fullest"/>
     MemberCapacity Fullest { get; }
 
     /// <summary>Whether evicting keys may make room soon.</summary>
     bool MayEvict { get; }
 
-    /// <inheritdoc cref="EvictionPace.FoundNothingAt"/>
+    /// <inheritdoc cref="EvictionSchedule.FoundNothingAt"/>
     LogIndex? FoundNothingToEvictAt { get; }
 
     /// <summary>Whether records that are overdue must be removed before the next write.</summary>
@@ -48,8 +48,8 @@ internal interface IGatedLog
 
     void Refuse(Submission submission, ProposalRefusal reason);
 
-    /// <summary>Asks the store. The answer must go to <see cref="WriteGate.OnWeighed"/>.</summary>
-    void Weigh(WeighWrites request);
+    /// <summary>Asks the store. The answer must go to <see cref="WriteGate.OnMeasured"/>.</summary>
+    void Measure(MeasureWrites request);
 }
 
 /// <summary>
@@ -69,16 +69,16 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     private static readonly TimeSpan MaxWaitForExpiry = TimeSpan.FromSeconds(3);
 
     // While eviction catches up, a group leaves this fraction of the limit to the node's other groups.
-    private const int HeadroomOfEviction = 20;
+    private const int EvictionHeadroom = 20;
 
-    private readonly Queue<Waiting> waiting = new();
+    private readonly Queue<PendingSubmission> waiting = new();
     private readonly Queue<(LogIndex Last, long Bytes)> reservations = new();
-    private Waiting[]? beingWeighed;
+    private PendingSubmission[]? beingMeasured;
     private long reservedSinceFlush;
     private LogIndex lastGrowth;
 
     // The group's lowest use since the store became full; null while the store has room.
-    private long? useWhenFull;
+    private long? usageWhenFull;
 
     public bool IsEmpty => waiting.Count == 0;
 
@@ -91,7 +91,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     {
         if (!IsEmpty || !TryPassAtOnce(submission))
         {
-            waiting.Enqueue(new Waiting(submission, now));
+            waiting.Enqueue(new PendingSubmission(submission, now));
         }
     }
 
@@ -105,17 +105,17 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         }
     }
 
-    public void OnWeighed(WritesWeighed answer)
+    public void OnMeasured(WritesMeasured answer)
     {
         var growths = answer.Growths.AsMemory();
-        foreach (var weighed in beingWeighed!)
+        foreach (var measured in beingMeasured!)
         {
-            var count = weighed.Submission.Proposals.Count;
-            weighed.Growths = growths[..count];
+            var count = measured.Submission.Proposals.Count;
+            measured.Growths = growths[..count];
             growths = growths[count..];
         }
 
-        beingWeighed = null;
+        beingMeasured = null;
     }
 
     /// <summary>Counts writes as under way until the store has applied them.</summary>
@@ -138,7 +138,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         Release(leads ? applied : new LogIndex(long.MaxValue));
         if (!leads)
         {
-            useWhenFull = null;
+            usageWhenFull = null;
             lastGrowth = LogIndex.Zero;
         }
     }
@@ -153,7 +153,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     }
 
     /// <summary>Returns whether all proposals were passed or refused.</summary>
-    private bool TrySettle(Waiting first, TimeSpan waited)
+    private bool TrySettle(PendingSubmission first, TimeSpan waited)
     {
         if (TryPassAtOnce(first.Submission))
         {
@@ -182,21 +182,21 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             var estimate = 0L;
             for (var i = 0; i < submission.Proposals.Count; i++)
             {
-                estimate += Growth.EstimateOf(submission.Proposals[i].Payload);
+                estimate += Growth.Estimate(submission.Proposals[i].Payload);
             }
 
             // Estimates take only half of the room, so that they cannot crowd out the weighed writes of other groups.
             var fullest = log.Fullest.Capacity;
-            if (log.Disks != DiskRoom.Enough
+            if (log.Disks != DiskCapacity.Enough
                 || log.IsExpiring
                 || memory.Node.LogBytes >= memory.Node.MaxLogBytes
-                || (estimate > 0 && estimate > (fullest.Room - memory.Node.ReservedBytes - HeadroomOf(fullest)) / 2))
+                || (estimate > 0 && estimate > (fullest.FreeBytes - memory.Node.ReservedBytes - HeadroomOf(fullest)) / 2))
             {
                 return false;
             }
 
             Reserve(estimate);
-            useWhenFull = estimate > 0 ? null : useWhenFull;
+            usageWhenFull = estimate > 0 ? null : usageWhenFull;
         }
 
         log.Pass(submission);
@@ -204,11 +204,11 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     }
 
     /// <summary>Decides the proposals in order, up to the first one that must wait. Returns whether all are decided.</summary>
-    private bool TryDecide(Waiting first, bool mayWait)
+    private bool TryDecide(PendingSubmission first, bool mayWait)
     {
         if (first.Growths is not { } growths)
         {
-            WeighAll();
+            MeasureAll();
             return false;
         }
 
@@ -217,19 +217,19 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         foreach (var proposal in submission.Proposals)
         {
             var growth = growths.Span[verdicts.Count];
-            var verdict = JudgeByLog(proposal, mayWait) ?? JudgeByData(growth, mayWait);
+            var verdict = CheckLogLimits(proposal, mayWait) ?? CheckDataLimit(growth, mayWait);
             if (verdict == Verdict.Wait)
             {
                 break;
             }
 
             Reserve(verdict == Verdict.Pass ? growth.Total : 0);
-            verdicts.Add((proposal with { MayUseReserve = log.Disks == DiskRoom.OnlyReserve }, verdict));
+            verdicts.Add((proposal with { MayUseReserve = log.Disks == DiskCapacity.OnlyReserve }, verdict));
         }
 
-        foreach (var alike in verdicts.GroupBy(one => one.Verdict, one => one.Proposal))
+        foreach (var sameVerdict in verdicts.GroupBy(one => one.Verdict, one => one.Proposal))
         {
-            Carry(alike.Key, submission with { Proposals = [.. alike] });
+            ApplyVerdict(sameVerdict.Key, submission with { Proposals = [.. sameVerdict] });
         }
 
         if (verdicts.Count > 0)
@@ -241,7 +241,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         return first.Submission.Proposals.Count == 0;
     }
 
-    private void Carry(Verdict verdict, Submission part)
+    private void ApplyVerdict(Verdict verdict, Submission part)
     {
         if (verdict == Verdict.Pass)
         {
@@ -257,21 +257,22 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         });
     }
 
-    private void WeighAll()
+    private void MeasureAll()
     {
-        if (beingWeighed is null)
+        if (beingMeasured is null)
         {
-            beingWeighed = [.. waiting.Where(one => one.Growths is null)];
-            log.Weigh(new WeighWrites([.. beingWeighed.SelectMany(one => one.Submission.Proposals).Select(proposal => proposal.Payload)]));
+            beingMeasured = [.. waiting.Where(one => one.Growths is null)];
+            log.Measure(
+                new MeasureWrites([.. beingMeasured.SelectMany(one => one.Submission.Proposals).Select(proposal => proposal.Payload)]));
         }
     }
 
     /// <summary>Returns null if the disks and the memory for the log take the proposal.</summary>
-    private Verdict? JudgeByLog(Proposal proposal, bool mayWait)
+    private Verdict? CheckLogLimits(Proposal proposal, bool mayWait)
     {
-        if (log.Disks != DiskRoom.Enough)
+        if (log.Disks != DiskCapacity.Enough)
         {
-            return log.Disks == DiskRoom.None || Growth.SetsKeys(proposal.Payload) ? Verdict.DiskFull : null;
+            return log.Disks == DiskCapacity.None || Growth.SetsKeys(proposal.Payload) ? Verdict.DiskFull : null;
         }
 
         var excess = memory.Node.LogBytes - memory.Node.MaxLogBytes;
@@ -295,7 +296,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         return null;
     }
 
-    private Verdict JudgeByData(Growth growth, bool mayWait)
+    private Verdict CheckDataLimit(Growth growth, bool mayWait)
     {
         if (growth.Total == 0 || growth.OnlyDeletes)
         {
@@ -308,24 +309,24 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
 
         // No other group evicts until the node is nearly full. Until then, a large write may use the headroom. Otherwise this group would
         // have to make room by itself, perhaps with keys that should stay longest.
-        var mayUseHeadroom = growth.Total > HeadroomOf(fullest) && fullest.BytesAbove(EvictionFloor.BeginsAt) <= 0;
-        var room = fullest.Room - (leavesHeadroom && !mayUseHeadroom ? HeadroomOf(fullest) : 0);
-        if (growth.Total <= room - memory.Node.ReservedBytes)
+        var mayUseHeadroom = growth.Total > HeadroomOf(fullest) && fullest.BytesAbove(EvictionFloor.HighWatermark) <= 0;
+        var freeBytes = fullest.FreeBytes - (leavesHeadroom && !mayUseHeadroom ? HeadroomOf(fullest) : 0);
+        if (growth.Total <= freeBytes - memory.Node.ReservedBytes)
         {
-            useWhenFull = null;
+            usageWhenFull = null;
             return Verdict.Pass;
         }
 
         if (growth.Data == 0)
         {
-            room = Math.Max(room, RoomForBookkeeping(growth));
-            if (growth.Total <= room - memory.ReservedBytes)
+            freeBytes = Math.Max(freeBytes, BookkeepingAllowance(growth));
+            if (growth.Total <= freeBytes - memory.ReservedBytes)
             {
                 return Verdict.Pass;
             }
         }
 
-        if (growth.Total <= room)
+        if (growth.Total <= freeBytes)
         {
             // Only reservations are in the way, and they may be too high. The store is full only if it has no room once they are applied.
             return mayWait ? Verdict.Wait : Verdict.Busy;
@@ -343,7 +344,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             return Verdict.Busy;
         }
 
-        Shortfall = growth.Total - room;
+        Shortfall = growth.Total - freeBytes;
         return Verdict.Wait;
     }
 
@@ -351,17 +352,17 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     /// Counts from the use at which the store became full, and not from the limit. So locks also work in a store that was far above the
     /// limit when the node started.
     /// </summary>
-    private long RoomForBookkeeping(Growth growth)
+    private long BookkeepingAllowance(Growth growth)
     {
         var used = memory.UsedBytes;
-        useWhenFull = Math.Min(useWhenFull ?? used, used);
+        usageWhenFull = Math.Min(usageWhenFull ?? used, used);
 
         // Sessions exist only in group 0. Kept answers get only half of the room, so that they cannot crowd out locks.
         var budget = memory.Group == GroupId.Zero ? Budgets.BookkeepingBytes : Budgets.BookkeepingBytes / memory.Node.GroupCount;
-        return useWhenFull.Value + (growth.IsForCoordination ? budget : budget / 2) - used;
+        return usageWhenFull.Value + (growth.IsForCoordination ? budget : budget / 2) - used;
     }
 
-    private long HeadroomOf(NodeCapacity capacity) => log.MayEvict ? capacity.MaxBytes / HeadroomOfEviction : 0;
+    private long HeadroomOf(NodeCapacity capacity) => log.MayEvict ? capacity.MaxBytes / EvictionHeadroom : 0;
 
     private enum Verdict
     {
@@ -372,7 +373,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         StoreFull,
     }
 
-    private sealed class Waiting(Submission submission, TimeSpan arrived)
+    private sealed class PendingSubmission(Submission submission, TimeSpan arrived)
     {
         /// <summary>The proposals that are not decided yet.</summary>
         public Submission Submission { get; set; } = submission;

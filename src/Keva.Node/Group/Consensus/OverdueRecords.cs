@@ -10,12 +10,12 @@ namespace Keva.Node.Group.Consensus;
 /// </summary>
 internal sealed class OverdueRecords
 {
-    private const int MaxRecordsInRound = 10 * DueRecords.MaxAtOnce;
+    private const int MaxRecordsInRound = 10 * ExpiredRecords.MaxBatchSize;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
-    private CountOverdue? question;
-    private LogIndex awaited;
+    private CountOverdue? query;
+    private LogIndex awaitedIndex;
     private TimeSpan retryAt;
     private bool isLastRound;
 
@@ -27,40 +27,40 @@ internal sealed class OverdueRecords
     {
         AreGone = false;
         isLastRound = false;
-        question = null;
-        awaited = last;
+        query = null;
+        awaitedIndex = last;
     }
 
     /// <summary>Returns the next question for the store; null if there is none now.</summary>
     /// <param name="logTime">The time that the leader stamps on commands.</param>
     public CountOverdue? Next(LogIndex applied, LogIndex last, long logTime, TimeSpan now)
     {
-        if (AreGone || question is not null)
+        if (AreGone || query is not null)
         {
             return null;
         }
 
-        if (applied >= awaited && isLastRound)
+        if (applied >= awaitedIndex && isLastRound)
         {
             AreGone = true;
             return null;
         }
 
-        var wasRefused = last < awaited && now >= retryAt;
-        return applied >= awaited || wasRefused ? question = new CountOverdue(logTime, MaxRecordsInRound) : null;
+        var wasRefused = last < awaitedIndex && now >= retryAt;
+        return applied >= awaitedIndex || wasRefused ? query = new CountOverdue(logTime, MaxRecordsInRound) : null;
     }
 
     /// <summary>Returns how many commands that end records the leader must append now.</summary>
     public int OnCounted(OverdueCounted answer, LogIndex last, TimeSpan now)
     {
-        if (!ReferenceEquals(answer.Question, question))
+        if (!ReferenceEquals(answer.Request, query))
         {
             return 0;
         }
 
-        var commands = (answer.Count + DueRecords.MaxAtOnce - 1) / DueRecords.MaxAtOnce;
-        question = null;
-        awaited = last + commands;
+        var commands = (answer.Count + ExpiredRecords.MaxBatchSize - 1) / ExpiredRecords.MaxBatchSize;
+        query = null;
+        awaitedIndex = last + commands;
         retryAt = now + RetryInterval;
 
         // New records become due all the time, so a count of zero may never come.

@@ -31,23 +31,23 @@ namespace Keva.Node.Consensus;
 public sealed class RaftActor : UntypedActor, IWithTimers
 {
     // If the timer is this late, the process or this actor has not run for a while.
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PauseThreshold = TimeSpan.FromSeconds(1);
 
     private readonly RaftActorSetup setup;
     private readonly RaftCollaborators collaborators;
     private readonly RaftOptions options;
     private readonly RaftDriver driver;
     private readonly RaftActorPorts ports;
-    private readonly ClusterViewSource views;
-    private readonly Governor governor;
+    private readonly ClusterViewBuilder views;
+    private readonly Autopilot autopilot;
     private readonly WriteAdmission admission;
-    private readonly RevisionStamps stamps;
-    private readonly Standstill standstill;
-    private readonly HealthWatch health;
-    private readonly JournalWatch journal;
+    private readonly RevisionStamper stamper;
+    private readonly SuspendDetector suspendDetector;
+    private readonly HealthMonitor health;
+    private readonly JournalMonitor journal;
     private readonly SortedDictionary<NodeId, PeerConnected> connected = [];
     private readonly SortedDictionary<long, IActorRef> changeRequesters = [];
-    private readonly TickCount ticks;
+    private readonly TickCounter ticks;
     private IReadOnlyList<GossipPeer> candidates = [];
     private ActorClusterView? actorCluster;
     private long lastChange;
@@ -55,7 +55,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private long dataBytesAtCheckpoint;
     private int wantedCommands = CommandVersions.Automatic;
     private Leadership leadership;
-    private Leadership toldContact;
+    private Leadership reportedContact;
     private IActorRef? stopRequester;
     private bool awaitsSuccessor;
     private int ticksUntilStopped;
@@ -71,36 +71,36 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         this.collaborators = collaborators;
         options = setup.Options;
         var server = setup.Server;
-        health = new HealthWatch(setup.Self);
+        health = new HealthMonitor(setup.Self);
 
         // A new leader takes its time from its own clock, and keys expire by that time.
         var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random)
         {
-            IsLastChoice = health.IsClockOff,
+            IsLastResort = health.IsClockOff,
             HoldsReads = () => admission!.IsExpiring,
         };
-        stamps = new RevisionStamps(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
-        stamps.Recover(core.Log);
-        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = stamps.WithReading };
+        stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
+        stamper.Recover(core.Log);
+        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = stamper.WithReading };
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
-            PrefaceOf = stamps.PrefaceOf,
+            PrefaceOf = stamper.PrefaceOf,
             SnapshotAbandoned = (peer, reason) => NodeLog.SnapshotAbandoned(setup.Logger, views!.NameOf(peer), reason),
             CheckChange = change => setup.Guard?.CheckChange(driver!, change),
         };
         setup.Observer?.OnConsensusStarted(driver);
-        journal = new JournalWatch(setup.JournalBusyFor);
+        journal = new JournalMonitor(setup.JournalBusyFor);
         admission = new WriteAdmission(driver, ports, setup, journal, connected);
-        views = new ClusterViewSource(setup.Identity, core, setup.Now) { Capacity = admission.Capacity };
+        views = new ClusterViewBuilder(setup.Identity, core, setup.Now) { Capacity = admission.Capacity };
         var now = setup.Now();
-        ticks = new TickCount(
+        ticks = new TickCounter(
             options.TickInterval, options.SharesHeartbeats ? new TimeSpan(now.Ticks - (now.Ticks % options.TickInterval.Ticks)) : now);
-        governor = new Governor(driver, setup.Membership, setup.Self, setup.DownAfter)
+        autopilot = new Autopilot(driver, setup.Membership, setup.Self, setup.DownAfter)
         {
             IsNeededBySpace = member => setup.Guard?.IsNeeded(driver, member) == true,
-            HasRoom = admission.HasRoomToVote,
+            HasCapacity = admission.HasCapacityToVote,
         };
-        standstill = new Standstill(setup.Clock, setup.Now, options.LeaseTime);
+        suspendDetector = new SuspendDetector(setup.Clock, setup.Now, options.LeaseTime);
 
         // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
         // answer to a new one.
@@ -132,7 +132,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case CandidatesChanged message: candidates = message.Peers; break;
             case ActorClusterSeen message: OnActorClusterSeen(message); break;
             default:
-                MakeUpForTicks();
+                RunDueTicks();
                 OnInput(received);
                 FlushAfterWaitingMessages();
                 break;
@@ -147,17 +147,18 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case Propose message: admission.Submit(new Submission(NodeId.None, message.Term, message.Proposals)); break;
             case WritesPersisted message: driver.OnPersisted(message.Sequence); break;
             case EntriesApplied message: OnApplied(message); break;
-            case RequestReadIndex message: driver.RequestRead(message.ReadId, message.Lease && standstill.IsOver(), setup.Now()); break;
+            case RequestReadIndex message: driver.RequestRead(
+                message.ReadId, message.Lease && suspendDetector.CanTrustLeases(), setup.Now()); break;
             case TickDue: armedFor = null; break;
             case RequestBarrier message: driver.RequestBarrier(message.Term, message.Last); break;
-            case EndDueRecords: admission.EndDueRecords(commands: 1); break;
+            case EndDueRecords: admission.ExpireRecords(commands: 1); break;
             case OverdueCounted message: admission.OnOverdueCounted(message); break;
-            case WritesWeighed message: admission.OnWeighed(message); break;
+            case WritesMeasured message: admission.OnMeasured(message); break;
             case VictimsFound message: admission.OnVictimsFound(message); break;
-            case JournalStalled message: OnJournalSaid(message.Problem); break;
-            case JournalResumed: OnJournalSaid(problem: null); break;
+            case JournalStalled message: OnJournalStatus(message.Problem); break;
+            case JournalResumed: OnJournalStatus(problem: null); break;
             case CheckpointAdvanced message: OnCheckpoint(message.Index); break;
-            case PeerConnected message: stamps.OnConnected(connected[message.Peer] = message); break;
+            case PeerConnected message: stamper.OnConnected(connected[message.Peer] = message); break;
             case PeerDisconnected message: OnPeerDisconnected(message); break;
             case SnapshotOpened message: driver.OnSnapshotOpened(message.Peer, message.Snapshot); break;
             case SnapshotChunkRead chunk: driver.OnSnapshotChunkRead(chunk.Peer, chunk.ChunkNumber, chunk.Data, chunk.IsLast); break;
@@ -184,7 +185,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private void OnActorClusterSeen(ActorClusterSeen message)
     {
         actorCluster = message.View;
-        TellWhoLeads();
+        ReportLeader();
     }
 
     // If no message is waiting, flush at once. Otherwise the actor would schedule each flush by sending itself a message, which on an idle
@@ -216,9 +217,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         var isViewDue = ticksSinceView >= options.HeartbeatTicks;
         if (isViewDue)
         {
-            LookAtJournal();
-            Govern();
-            ShareLog();
+            CheckJournal();
+            RunAutopilot();
+            UpdateLogShare();
         }
 
         admission.Flush();
@@ -230,7 +231,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             isViewDue = true;
         }
 
-        TellWhoLeads();
+        ReportLeader();
 
         if (isViewDue)
         {
@@ -243,28 +244,28 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     // Tells the membership actor who the Raft leader is. That actor uses this information only to manage the Akka cluster. A node may hear
     // the leader, but be unable to reply because it cannot store the new term on its disk. The leader will then remove the node from the
     // Akka cluster, just as if the node were cut off. So in that case, this method reports that there is no leader.
-    private void TellWhoLeads()
+    private void ReportLeader()
     {
         var contact = driver.IsHeard ? leadership : leadership with { Leader = NodeId.None };
-        if (actorCluster is not null && contact != toldContact)
+        if (actorCluster is not null && contact != reportedContact)
         {
-            toldContact = contact;
+            reportedContact = contact;
             collaborators.Membership.Tell(new LeadershipChanged(contact));
         }
     }
 
     // Runs the Raft ticks that have become due. This happens before each input, so that Raft's clock is up to date when it handles the
     // input.
-    private void MakeUpForTicks()
+    private void RunDueTicks()
     {
-        if (setup.Now() - armedFor >= ShortestPause)
+        if (setup.Now() - armedFor >= PauseThreshold)
         {
             // Forget the timer, so that one pause counts once. The next flush sets a new timer.
             armedFor = null;
             admission.OnPause();
         }
 
-        for (var count = ticks.Take(setup.Now()); count > 0; count--)
+        for (var count = ticks.TakeDue(setup.Now()); count > 0; count--)
         {
             OnTick();
         }
@@ -275,14 +276,14 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         // The view of the cluster must be published regularly. Usually the flush after a heartbeat publishes it. The timer has to wake the
         // node for this purpose only if there are no heartbeats.
         var isUrgent = stopRequester is not null || admission.IsWaiting;
-        ticks.Plan(isUrgent ? 1 : Math.Min(driver.TicksUntilDue, options.ElectionTicks - ticksSinceView));
+        ticks.Schedule(isUrgent ? 1 : Math.Min(driver.TicksUntilDue, options.ElectionTicks - ticksSinceView));
 
         // Only move the timer to an earlier time. A timer that fires too early does no harm, and costs less than resetting the timer for
         // each message.
-        if (armedFor is null || ticks.PlannedFor < armedFor)
+        if (armedFor is null || ticks.ScheduledFor < armedFor)
         {
-            var wait = ticks.PlannedFor - setup.Now();
-            armedFor = ticks.PlannedFor;
+            var wait = ticks.ScheduledFor - setup.Now();
+            armedFor = ticks.ScheduledFor;
             Timers.StartSingleTimer(TickDue.Instance, TickDue.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.Zero);
         }
     }
@@ -291,21 +292,21 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         checkpoint = index;
         dataBytesAtCheckpoint = setup.Memory.UsedBytes;
-        driver.LogShare = ShareOfLog();
+        driver.LogShare = ComputeLogShare();
         driver.OnCheckpoint(checkpoint);
     }
 
     // If another group has come, this group gives up a part of its log.
-    private void ShareLog()
+    private void UpdateLogShare()
     {
-        if (ShareOfLog() != driver.LogShare)
+        if (ComputeLogShare() != driver.LogShare)
         {
             OnCheckpoint(checkpoint);
         }
     }
 
     // The groups of a node share the memory for the log equally.
-    private LogShare ShareOfLog()
+    private LogShare ComputeLogShare()
     {
         var node = setup.Memory.Node;
         return new LogShare(options.RetainedLogBytes / node.GroupCount, node.Budgets.FollowerLogBytes / node.GroupCount)
@@ -314,16 +315,16 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         };
     }
 
-    private void OnJournalSaid(StorageProblem? problem)
+    private void OnJournalStatus(StorageProblem? problem)
     {
-        journal.Note(problem);
-        LookAtJournal();
+        journal.OnProblem(problem);
+        CheckJournal();
     }
 
     // A hung disk is treated like a full disk: the journal counts as unable to write, and the node must not be the leader.
-    private void LookAtJournal()
+    private void CheckJournal()
     {
-        var takesWrites = journal.Look() == JournalCondition.TakesWrites;
+        var takesWrites = journal.Check() == JournalCondition.TakesWrites;
         if (takesWrites && !driver.CanPersist)
         {
             driver.OnJournalResumed();
@@ -336,7 +337,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
 
     private void OnPeerMessage(PeerMessageReceived message)
     {
-        if (message.Message is ConditionReport && setup.Group != GroupId.Zero && driver.IsLeader && IsOutsider(message.From))
+        if (message.Message is ConditionReport && setup.Group != GroupId.Zero && driver.IsLeader && IsNonMember(message.From))
         {
             // The sender wrongly considers itself a member, so tell it that its membership has ended. In the main Raft group (group 0), the
             // leader finds such nodes through gossip. In other groups, the leader learns of such a node only when the node sends a
@@ -345,8 +346,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             return;
         }
 
-        admission.Capacity.Take(message.From, message.Message, driver.Core.Leader, setup.Now());
-        if (health.TryTake(message.From, message.Message, setup.Now()))
+        admission.Capacity.OnReport(message.From, message.Message, driver.Core.Leader, setup.Now());
+        if (health.TryHandle(message.From, message.Message, setup.Now()))
         {
             // The leader's report makes a starting node ready. The other members must show that report just as soon.
             ticksSinceView = message.Message is HealthReport ? options.HeartbeatTicks : ticksSinceView;
@@ -375,8 +376,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         {
             case ForwardProposals message: admission.Submit(new Submission(from, message.Term, message.Proposals)); break;
             case ForwardBarrier message: admission.Submit(new Submission(from, message.Term, []) { Barrier = message }); break;
-            case ForwardRefused { Reason: ProposalRefusal.StoreFull } message: ports.TellClients(message); break;
-            case AppendEntriesRequest message when admission.HasNoRoomFor(message.Entries): break;
+            case ForwardRefused { Reason: ProposalRefusal.StoreFull } message: ports.NotifyClients(message); break;
+            case AppendEntriesRequest message when admission.LacksCapacityFor(message.Entries): break;
             case HeartbeatResponse message:
                 driver.Receive(from, message, setup.Now());
                 admission.OnFollowerDisk(message.CanPersist);
@@ -385,7 +386,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
     }
 
-    private bool IsOutsider(NodeId node) =>
+    private bool IsNonMember(NodeId node) =>
         driver.Core is { IsConfigurationCommitted: true, Configuration: { IsJoint: false } configuration }
         && configuration.Find(node) is null;
 
@@ -427,7 +428,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private void OnTick()
     {
         driver.Tick(setup.Now());
-        standstill.Look();
+        suspendDetector.Check();
         ticksSinceView++;
         var hasSuccessor = !driver.IsLeader && !(awaitsSuccessor && driver.Core.Leader.IsNone);
         if (stopRequester is not null && (hasSuccessor || --ticksUntilStopped <= 0))
@@ -437,9 +438,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Govern()
+    private void RunAutopilot()
     {
-        if (governor.Decide(connected, candidates, actorCluster, wantedCommands, setup.Now()) is { } change)
+        if (autopilot.Decide(connected, candidates, actorCluster, wantedCommands, setup.Now()) is { } change)
         {
             NodeLog.MembersChanging(setup.Logger, views.Describe(change));
         }
@@ -462,21 +463,21 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private void PublishView()
     {
         ticksSinceView = 0;
-        LookAtHealth();
-        var view = views.Take(driver, connected, candidates, actorCluster, health.Current, wantedCommands);
+        CheckHealth();
+        var view = views.Build(driver, connected, candidates, actorCluster, health.Current, wantedCommands);
         collaborators.Gateway.Tell(view with { LogTime = health.Time }, Self);
     }
 
-    private void LookAtHealth()
+    private void CheckHealth()
     {
         var core = driver.Core;
-        var signs = new HealthSigns(
+        var measurements = new HealthMeasurements(
             core.Configuration,
             new Leadership(core.Term, core.Leader),
             driver.DurableTerm,
             core.Followers.ToArray(),
             core.Log.LastIndex,
-            journal.Look(),
+            journal.Check(),
             connected.ContainsKey,
             id => candidates.Any(peer => peer.Node == id && peer.Status == Serf.MemberStatus.Failed),
             setup.Now())
@@ -485,10 +486,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             WallClock = setup.Clock.GetUtcNow(),
             AddCapacity = admission.Capacity.AddTo,
         };
-        admission.Capacity.NoteLeader(core.Leader, signs.Now);
-        admission.Capacity.NoteProgress(core.LeaderCommitIndex, driver.AppliedIndex);
-        admission.Capacity.Look(core.Configuration, driver.IsLeader, signs.Now);
-        health.Look(signs, admission.SendReport);
+        admission.Capacity.OnLeader(core.Leader, measurements.Now);
+        admission.Capacity.OnProgress(core.LeaderCommitIndex, driver.AppliedIndex);
+        admission.Capacity.Refresh(core.Configuration, driver.IsLeader, measurements.Now);
+        health.Check(measurements, admission.SendReport);
     }
 
     private sealed record TickDue
@@ -538,5 +539,5 @@ public sealed record RaftActorSetup(
     internal RevisionClock Revisions { get; init; } = new(Clock);
 
     /// <summary>The group's part of the node's memory.</summary>
-    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();
+    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Standalone();
 }

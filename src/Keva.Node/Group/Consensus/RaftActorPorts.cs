@@ -43,7 +43,7 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
 
     public void AskStore(object request) => actors.Store.Tell(request, self);
 
-    public void TellClients(ForwardRefused refusal) =>
+    public void NotifyClients(ForwardRefused refusal) =>
         actors.Gateway.Tell(
             new ProposalsRefused(refusal.ProposedFor, refusal.Proposals, refusal.Reason) { Fullest = refusal.Fullest }, self);
 

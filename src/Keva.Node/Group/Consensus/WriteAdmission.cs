@@ -17,8 +17,8 @@ using Keva.Store.Commands;
 namespace Keva.Node.Group.Consensus;
 
 /// <summary>
-/// The way of all commands into the log. Connects the <see cref="WriteGate"/> and the <see cref="EvictionPace"/> with the driver and with
-/// the store, and stamps the leader's time on the commands.
+/// The way of all commands into the log. Connects the <see cref="WriteGate"/> and the <see cref="EvictionSchedule"/> with the driver and
+/// with the store, and stamps the leader's time on the commands.
 /// </summary>
 internal sealed class WriteAdmission : IGatedLog
 {
@@ -28,19 +28,19 @@ internal sealed class WriteAdmission : IGatedLog
     private readonly RaftDriver driver;
     private readonly RaftActorPorts ports;
     private readonly RaftActorSetup setup;
-    private readonly JournalWatch journal;
+    private readonly JournalMonitor journal;
     private readonly IReadOnlyDictionary<NodeId, PeerConnected> connected;
     private readonly WriteGate gate;
-    private readonly EvictionPace eviction = new();
+    private readonly EvictionSchedule eviction = new();
     private readonly OverdueRecords overdue = new();
     private Term ledTerm;
-    private bool haveMostVotersSpace = true;
+    private bool quorumHasDiskSpace = true;
 
     public WriteAdmission(
         RaftDriver driver,
         RaftActorPorts ports,
         RaftActorSetup setup,
-        JournalWatch journal,
+        JournalMonitor journal,
         IReadOnlyDictionary<NodeId, PeerConnected> connected)
     {
         this.driver = driver;
@@ -49,11 +49,11 @@ internal sealed class WriteAdmission : IGatedLog
         this.journal = journal;
         this.connected = connected;
         gate = new WriteGate(this, setup.Memory);
-        Capacity = new CapacityWatch(setup.Self, setup.Memory);
+        Capacity = new CapacityMonitor(setup.Self, setup.Memory);
         Clock = new LeaderClock(setup.Clock);
     }
 
-    public CapacityWatch Capacity { get; }
+    public CapacityMonitor Capacity { get; }
 
     public LeaderClock Clock { get; }
 
@@ -61,18 +61,18 @@ internal sealed class WriteAdmission : IGatedLog
     public bool IsWaiting => !gate.IsEmpty || IsExpiring;
 
     // Full disks may not take the commands that end the records, and reads and deletions must go on.
-    public bool IsExpiring => driver.IsLeader && (ledTerm != Core.Term || !overdue.AreGone) && Disks == DiskRoom.Enough;
+    public bool IsExpiring => driver.IsLeader && (ledTerm != Core.Term || !overdue.AreGone) && Disks == DiskCapacity.Enough;
 
-    public DiskRoom Disks
+    public DiskCapacity Disks
     {
         get
         {
             if (driver.CanPersist)
             {
-                return haveMostVotersSpace ? DiskRoom.Enough : DiskRoom.OnlyReserve;
+                return quorumHasDiskSpace ? DiskCapacity.Enough : DiskCapacity.OnlyReserve;
             }
 
-            return journal.LacksOnlySpace && Core.Log.PendingBytes < MaxPendingOnFullDisk ? DiskRoom.OnlyReserve : DiskRoom.None;
+            return journal.LacksOnlySpace && Core.Log.PendingBytes < MaxPendingOnFullDisk ? DiskCapacity.OnlyReserve : DiskCapacity.None;
         }
     }
 
@@ -93,11 +93,11 @@ internal sealed class WriteAdmission : IGatedLog
 
     public void Submit(Submission submission)
     {
-        NoteNewTerm();
+        CheckNewTerm();
         gate.Submit(submission, setup.Now());
     }
 
-    public void OnWeighed(WritesWeighed answer) => gate.OnWeighed(answer);
+    public void OnMeasured(WritesMeasured answer) => gate.OnMeasured(answer);
 
     public void OnVictimsFound(VictimsFound answer)
     {
@@ -108,9 +108,9 @@ internal sealed class WriteAdmission : IGatedLog
     /// <summary>Call this if the leader has not run for a while. It has ended no record in that time.</summary>
     public void OnPause() => overdue.Begin(Core.Log.LastIndex);
 
-    public void OnOverdueCounted(OverdueCounted answer) => EndDueRecords(overdue.OnCounted(answer, Core.Log.LastIndex, setup.Now()));
+    public void OnOverdueCounted(OverdueCounted answer) => ExpireRecords(overdue.OnCounted(answer, Core.Log.LastIndex, setup.Now()));
 
-    public void EndDueRecords(int commands) => ProposeOwn([.. Enumerable.Repeat(default(EndDueCommand).Encode(default), commands)]);
+    public void ExpireRecords(int commands) => ProposeOwn([.. Enumerable.Repeat(default(EndDueCommand).Encode(default), commands)]);
 
     /// <summary>
     /// Proposes deletions that the leader itself wants. They have no id, because nobody waits for their result. If they get lost, the need
@@ -120,7 +120,7 @@ internal sealed class WriteAdmission : IGatedLog
     {
         if (driver.IsLeader && payloads.Count > 0)
         {
-            var mayUseReserve = Disks == DiskRoom.OnlyReserve;
+            var mayUseReserve = Disks == DiskCapacity.OnlyReserve;
             Pass(new Submission(
                 NodeId.None, Core.Term, [.. payloads.Select(payload => new Proposal(default, payload) { MayUseReserve = mayUseReserve })]));
         }
@@ -129,10 +129,10 @@ internal sealed class WriteAdmission : IGatedLog
     /// <summary>Lets waiting writes pass, and flushes the driver.</summary>
     public void Flush()
     {
-        NoteNewTerm();
-        if (IsExpiring && overdue.Next(driver.AppliedIndex, Core.Log.LastIndex, Clock.NowIn(Core.Term), setup.Now()) is { } question)
+        CheckNewTerm();
+        if (IsExpiring && overdue.Next(driver.AppliedIndex, Core.Log.LastIndex, Clock.NowIn(Core.Term), setup.Now()) is { } query)
         {
-            ports.AskStore(question);
+            ports.AskStore(query);
         }
 
         gate.Release(driver.AppliedIndex);
@@ -158,10 +158,10 @@ internal sealed class WriteAdmission : IGatedLog
     /// </summary>
     public void OnFollowerDisk(bool takesWrites)
     {
-        if (!takesWrites || !haveMostVotersSpace)
+        if (!takesWrites || !quorumHasDiskSpace)
         {
             var full = Core.Followers.Where(follower => !follower.CanPersist).Select(follower => follower.Id).ToArray();
-            haveMostVotersSpace = Majority.Count(Core.Configuration, id => !full.Contains(id)) != VoteResult.Lost;
+            quorumHasDiskSpace = Majority.Count(Core.Configuration, id => !full.Contains(id)) != VoteResult.Lost;
         }
     }
 
@@ -169,17 +169,17 @@ internal sealed class WriteAdmission : IGatedLog
     /// Whether a follower must drop these entries because its checkpoint lags far behind its log. The leader sends them again. This limit
     /// is higher than the leader's, so it concerns only a follower with a slower disk or with less memory.
     /// </summary>
-    public bool HasNoRoomFor(EntryBatch entries) =>
+    public bool LacksCapacityFor(EntryBatch entries) =>
         setup.Memory.Node.LogBytes >= setup.Memory.Node.MaxLogBytes / 2 * 3
         && entries.Entries.ToArray().Any(entry => entry.Kind == EntryKind.Command && Growth.SetsKeys(entry.Payload));
 
     /// <summary>A learner of a release without a limit reports nothing, and has room for everything.</summary>
-    public bool HasRoomToVote(NodeId learner) => !KnowsStoreLimit(learner) || Capacity.HasRoomToVote(learner);
+    public bool HasCapacityToVote(NodeId learner) => !KnowsStoreLimit(learner) || Capacity.HasCapacityToVote(learner);
 
     public void Pass(Submission submission)
     {
         var (from, term, proposals) = submission;
-        proposals = driver.IsLeader ? Clock.Stamp(Guarded(submission), Core.Term) : proposals;
+        proposals = driver.IsLeader ? Clock.Stamp(ApplyGuard(submission), Core.Term) : proposals;
         if (from.IsNone)
         {
             driver.Propose(term, proposals);
@@ -199,7 +199,7 @@ internal sealed class WriteAdmission : IGatedLog
         };
         if (from.IsNone)
         {
-            ports.TellClients(refusal);
+            ports.NotifyClients(refusal);
             return;
         }
 
@@ -208,23 +208,25 @@ internal sealed class WriteAdmission : IGatedLog
         ports.Send(from, setup.Group, isUnknown ? refusal with { Reason = ProposalRefusal.DiskFull, Fullest = null } : refusal);
     }
 
-    public void Weigh(WeighWrites request) => ports.AskStore(request);
+    public void Measure(MeasureWrites request) => ports.AskStore(request);
 
     /// <summary>An older release drops a report with fields that it does not know, so it gets the report without them.</summary>
     public void SendReport(NodeId to, RaftMessage report)
     {
-        var abilities = connected.GetValueOrDefault(to)?.Abilities ?? NodeAbilities.None;
+        var capabilities = connected.GetValueOrDefault(to)?.Abilities ?? NodeAbilities.None;
         if (report is ConditionReport condition)
         {
-            condition = abilities.HasFlag(NodeAbilities.ClockReport) ? condition : condition with { IsClockOff = false };
-            report = abilities.HasFlag(NodeAbilities.EvictionReport) ? condition : condition with { EvictionFloor = 0, EvictPrefixes = 0 };
+            condition = capabilities.HasFlag(NodeAbilities.ClockReport) ? condition : condition with { IsClockOff = false };
+            report = capabilities.HasFlag(NodeAbilities.EvictionReport)
+                ? condition
+                : condition with { EvictionFloor = 0, EvictPrefixes = 0 };
         }
 
-        ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityWatch.RemoveFrom(report));
+        ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityMonitor.RemoveFrom(report));
     }
 
     /// <summary>Refuses the proposals that the guard does not admit, and returns the others.</summary>
-    private IReadOnlyList<Proposal> Guarded(Submission submission)
+    private IReadOnlyList<Proposal> ApplyGuard(Submission submission)
     {
         var proposals = submission.Proposals;
         for (var i = proposals.Count - 1; i >= 0; i--)
@@ -240,10 +242,10 @@ internal sealed class WriteAdmission : IGatedLog
         return proposals;
     }
 
-    private bool KnowsStoreLimit(NodeId peer) => OwnAbilities.KnowsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);
+    private bool KnowsStoreLimit(NodeId peer) => LocalCapabilities.SupportsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);
 
     // A new leader counts the writes that its predecessors have admitted, and that the store has not applied yet.
-    private void NoteNewTerm()
+    private void CheckNewTerm()
     {
         if (!driver.IsLeader || ledTerm == Core.Term)
         {
@@ -251,12 +253,12 @@ internal sealed class WriteAdmission : IGatedLog
         }
 
         ledTerm = Core.Term;
-        haveMostVotersSpace = true;
+        quorumHasDiskSpace = true;
         overdue.Begin(Core.Log.LastIndex);
-        Capacity.Look(Core.Configuration, leads: true, setup.Now());
+        Capacity.Refresh(Core.Configuration, leads: true, setup.Now());
         for (var index = LogIndex.Max(driver.AppliedIndex, Core.Log.Start.Index).Next(); index <= Core.Log.LastIndex; index = index.Next())
         {
-            gate.Reserve(Core.Log[index] is { Kind: EntryKind.Command } entry ? Growth.EstimateOf(entry.Payload) : 0);
+            gate.Reserve(Core.Log[index] is { Kind: EntryKind.Command } entry ? Growth.Estimate(entry.Payload) : 0);
         }
     }
 }

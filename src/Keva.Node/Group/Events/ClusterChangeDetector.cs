@@ -23,14 +23,14 @@ public sealed class ClusterChangeDetector
         before = now;
         if (last is null)
         {
-            NoteWhoIsUp(now);
+            RecordUpMembers(now);
         }
         else if (!IsSame(last, now))
         {
             CompareMembers(last, now);
             CompareLeadership(last, now);
             CompareReadiness(last, now);
-            NoteWhoIsUp(now);
+            RecordUpMembers(now);
         }
 
         return changes;
@@ -66,7 +66,7 @@ public sealed class ClusterChangeDetector
         return true;
     }
 
-    private void NoteWhoIsUp(ClusterView view) => everUp.UnionWith(view.Members.Where(IsUp).Select(member => member.Id));
+    private void RecordUpMembers(ClusterView view) => everUp.UnionWith(view.Members.Where(IsUp).Select(member => member.Id));
 
     private void CompareMembers(ClusterView last, ClusterView now)
     {
@@ -86,12 +86,12 @@ public sealed class ClusterChangeDetector
             CompareMembership(last, now, old, member);
             if (old is not null)
             {
-                CompareReach(now, old, member);
+                CompareReachability(now, old, member);
                 CompareAddresses(now, old, member);
             }
         }
 
-        FindWhoIsGone(last, now);
+        FindDeparted(last, now);
     }
 
     private void CompareMembership(ClusterView last, ClusterView now, MemberView? old, MemberView member)
@@ -137,7 +137,7 @@ public sealed class ClusterChangeDetector
         member.Name,
         $"{member.Name} {(IsVoter(member) ? "votes now" : "no longer votes")}; {now.Health}");
 
-    private void CompareReach(ClusterView now, MemberView old, MemberView member)
+    private void CompareReachability(ClusterView now, MemberView old, MemberView member)
     {
         if (!IsConfigured(old) || !IsConfigured(member))
         {
@@ -179,7 +179,7 @@ public sealed class ClusterChangeDetector
         }
     }
 
-    private void FindWhoIsGone(ClusterView last, ClusterView now)
+    private void FindDeparted(ClusterView last, ClusterView now)
     {
         foreach (var old in last.Members)
         {

@@ -16,7 +16,7 @@ public sealed class ClusterEventLog(Func<DateTimeOffset> wallClock)
     public const int MostWatchers = 64;
 
     private readonly ClusterChangeDetector detector = new();
-    private readonly Queue<ClusterEvent> kept = new();
+    private readonly Queue<ClusterEvent> retained = new();
     private readonly List<ChannelWriter<ClusterEvent>> watchers = [];
     private long lastId;
     private long lastDropped;
@@ -44,7 +44,7 @@ public sealed class ClusterEventLog(Func<DateTimeOffset> wallClock)
 
         watchers.Add(events);
         return since is { } last
-            ? new MissedEvents([.. kept.Where(item => item.Id > last)], last > 0 && lastDropped > last)
+            ? new MissedEvents([.. retained.Where(item => item.Id > last)], last > 0 && lastDropped > last)
             : new MissedEvents([], AreSomeLost: false);
     }
 
@@ -62,10 +62,10 @@ public sealed class ClusterEventLog(Func<DateTimeOffset> wallClock)
         var time = wallClock();
         lastId = Math.Max(lastId + 1, time.ToUnixTimeMilliseconds());
         var item = new ClusterEvent(lastId, time, change);
-        kept.Enqueue(item);
-        if (kept.Count > Kept)
+        retained.Enqueue(item);
+        if (retained.Count > Kept)
         {
-            lastDropped = kept.Dequeue().Id;
+            lastDropped = retained.Dequeue().Id;
         }
 
         watchers.RemoveAll(watcher => !watcher.TryWrite(item) && watcher.TryComplete());

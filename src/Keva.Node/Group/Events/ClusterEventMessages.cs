@@ -14,4 +14,4 @@ public sealed record ClusterEventsWatched(MissedEvents? Missed);
 public sealed record UnwatchClusterEvents(ChannelWriter<ClusterEvent> Events);
 
 /// <summary>Asks the gateway to record an event that the view of the cluster does not show.</summary>
-internal sealed record ReportEvent(ClusterEventKind Kind, string Sentence);
+internal sealed record ReportEvent(ClusterEventKind Kind, string Message);

@@ -24,35 +24,35 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
     /// <summary>
     /// This node is no longer the leader. Forgets all observations, because they will be out of date when the node leads again.
     /// </summary>
-    public void Forget()
+    public void Reset()
     {
         silentSince.Clear();
         abandonedSince = null;
     }
 
     /// <summary>The state of the Akka cluster that the leader should write to the log; null if the log is up to date.</summary>
-    public ActorCluster? Next(MembershipPicture picture, ActorClusterView view)
+    public ActorCluster? Next(AutopilotState state, ActorClusterView view)
     {
-        var recorded = picture.Configuration.Actors;
-        if (IsAbandoned(picture, view))
+        var recorded = state.Configuration.Actors;
+        if (IsAbandoned(state, view))
         {
             return new ActorCluster(view.Seed.IsNone ? view.Self : view.Seed, []);
         }
 
-        var downed = WhoIsDown(picture, view);
+        var downed = FindDownNodes(state, view);
         return downed.AsSpan().SequenceEqual(recorded.Downed.AsSpan()) ? null : recorded with { Downed = downed };
     }
 
-    private bool IsAbandoned(MembershipPicture picture, ActorClusterView view)
+    private bool IsAbandoned(AutopilotState state, ActorClusterView view)
     {
-        var seed = picture.Configuration.Actors.Seed;
+        var seed = state.Configuration.Actors.Seed;
         if (seed.IsNone)
         {
             return true;
         }
 
         if (view.Self == seed || view.Seed == seed
-            || picture.Peers.Any(peer => peer.ActorSeed == seed && peer.Status == GossipStatus.Alive && picture.IsConnected(peer.Node)))
+            || state.Peers.Any(peer => peer.ActorSeed == seed && peer.Status == GossipStatus.Alive && state.IsConnected(peer.Node)))
         {
             abandonedSince = null;
             return false;
@@ -61,20 +61,20 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
         // An application's actors may still run on a node that this node cannot reach. In that case, wait for downAfter before founding a
         // new Akka cluster. By then, a node that is cut off from the majority has stopped its actors.
         var mayRunElsewhere = view.HasApplication
-            && picture.Configuration.Members.Any(member => member.Id != view.Self.Node && !picture.IsConnected(member.Id));
-        abandonedSince ??= picture.Now;
-        return picture.Now - abandonedSince >= (mayRunElsewhere ? downAfter : GossipDelay);
+            && state.Configuration.Members.Any(member => member.Id != view.Self.Node && !state.IsConnected(member.Id));
+        abandonedSince ??= state.Now;
+        return state.Now - abandonedSince >= (mayRunElsewhere ? downAfter : GossipDelay);
     }
 
-    private ImmutableArray<NodeRun> WhoIsDown(MembershipPicture picture, ActorClusterView view)
+    private ImmutableArray<NodeRun> FindDownNodes(AutopilotState state, ActorClusterView view)
     {
-        NoteSilence(picture, view);
+        TrackSilence(state, view);
         var gone = view.Members
             .Select(member => member.Run)
-            .Where(run => silentSince.TryGetValue(run, out var since) && picture.Now - since >= TimeoutOf(run));
+            .Where(run => silentSince.TryGetValue(run, out var since) && state.Now - since >= TimeoutOf(run));
         return
         [
-            .. picture.Configuration.Actors.Downed.Where(run => view.Members.Any(member => member.Run == run)).Concat(gone)
+            .. state.Configuration.Actors.Downed.Where(run => view.Members.Any(member => member.Run == run)).Concat(gone)
                 .DistinctBy(run => run.Node)
                 .OrderBy(run => run.Node),
         ];
@@ -85,7 +85,7 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
         TimeSpan TimeoutOf(NodeRun run)
         {
             var isLeaving = view.Members.Contains(new ActorClusterMember(run, ActorSystemStatus.Leaving));
-            if (isLeaving || picture.Configuration.Find(run.Node) is null)
+            if (isLeaving || state.Configuration.Find(run.Node) is null)
             {
                 return GossipDelay;
             }
@@ -94,13 +94,13 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
         }
     }
 
-    private void NoteSilence(MembershipPicture picture, ActorClusterView view)
+    private void TrackSilence(AutopilotState state, ActorClusterView view)
     {
         foreach (var run in view.Members.Select(member => member.Run).Where(run => run != view.Self))
         {
-            if (!picture.IsConnected(run.Node) || picture.Followers.GetValueOrDefault(run.Node) is { IsActive: false })
+            if (!state.IsConnected(run.Node) || state.Followers.GetValueOrDefault(run.Node) is { IsActive: false })
             {
-                silentSince.TryAdd(run, picture.Now);
+                silentSince.TryAdd(run, state.Now);
             }
             else
             {

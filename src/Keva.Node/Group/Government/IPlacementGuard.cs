@@ -10,7 +10,7 @@ namespace Keva.Node.Group.Government;
 /// </summary>
 internal interface IPlacementGuard
 {
-    /// <inheritdoc cref="MembershipPicture.IsNeededBySpace"/>
+    /// <inheritdoc cref="AutopilotState.IsNeededBySpace"/>
     bool IsNeeded(RaftDriver leader, NodeId member);
 
     /// <summary>Why the leader must not begin the change that an operator has asked for; null if it may.</summary>

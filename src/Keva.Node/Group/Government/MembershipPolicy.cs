@@ -14,7 +14,7 @@ namespace Keva.Node.Group.Government;
 /// <param name="Followers">How far each member has replicated the log.</param>
 /// <param name="IsConnected">Whether the node answers.</param>
 /// <param name="Now">Monotonic time.</param>
-internal sealed record MembershipPicture(
+internal sealed record AutopilotState(
     ClusterConfiguration Configuration,
     LogIndex LastIndex,
     IReadOnlyList<GossipPeer> Peers,
@@ -26,7 +26,7 @@ internal sealed record MembershipPicture(
     public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
 
     /// <summary>Whether a learner is known to have room for the data.</summary>
-    public Func<NodeId, bool> HasRoom { get; init; } = static _ => true;
+    public Func<NodeId, bool> HasCapacity { get; init; } = static _ => true;
 }
 
 /// <summary>
@@ -39,58 +39,58 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {
     // Under load, the log grows while entries are in flight, so a learner never has the whole log. A learner therefore counts as caught up
     // if it has all entries that the leader had this long ago. A number of entries would say nothing, because their sizes differ.
-    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CatchUpWindow = TimeSpan.FromSeconds(1);
 
     private readonly SortedDictionary<NodeId, TimeSpan> failedSince = [];
-    private (LogIndex Last, TimeSpan At)? earlier;
-    private (LogIndex Last, TimeSpan At)? latest;
+    private (LogIndex Last, TimeSpan At)? previousSample;
+    private (LogIndex Last, TimeSpan At)? latestSample;
 
     /// <summary>
     /// This node is no longer the leader. Forgets all observations, because they will be out of date when the node leads again.
     /// </summary>
-    public void Forget()
+    public void Reset()
     {
         failedSince.Clear();
-        earlier = null;
-        latest = null;
+        previousSample = null;
+        latestSample = null;
     }
 
     /// <summary>The next change; null if no change is needed.</summary>
-    public ConfigurationChange? Next(MembershipPicture picture)
+    public ConfigurationChange? Next(AutopilotState state)
     {
-        NoteFailures(picture);
-        NoteEnd(picture);
-        return Admit(picture) ?? Move(picture) ?? Promote(picture) ?? CleanUp(picture);
+        TrackFailures(state);
+        SampleLastIndex(state);
+        return Admit(state) ?? UpdateAddresses(state) ?? PromoteLearners(state) ?? RemoveDeadMembers(state);
     }
 
     /// <summary>
     /// The live nodes that are not members and do not ask to join. These nodes were removed while they were unreachable, and still believe
     /// that they are members.
     /// </summary>
-    public static IEnumerable<NodeId> Outsiders(ClusterConfiguration configuration, IReadOnlyList<GossipPeer> peers) =>
+    public static IEnumerable<NodeId> NonMembers(ClusterConfiguration configuration, IReadOnlyList<GossipPeer> peers) =>
         peers
             .Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: false } && configuration.Find(peer.Node) is null)
             .Select(peer => peer.Node);
 
     private static RaftMember MemberOf(GossipPeer peer) => new(peer.Node, peer.Name, peer.PeerAddress, peer.HttpAddress);
 
-    private ConfigurationChange? Admit(MembershipPicture picture)
+    private ConfigurationChange? Admit(AutopilotState state)
     {
         var put = ImmutableArray.CreateBuilder<RaftMember>();
         var remove = ImmutableArray.CreateBuilder<NodeId>();
-        foreach (var peer in picture.Peers.Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: true }))
+        foreach (var peer in state.Peers.Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: true }))
         {
             // Admit only connected nodes. Gossip reports a dead node as alive for a few more seconds. Without this check, a dead node that
             // an operator has just removed could be admitted again.
-            if (picture.Configuration.Find(peer.Node) is not null || !picture.IsConnected(peer.Node))
+            if (state.Configuration.Find(peer.Node) is not null || !state.IsConnected(peer.Node))
             {
                 continue;
             }
 
-            if (picture.Configuration.Members.FirstOrDefault(member => member.Name == peer.Name) is { } namesake)
+            if (state.Configuration.Members.FirstOrDefault(member => member.Name == peer.Name) is { } namesake)
             {
                 // Replace one member at a time: a space may be able to do without either of two members, but not without both.
-                if (namesake.Id == self || picture.IsConnected(namesake.Id) || picture.IsNeededBySpace(namesake.Id) || remove.Count > 0)
+                if (namesake.Id == self || state.IsConnected(namesake.Id) || state.IsNeededBySpace(namesake.Id) || remove.Count > 0)
                 {
                     continue;
                 }
@@ -104,26 +104,26 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         return put.Count > 0 ? new ConfigurationChange(put.ToImmutable(), [], remove.ToImmutable()) : null;
     }
 
-    private static ConfigurationChange? Move(MembershipPicture picture)
+    private static ConfigurationChange? UpdateAddresses(AutopilotState state)
     {
-        var moved = picture.Peers
+        var moved = state.Peers
             .Where(peer =>
-                peer.Status == GossipStatus.Alive && picture.Configuration.Find(peer.Node) is { } member && member != MemberOf(peer))
+                peer.Status == GossipStatus.Alive && state.Configuration.Find(peer.Node) is { } member && member != MemberOf(peer))
             .Select(MemberOf)
             .ToImmutableArray();
         return moved.IsEmpty ? null : new ConfigurationChange(moved, [], []);
     }
 
-    private ConfigurationChange? Promote(MembershipPicture picture)
+    private ConfigurationChange? PromoteLearners(AutopilotState state)
     {
-        var places = settings.Voters - picture.Configuration.Voters.Length;
-        var ready = picture.Configuration.Learners
-            .Where(learner => picture.IsConnected(learner) && picture.HasRoom(learner)
-                && picture.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
-                && follower.MatchIndex >= (earlier ?? latest)?.Last)
+        var vacancies = settings.Voters - state.Configuration.Voters.Length;
+        var ready = state.Configuration.Learners
+            .Where(learner => state.IsConnected(learner) && state.HasCapacity(learner)
+                && state.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
+                && follower.MatchIndex >= (previousSample ?? latestSample)?.Last)
             .ToList();
         var chosen = new List<NodeId>();
-        while (chosen.Count < places && ready.Except(chosen).OrderBy(VotersInZoneOf).FirstOrDefault() is { IsNone: false } next)
+        while (chosen.Count < vacancies && ready.Except(chosen).OrderBy(VotersInZoneOf).FirstOrDefault() is { IsNone: false } next)
         {
             chosen.Add(next);
         }
@@ -131,12 +131,12 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         return chosen.Count == 0 ? null : new ConfigurationChange([], [.. chosen], []);
 
         int VotersInZoneOf(NodeId node) =>
-            ZoneOf(node) is { Length: > 0 } zone ? picture.Configuration.Voters.Concat(chosen).Count(voter => ZoneOf(voter) == zone) : 0;
+            ZoneOf(node) is { Length: > 0 } zone ? state.Configuration.Voters.Concat(chosen).Count(voter => ZoneOf(voter) == zone) : 0;
 
-        string? ZoneOf(NodeId node) => picture.Peers.FirstOrDefault(peer => peer.Node == node)?.Zone;
+        string? ZoneOf(NodeId node) => state.Peers.FirstOrDefault(peer => peer.Node == node)?.Zone;
     }
 
-    private ConfigurationChange? CleanUp(MembershipPicture picture)
+    private ConfigurationChange? RemoveDeadMembers(AutopilotState state)
     {
         if (settings.DeadServerCleanup == TimeSpan.Zero)
         {
@@ -145,7 +145,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 
         foreach (var (member, since) in failedSince)
         {
-            if (picture.Now - since >= settings.DeadServerCleanup && LeavesAQuorum(picture, member) && !picture.IsNeededBySpace(member))
+            if (state.Now - since >= settings.DeadServerCleanup && KeepsQuorum(state, member) && !state.IsNeededBySpace(member))
             {
                 return ConfigurationChange.ToRemove(member);
             }
@@ -156,38 +156,38 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 
     // After a member is removed, the cluster must still be able to survive another failure. So at least three voters must remain, and a
     // majority of them must answer.
-    private bool LeavesAQuorum(MembershipPicture picture, NodeId removed)
+    private bool KeepsQuorum(AutopilotState state, NodeId removed)
     {
-        if (!picture.Configuration.IsVoter(removed))
+        if (!state.Configuration.IsVoter(removed))
         {
             return true;
         }
 
-        var rest = picture.Configuration.Voters.Where(voter => voter != removed).ToArray();
-        return rest.Length >= 3 && rest.Count(voter => voter == self || picture.IsConnected(voter)) > rest.Length / 2;
+        var rest = state.Configuration.Voters.Where(voter => voter != removed).ToArray();
+        return rest.Length >= 3 && rest.Count(voter => voter == self || state.IsConnected(voter)) > rest.Length / 2;
     }
 
-    private void NoteEnd(MembershipPicture picture)
+    private void SampleLastIndex(AutopilotState state)
     {
-        if (latest is not { } last || picture.Now - last.At >= Pace)
+        if (latestSample is not { } last || state.Now - last.At >= CatchUpWindow)
         {
-            earlier = latest;
-            latest = (picture.LastIndex, picture.Now);
+            previousSample = latestSample;
+            latestSample = (state.LastIndex, state.Now);
         }
     }
 
-    private void NoteFailures(MembershipPicture picture)
+    private void TrackFailures(AutopilotState state)
     {
-        foreach (var back in failedSince.Keys.Where(id => picture.IsConnected(id) || picture.Configuration.Find(id) is null).ToArray())
+        foreach (var back in failedSince.Keys.Where(id => state.IsConnected(id) || state.Configuration.Find(id) is null).ToArray())
         {
             failedSince.Remove(back);
         }
 
-        foreach (var member in picture.Configuration.Members)
+        foreach (var member in state.Configuration.Members)
         {
-            if (member.Id != self && !picture.IsConnected(member.Id))
+            if (member.Id != self && !state.IsConnected(member.Id))
             {
-                failedSince.TryAdd(member.Id, picture.Now);
+                failedSince.TryAdd(member.Id, state.Now);
             }
         }
     }

@@ -19,7 +19,7 @@ internal static class ConditionalRead
             return outcome;
         }
 
-        var holds = conditions.Zip(records, ConditionCheck.Holds).All(one => one);
+        var holds = conditions.Zip(records, ConditionEvaluator.Holds).All(one => one);
         var results = records.Skip(conditions.Length);
         var chosen = holds ? results.Take(then.Length) : results.Skip(then.Length);
         return outcome with { Transaction = new TransactionResult(holds, [.. chosen], 0) };

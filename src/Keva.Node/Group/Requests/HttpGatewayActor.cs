@@ -34,7 +34,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private readonly Func<DateTimeOffset> wallClock;
     private readonly GatewayStatistics statistics;
     private readonly ClusterEventLog events;
-    private readonly bool isOfSpace;
+    private readonly bool isSpace;
     private readonly bool needsLayout;
     private NodeId spaceLeader;
     private IActorRef? consensus;
@@ -45,7 +45,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private bool hasBeenReady;
     private bool isLoading;
     private bool flushScheduled;
-    private bool isKeepingTime;
+    private bool isTicking;
 
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="views">Receives the latest view of the cluster.</param>
@@ -65,7 +65,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         this.now = now;
         this.wallClock = wallClock;
         this.statistics = statistics;
-        isOfSpace = options.IsOfSpace;
+        isSpace = options.IsOfSpace;
         needsLayout = options.NeedsLayout;
         events = new ClusterEventLog(wallClock);
         events.OnView(views.Current);
@@ -96,13 +96,13 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             case StateReplaced message: OnStateReplaced(message); break;
             case ViewPublished message: OnView(message); break;
             case WatchClusterEvents message: Sender.Tell(new ClusterEventsWatched(events.TryWatch(message.Since, message.Events))); break;
-            case ReportEvent message: events.Append(new(message.Kind, null, views.Current.Term, message.Sentence)); break;
+            case ReportEvent message: events.Append(new(message.Kind, null, views.Current.Term, message.Message)); break;
             case UnwatchClusterEvents message: events.Unwatch(message.Events); break;
             case WatchKeys message: OnWatchKeys(message); break;
             case UnwatchKeys or AwaitRevision: watching?.Forward(received); break;
-            case AskWatchProgress when Refusal() is { } failure: Sender.Tell(new RangeOutcome(failure)); break;
-            case AskWatchProgress message: watching!.Forward(message); break;
-            case GroupBegins: hasBeenReady = true; break;
+            case GetWatchProgress when Refusal() is { } failure: Sender.Tell(new RangeOutcome(failure)); break;
+            case GetWatchProgress message: watching!.Forward(message); break;
+            case GroupFounded: hasBeenReady = true; break;
             case GatewayOpened message: OnOpened(message); break;
             case GatewayClosing: OnClosing(); break;
             default: Unhandled(received); break;
@@ -118,7 +118,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         events.OnView(message.View);
 
         // Group 0's command version counts for all groups. A node checks it before it sends a command to a space (ClusterUpgrade).
-        writes.OnCommandVersion(isOfSpace ? CommandVersions.Latest : message.View.CommandVersion);
+        writes.OnCommandVersion(isSpace ? CommandVersions.Latest : message.View.CommandVersion);
         if (writes.HasUnsent)
         {
             ScheduleFlush();
@@ -146,7 +146,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     private void OnWrite(ClientWrite message)
     {
-        if ((Refusal() ?? WhyBehind() ?? WhyNotReadable(message.Command.Kind)) is { } failure)
+        if ((Refusal() ?? ValidateCaughtUp() ?? ValidateCommandKind(message.Command.Kind)) is { } failure)
         {
             Answer(Sender, new WriteOutcome(failure, 0, false, default));
         }
@@ -156,7 +156,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         }
         else
         {
-            KeepTime();
+            StartTicking();
             ScheduleFlush();
         }
     }
@@ -170,7 +170,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         }
 
         reads.Add(message, Sender, now());
-        KeepTime();
+        StartTicking();
         ScheduleFlush();
     }
 
@@ -183,7 +183,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         }
 
         reads.AddSeveral(message, Sender, now());
-        KeepTime();
+        StartTicking();
         ScheduleFlush();
     }
 
@@ -196,7 +196,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         }
 
         reads.AddListing(message, Sender, now());
-        KeepTime();
+        StartTicking();
         ScheduleFlush();
     }
 
@@ -209,7 +209,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         }
 
         reads.AddTransaction(message, Sender, now());
-        KeepTime();
+        StartTicking();
         ScheduleFlush();
     }
 
@@ -227,8 +227,8 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     // Before the first commit, this node does not know which kinds of log entry all members can read. During that time, a write waits
     // instead of being refused, just as it waits for a leader.
-    private KevaFailure? WhyNotReadable(CommandKind kind) =>
-        !isOfSpace && CommandVersions.Of(kind) > views.Current.CommandVersion
+    private KevaFailure? ValidateCommandKind(CommandKind kind) =>
+        !isSpace && CommandVersions.Of(kind) > views.Current.CommandVersion
         && views.Current.CommandsHeldBackBy is { Count: > 0 } old
             ? new KevaFailure(
                 KevaError.UpgradeNeeded,
@@ -238,18 +238,18 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     // A node answers only after it has applied the log up to the request. If that takes seconds, a refusal serves the client better than
     // a timeout, after which the outcome of a write is unknown.
-    private KevaFailure? WhyBehind()
+    private KevaFailure? ValidateCaughtUp()
     {
         if (!hasBeenReady)
         {
-            return views.Current.WhyStarting;
+            return views.Current.StartingFailure;
         }
 
         return views.Current.IsFarBehind ? FarBehind : null;
     }
 
     private KevaFailure? RefusalOf(ReadConsistency consistency) =>
-        Refusal() ?? (consistency == ReadConsistency.Stale ? null : WhyBehind());
+        Refusal() ?? (consistency == ReadConsistency.Stale ? null : ValidateCaughtUp());
 
     private KevaFailure? Refusal()
     {
@@ -283,11 +283,11 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             consensus!.Tell(new Propose(batch.Term, batch.Proposals));
         }
 
-        AskForReadIndexes();
+        RequestReadIndexes();
         AskStore(reads.TakeStale());
     }
 
-    private void AskForReadIndexes()
+    private void RequestReadIndexes()
     {
         foreach (var wanted in reads.TakeWanted(isAnsweredHere: leads))
         {
@@ -299,11 +299,11 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     {
         if (reads.OnConfirmed(message.ReadId, message.ReadIndex) is { } read)
         {
-            statistics.NoteReadIndex(now() - read.Arrived);
+            statistics.RecordReadIndex(now() - read.Arrived);
             AskStore(read);
         }
 
-        AskForReadIndexes();
+        RequestReadIndexes();
     }
 
     private void OnKeysRead(KeysRead read) => Answer(reads.OnRead(
@@ -321,7 +321,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     {
         statistics.ProposalsRefused(message.Reason, message.Proposals.Count);
         var storeFull = message.Fullest is var (member, capacity)
-            ? FullStore.On(views.Current.FindMember(member)?.Name ?? member.ToString(), capacity)
+            ? StoreFullErrors.OnNode(views.Current.FindMember(member)?.Name ?? member.ToString(), capacity)
             : null;
         Answer(writes.OnRefused(message.ProposedFor, message.Proposals, message.Reason, storeFull));
     }
@@ -329,9 +329,9 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private void OnLeadership(Leadership leadership)
     {
         leads = leadership.Leader == views.Current.Self;
-        spaceLeader = isOfSpace ? leadership.Leader : NodeId.None;
+        spaceLeader = isSpace ? leadership.Leader : NodeId.None;
         Answer(writes.OnLeadership(leadership, leads));
-        AskForReadIndexes();
+        RequestReadIndexes();
     }
 
     private void OnTick()
@@ -344,32 +344,32 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             consensus!.Tell(new RequestBarrier(overdue.Term, overdue.Last));
         }
 
-        AskForReadIndexes();
-        if (reads.TakeForsaken() is { Count: > 0 } forsaken)
+        RequestReadIndexes();
+        if (reads.TakeAbandoned() is { Count: > 0 } forsaken)
         {
             store!.Tell(new ForgetReads(forsaken));
         }
 
-        statistics.Pending(writes.Count, reads.Count, writes.QueuedBytes);
+        statistics.PublishPending(writes.Count, reads.Count, writes.QueuedBytes);
         if (!writes.IsEmpty || !reads.IsEmpty)
         {
             return;
         }
 
         drainRequester?.Tell(GatewayDrained.Instance);
-        isKeepingTime = drainRequester is not null;
-        if (!isKeepingTime)
+        isTicking = drainRequester is not null;
+        if (!isTicking)
         {
             Timers.Cancel(Tick.Instance);
         }
     }
 
     // Starts the timer only when a request arrives, so that an idle node does not wake up.
-    private void KeepTime()
+    private void StartTicking()
     {
-        if (!isKeepingTime)
+        if (!isTicking)
         {
-            isKeepingTime = true;
+            isTicking = true;
             Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval, TickInterval);
         }
     }
@@ -379,7 +379,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         drainRequester = Sender;
         Answer(writes.OnClosing());
         Answer(reads.OnClosing());
-        KeepTime();
+        StartTicking();
         OnTick();
     }
 
@@ -404,11 +404,11 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             Answer(client, outcome);
         }
 
-        FlushIfThereIsAnythingToPropose();
+        FlushIfUnsent();
     }
 
     // Some writes must be proposed again after a change of leader, or after the leader has refused them.
-    private void FlushIfThereIsAnythingToPropose()
+    private void FlushIfUnsent()
     {
         if (writes.HasUnsent)
         {
@@ -427,7 +427,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private void Answer(IActorRef client, WriteOutcome outcome)
     {
         // The router asks another group then, and counts the failure if that does not help.
-        if (outcome.Error is { IsElsewhere: false } failure)
+        if (outcome.Error is { IsWrongGroup: false } failure)
         {
             statistics.WriteFailed(failure.Error);
         }
@@ -437,12 +437,12 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     private void Answer(in ReadAnswer<IActorRef> answer)
     {
-        if (answer.Failure is { IsElsewhere: false } failure)
+        if (answer.Failure is { IsWrongGroup: false } failure)
         {
             statistics.ReadFailed(failure.Error);
         }
 
-        answer.Client.Tell(isOfSpace && answer.Outcome is ReadOutcome read ? read with { SpaceLeader = spaceLeader } : answer.Outcome);
+        answer.Client.Tell(isSpace && answer.Outcome is ReadOutcome read ? read with { SpaceLeader = spaceLeader } : answer.Outcome);
     }
 
     private sealed record Tick

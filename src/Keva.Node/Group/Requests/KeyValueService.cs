@@ -26,7 +26,7 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     public const int DefaultMaxUnread = 1_024;
 
     // The gateway normally answers before the timeout. This fallback answer is only needed if the process or the machine was paused.
-    private static readonly Func<object, WriteOutcome> LateWrite = static _ =>
+    private static readonly Func<object, WriteOutcome> WriteTimedOut = static _ =>
         new WriteOutcome(
             new KevaFailure(KevaError.OutcomeUnknown, "this node did not answer in time; the write may have happened or may still happen"),
             0,
@@ -35,15 +35,15 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
 
     private static readonly KevaFailure NoAnswer = new(KevaError.NotReady, "this node did not answer in time; try again or another node");
 
-    private static readonly Func<object, ReadOutcome> LateRead = static read =>
+    private static readonly Func<object, ReadOutcome> ReadTimedOut = static read =>
         new ReadOutcome(NoAnswer, false, default, 0, 0, ((ClientRead)read).Consistency, null);
 
-    private static readonly Func<object, SeveralOutcome> LateSeveral = static _ => new SeveralOutcome(NoAnswer, [], 0);
+    private static readonly Func<object, SeveralOutcome> SeveralTimedOut = static _ => new SeveralOutcome(NoAnswer, [], 0);
 
-    private static readonly Func<object, ListOutcome> LateListing = static listing =>
+    private static readonly Func<object, ListOutcome> ListingTimedOut = static listing =>
         new ListOutcome { Error = NoAnswer, Served = ((ClientListing)listing).Consistency };
 
-    private static readonly Func<object, RangeOutcome> LateRanges = static _ => new RangeOutcome(NoAnswer);
+    private static readonly Func<object, RangeOutcome> RangesTimedOut = static _ => new RangeOutcome(NoAnswer);
 
     public ClusterView View => views.Current;
 
@@ -73,7 +73,7 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         KevaActivity.HasListeners
             ? TracedReadAsync(new ClientRead(key, consistency))
-            : AskAsync(new ClientRead(key, consistency), LateRead);
+            : AskAsync(new ClientRead(key, consistency), ReadTimedOut);
 
     public async Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable)
     {
@@ -83,8 +83,9 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
 
         // The caller must not resume inside the message handler of the actor that answers. The caller may turn a page of keys into
         // megabytes of text, and that would delay the actor.
-        var outcome = await gateway.AskLightly(new ClientListing(range, consistency) { Trace = span }, timeout, inTurn: false, LateListing);
-        Note(span, outcome.Error);
+        var outcome =
+            await gateway.AskLightly(new ClientListing(range, consistency) { Trace = span }, timeout, inTurn: false, ListingTimedOut);
+        TraceFailure(span, outcome.Error);
         return outcome;
     }
 
@@ -92,14 +93,16 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
         WatchAsync(watcher => new WatchKeys(prefix, since, watcher), cancellation);
 
     Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
-        WatchAsync(watcher => new WatchKeys(key, since, watcher) { IsOfKey = true }, cancellation);
+        WatchAsync(watcher => new WatchKeys(key, since, watcher) { IsSingleKey = true }, cancellation);
 
     public async Task<KeyWatch> WatchAsync(Func<ChannelWriter<KeyChanges>, WatchKeys> requestFor, CancellationToken cancellation)
     {
         var channel = Backlog.Open(MaxUnread);
         var request = requestFor(channel.Writer);
         IActorRef? successor = null;
-        channel.TryContinue = request.IsOfKey || request.IsOneOfSeveral || SystemKeys.Contains(request.Prefix.Span) ? null : TryContinue;
+        channel.TryContinue = request.IsSingleKey || request.IsOneOfSeveral || SystemKeys.Contains(request.Prefix.Span)
+            ? null
+            : TryContinue;
         bool TryContinue(long revision)
         {
             successor = FindSuccessor();
@@ -145,12 +148,13 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
         new ClientRangeRead(transaction, consistency, KevaActivity.HasListeners ? Activity.Current : null),
         timeout,
         inTurn: false,
-        LateRanges);
+        RangesTimedOut);
 
-    public Task<RangeOutcome> AskWatchProgressAsync() => gateway.AskLightly(AskWatchProgress.Instance, timeout, inTurn: false, LateRanges);
+    public Task<RangeOutcome> AskWatchProgressAsync() =>
+        gateway.AskLightly(GetWatchProgress.Instance, timeout, inTurn: false, RangesTimedOut);
 
     public Task<WriteOutcome> WriteAsync(ClientWrite write) =>
-        KevaActivity.HasListeners ? TracedWriteAsync(write) : AskAsync(write, LateWrite);
+        KevaActivity.HasListeners ? TracedWriteAsync(write) : AskAsync(write, WriteTimedOut);
 
     private async Task<WriteOutcome> ReadSeveralAsync(Transaction transaction)
     {
@@ -158,8 +162,8 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
             ? KevaActivity.Start("get", ActivityKind.Internal, Activity.Current?.Context ?? default)
             : null;
         var read = new ClientReadSeveral([.. transaction.Then.Select(step => step.Key)]) { Revision = transaction.ReadsAt, Trace = span };
-        var outcome = await AskAsync(read, LateSeveral);
-        Note(span, outcome.Error);
+        var outcome = await AskAsync(read, SeveralTimedOut);
+        TraceFailure(span, outcome.Error);
         return new WriteOutcome(outcome.Error, outcome.StoreRevision, false, default)
         {
             Transaction = outcome.Error is null ? new TransactionResult(true, outcome.Records, 0) : null,
@@ -167,21 +171,21 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     }
 
     private Task<T> AskAsync<T>(object message, Func<object, T> late) =>
-        gateway.AskLightly(message, timeout, inTurn: requests is { AreFew: true }, late);
+        gateway.AskLightly(message, timeout, inTurn: requests is { IsLowLoad: true }, late);
 
     private async Task<WriteOutcome> TracedWriteAsync(ClientWrite write)
     {
         using var span = KevaActivity.Start(NameOf(write.Command.Kind), ActivityKind.Internal, Activity.Current?.Context ?? default);
-        var outcome = await AskAsync(write with { Trace = span }, LateWrite);
-        Note(span, outcome.Error);
+        var outcome = await AskAsync(write with { Trace = span }, WriteTimedOut);
+        TraceFailure(span, outcome.Error);
         return outcome;
     }
 
     private async Task<ReadOutcome> TracedReadAsync(ClientRead read)
     {
         using var span = KevaActivity.Start("get", ActivityKind.Internal, Activity.Current?.Context ?? default);
-        var outcome = await AskAsync(read with { Trace = span }, LateRead);
-        Note(span, outcome.Error);
+        var outcome = await AskAsync(read with { Trace = span }, ReadTimedOut);
+        TraceFailure(span, outcome.Error);
         return outcome;
     }
 
@@ -192,11 +196,11 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
         _ => "transact",
     };
 
-    private static void Note(Activity? span, KevaFailure? failure)
+    private static void TraceFailure(Activity? span, KevaFailure? failure)
     {
         if (failure is not null)
         {
-            span?.SetStatus(ActivityStatusCode.Error, ErrorCodes.Of(failure.Error));
+            span?.SetStatus(ActivityStatusCode.Error, ErrorCodes.CodeOf(failure.Error));
         }
     }
 }

@@ -41,9 +41,9 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     private Batch? linearizable;
     private Batch? lease;
     private Batch? stale;
-    private HashSet<long> forsaken = [];
+    private HashSet<long> abandoned = [];
     private long lastBatch;
-    private int asked;
+    private int inFlight;
 
     public bool IsEmpty => batches.Count == 0;
 
@@ -88,11 +88,11 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     /// </param>
     public IEnumerable<ReadIndexWanted> TakeWanted(bool isAnsweredHere)
     {
-        if (linearizable is { } strict && asked < (isAnsweredHere ? 2 : 1))
+        if (linearizable is { } strict && inFlight < (isAnsweredHere ? 2 : 1))
         {
             linearizable = null;
-            strict.IsAsked = true;
-            asked++;
+            strict.IsInFlight = true;
+            inFlight++;
             yield return new ReadIndexWanted(strict.Id, Lease: false);
         }
 
@@ -128,7 +128,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         }
 
         batch.Confirmed = true;
-        ForgetQuestion(batch);
+        ClearInFlight(batch);
         batch.Traces?.ForEach(static trace => trace.AddEvent(new ActivityEvent("read index confirmed")));
         return batch.ToStoreRead(readIndex);
     }
@@ -151,7 +151,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
 
         Count -= batch.Count;
         var answers = new List<ReadAnswer<TClient>>(batch.Count);
-        var ageToTell = batch.Consistency == ReadConsistency.Stale ? age : null;
+        var reportedAge = batch.Consistency == ReadConsistency.Stale ? age : null;
         var spaces = new ServedKeys(table ?? options.Spaces(), options);
         for (var i = 0; i < batch.Clients.Count; i++)
         {
@@ -171,7 +171,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
                 found ? record.ModRevision : 0,
                 revision,
                 batch.Consistency,
-                ageToTell)
+                reportedAge)
             {
                 EndsAt = found ? record.Lifetime.EndDate - clockIsBehindBy : null,
             };
@@ -185,9 +185,9 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
 
         for (var i = 0; i < pages?.Count; i++)
         {
-            var page = spaces.Contain(batch.Listings!.Ranges[i], pages[i]) ? pages[i] : new ListOutcome { Error = KevaFailure.Elsewhere };
+            var page = spaces.Contain(batch.Listings!.Ranges[i], pages[i]) ? pages[i] : new ListOutcome { Error = KevaFailure.WrongGroup };
             answers.Add(
-                new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = ageToTell }, null));
+                new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = reportedAge }, null));
         }
 
         for (var i = 0; i < results?.Count; i++)
@@ -201,12 +201,12 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     /// <summary>
     /// Returns the batches that the store may still be reading, although their clients have stopped waiting. No batch is returned twice.
     /// </summary>
-    public IReadOnlySet<long> TakeForsaken()
+    public IReadOnlySet<long> TakeAbandoned()
     {
-        var taken = forsaken;
+        var taken = abandoned;
         if (taken.Count > 0)
         {
-            forsaken = [];
+            abandoned = [];
         }
 
         return taken;
@@ -293,11 +293,11 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     {
         batches.Remove(batch.Id);
         Count -= batch.Count;
-        Forget(batch);
-        ForgetQuestion(batch);
+        CloseBatch(batch);
+        ClearInFlight(batch);
         if (batch.Confirmed)
         {
-            forsaken.Add(batch.Id);
+            abandoned.Add(batch.Id);
         }
 
         object outcome = new ReadOutcome(failure, false, default, 0, 0, batch.Consistency, null);
@@ -321,7 +321,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         }
     }
 
-    private void Forget(Batch batch)
+    private void CloseBatch(Batch batch)
     {
         ref var current = ref BatchFor(batch.Consistency);
         if (ReferenceEquals(current, batch))
@@ -330,10 +330,10 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         }
     }
 
-    private void ForgetQuestion(Batch batch)
+    private void ClearInFlight(Batch batch)
     {
-        asked -= batch.IsAsked ? 1 : 0;
-        batch.IsAsked = false;
+        inFlight -= batch.IsInFlight ? 1 : 0;
+        batch.IsInFlight = false;
     }
 
     private ref Batch? BatchFor(ReadConsistency consistency)
@@ -385,7 +385,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         public List<Activity>? Traces { get; set; }
 
         /// <summary>Whether the batch has requested its read index and does not have it yet.</summary>
-        public bool IsAsked { get; set; }
+        public bool IsInFlight { get; set; }
 
         /// <summary>Whether the batch was sent to the store.</summary>
         public bool Confirmed { get; set; }

@@ -22,10 +22,10 @@ internal readonly struct ServedKeys(SpaceTable table, GatewayOptions options)
         }
 
         // A request without a range comes from a node that knows no other group.
-        var within = range.Within ?? new HomeRange(KeyInterval.OfPrefix(range.Prefix), Home.In(table.Self));
+        var within = range.Within ?? new HomeRange(KeyInterval.ForPrefix(range.Prefix), Home.In(table.Self));
         if (!range.WithCount && page.Next is { } last)
         {
-            var end = range.Delimiter.IsEmpty ? KeyInterval.OfKey(last).End : KeyInterval.OfPrefix(last).End;
+            var end = range.Delimiter.IsEmpty ? KeyInterval.ForKey(last).End : KeyInterval.ForPrefix(last).End;
             within = within with { Keys = within.Keys.Intersect(KeyInterval.UserKeys with { End = end }) };
         }
 

@@ -15,8 +15,8 @@ internal static class TransactionRefusals
             KevaError.AnswerTooLarge,
             "This request was carried out when it arrived first, but its answer is too large to be repeated. Read the keys again.");
 
-    /// <inheritdoc cref="KevaFailure.Elsewhere"/>
-    public static KevaFailure Elsewhere => KevaFailure.Elsewhere;
+    /// <inheritdoc cref="KevaFailure.WrongGroup"/>
+    public static KevaFailure Elsewhere => KevaFailure.WrongGroup;
 
     public static KevaFailure TooManySessions { get; } = new(
         KevaError.Busy,

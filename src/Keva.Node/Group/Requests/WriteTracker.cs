@@ -29,14 +29,14 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
     // A waiting write takes about this much memory, even if it has no content.
     private const int BytesPerWrite = 512;
-    private const int FewestPending = 32_768;
+    private const int MinPendingLimit = 32_768;
 
-    private readonly long maxPending = Math.Max(FewestPending, options.MaxQueuedBytes / BytesPerWrite);
+    private readonly long maxPending = Math.Max(MinPendingLimit, options.MaxQueuedBytes / BytesPerWrite);
     private readonly SortedDictionary<ulong, PendingWrite> pending = [];
     private readonly List<PendingWrite> unsent = [];
 
     // A write waits in this list until this node knows that all members can read the kind of log entry that the write needs.
-    private readonly List<PendingWrite> early = [];
+    private readonly List<PendingWrite> awaitingVersion = [];
     private int commandVersion = CommandVersions.First;
     private Leadership leadership;
     private bool isLeader;
@@ -64,21 +64,21 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             return Failed(KevaError.Busy, "too many bytes of writes are waiting on this node; try again in a moment");
         }
 
-        if (MustGoElsewhere(write.Routing) || IsOver(write.OnlyInTerm))
+        if (MustRedirect(write.Routing) || HasTermEnded(write.OnlyInTerm))
         {
             return NotLeader();
         }
 
         var origin = new ProposalOrigin(options.Session, ++lastSequence);
-        var command = InTodaysForm(write.Command);
+        var command = InSupportedForm(write.Command);
         var payload = command.Encode(origin);
         var entry = new PendingWrite(bytes, write.Routing, client, now, write.Trace)
         {
             CommandVersion = CommandVersions.Of(command.Kind),
             OnlyInTerm = write.OnlyInTerm,
         };
-        Enter(entry, origin, payload);
-        (entry.CommandVersion > commandVersion ? early : unsent).Add(entry);
+        Track(entry, origin, payload);
+        (entry.CommandVersion > commandVersion ? awaitingVersion : unsent).Add(entry);
         QueuedBytes += bytes;
         return null;
     }
@@ -94,10 +94,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         isLeader = isSelf;
         if (!current.Leader.IsNone)
         {
-            ProposeRefusedAgain();
+            ReproposeRefused();
         }
 
-        var misplaced = unsent.Concat(early).Where(write => MustGoElsewhere(write.Routing) || IsOver(write.OnlyInTerm)).ToArray();
+        var misplaced =
+            unsent.Concat(awaitingVersion).Where(write => MustRedirect(write.Routing) || HasTermEnded(write.OnlyInTerm)).ToArray();
         foreach (var write in misplaced)
         {
             Withhold(write);
@@ -113,8 +114,8 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         if (version > commandVersion)
         {
             commandVersion = version;
-            unsent.AddRange(early.Where(write => write.CommandVersion <= version));
-            early.RemoveAll(write => write.CommandVersion <= version);
+            unsent.AddRange(awaitingVersion.Where(write => write.CommandVersion <= version));
+            awaitingVersion.RemoveAll(write => write.CommandVersion <= version);
         }
     }
 
@@ -132,12 +133,12 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             var write = unsent[i];
             if (write.LastTerm == leadership.Term)
             {
-                GiveNewOrigin(write);
+                AssignNewOrigin(write);
             }
 
             write.LastTerm = leadership.Term;
             write.ProposedFor = leadership.Term;
-            write.LastSign = now;
+            write.LastActivity = now;
             proposals[i] = new Proposal(new ProposalId(options.Session, write.Sequence), write.Payload);
         }
 
@@ -158,9 +159,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
 
         PendingWrite? last = null;
-        foreach (var write in pending.Values.Where(write => write.ProposedFor == leadership.Term && now - write.LastSign >= MaxSilence))
+        foreach (var write in pending.Values.Where(write => write.ProposedFor == leadership.Term && now - write.LastActivity >= MaxSilence))
         {
-            write.LastSign = now;
+            write.LastActivity = now;
             last = write;
         }
 
@@ -177,7 +178,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         if (message.Last.Session == options.Session)
         {
             barrier = message;
-            ProposeLostAgain(answers);
+            ReproposeLost(answers);
         }
 
         return answers;
@@ -209,10 +210,10 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                         write, Failed(KevaError.DiskFull, "the disks of too many voters are full; free space, or delete keys")));
                     break;
                 case ProposalRefusal.StoreFull:
-                    answers.Add(Finish(write, new WriteOutcome(storeFull ?? FullStore.Somewhere, 0, false, default)));
+                    answers.Add(Finish(write, new WriteOutcome(storeFull ?? StoreFullErrors.OnUnknownNode, 0, false, default)));
                     break;
                 default:
-                    ProposeAgain(write, atOnce: false, answers);
+                    Repropose(write, atOnce: false, answers);
                     break;
             }
         }
@@ -250,11 +251,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         {
             foreach (var write in pending.Values.Where(write => write.ProposedFor is { } term && term < last.Term).ToArray())
             {
-                ProposeAgain(write, atOnce: true, answers);
+                Repropose(write, atOnce: true, answers);
             }
         }
 
-        ProposeLostAgain(answers);
+        ReproposeLost(answers);
         return answers;
     }
 
@@ -303,7 +304,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             }
         }
 
-        ProposeRefusedAgain();
+        ReproposeRefused();
         return answers;
     }
 
@@ -326,30 +327,30 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     // Normally, a write waits until all members have been upgraded to a release that can read its command. But a transaction with an
     // idempotency key has an older and a newer form. The transaction is proposed in the older form until all members can read the newer
     // one.
-    private ICommand InTodaysForm(ICommand command) =>
+    private ICommand InSupportedForm(ICommand command) =>
         command is Transaction { IdempotencyKey.IsEmpty: false } transaction
         && commandVersion >= CommandVersions.Of(CommandKind.RepeatableTransaction)
             ? transaction with { IsKeptInBrief = true }
             : command;
 
-    private bool MustGoElsewhere(WriteRouting routing) =>
+    private bool MustRedirect(WriteRouting routing) =>
         routing == WriteRouting.LeaderOnly && !leadership.Leader.IsNone && !isLeader;
 
-    private bool IsOver(Term? onlyInTerm) => onlyInTerm is { } term && !(isLeader && leadership.Term == term);
+    private bool HasTermEnded(Term? onlyInTerm) => onlyInTerm is { } term && !(isLeader && leadership.Term == term);
 
     private void Withhold(PendingWrite write)
     {
         unsent.Remove(write);
-        early.Remove(write);
+        awaitingVersion.Remove(write);
     }
 
     /// <summary>The proposed write has had no effect, and never will. Prepares it to be proposed again.</summary>
     /// <param name="atOnce">
     /// If false, the new proposal is delayed, because the current leader would probably refuse the write again.
     /// </param>
-    private void ProposeAgain(PendingWrite write, bool atOnce, List<(TClient Client, WriteOutcome Outcome)> answers)
+    private void Repropose(PendingWrite write, bool atOnce, List<(TClient Client, WriteOutcome Outcome)> answers)
     {
-        if (isClosing || IsOver(write.OnlyInTerm))
+        if (isClosing || HasTermEnded(write.OnlyInTerm))
         {
             answers.Add(Finish(write, isClosing ? Stopping() : NotLeader()));
             return;
@@ -363,7 +364,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
     }
 
-    private void ProposeLostAgain(List<(TClient Client, WriteOutcome Outcome)> answers)
+    private void ReproposeLost(List<(TClient Client, WriteOutcome Outcome)> answers)
     {
         if (barrier is not { } reached || applied.Index < reached.Index)
         {
@@ -375,11 +376,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             .Where(write => write.ProposedFor == reached.ProposedFor && write.Sequence <= reached.Last.Sequence)
             .ToArray())
         {
-            ProposeAgain(write, atOnce: true, answers);
+            Repropose(write, atOnce: true, answers);
         }
     }
 
-    private void ProposeRefusedAgain()
+    private void ReproposeRefused()
     {
         foreach (var write in pending.Values.Where(write => write.RetryLater))
         {
@@ -392,21 +393,21 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// Gives the write a new sequence number before it is proposed a second time in the same term. Otherwise a late message about the first
     /// proposal could be mistaken for a message about the second.
     /// </summary>
-    private void GiveNewOrigin(PendingWrite write)
+    private void AssignNewOrigin(PendingWrite write)
     {
-        Leave(write);
+        Untrack(write);
         var origin = new ProposalOrigin(options.Session, ++lastSequence);
-        Enter(write, origin, CommandCodec.WithOrigin(write.Payload, origin));
+        Track(write, origin, CommandCodec.WithOrigin(write.Payload, origin));
     }
 
     private (TClient Client, WriteOutcome Outcome) Finish(PendingWrite write, WriteOutcome outcome)
     {
-        Leave(write);
+        Untrack(write);
         QueuedBytes -= write.Bytes;
         return (write.Client, outcome);
     }
 
-    private void Enter(PendingWrite write, ProposalOrigin origin, ReadOnlyMemory<byte> payload)
+    private void Track(PendingWrite write, ProposalOrigin origin, ReadOnlyMemory<byte> payload)
     {
         write.Sequence = origin.Sequence;
         write.Payload = payload;
@@ -417,7 +418,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
     }
 
-    private void Leave(PendingWrite write)
+    private void Untrack(PendingWrite write)
     {
         pending.Remove(write.Sequence);
         if (write.Trace is not null)
@@ -461,7 +462,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         public Term LastTerm { get; set; }
 
         /// <summary>When the write was proposed, or when the leader was last asked about it.</summary>
-        public TimeSpan LastSign { get; set; }
+        public TimeSpan LastActivity { get; set; }
 
         /// <summary>
         /// Whether the write was refused for a temporary reason. It is proposed again at the next tick, or to the next leader.

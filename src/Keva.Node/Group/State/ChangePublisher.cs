@@ -31,7 +31,7 @@ internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory h
     /// <param name="changes">The new changes. If there are none, the histories only shrink to their share of the node's memory.</param>
     public void Publish(StateMachine state, List<KeyChange> changes)
     {
-        var share = setup.Memory.ShareOfHistory(history.Bytes, history.MaxBytes);
+        var share = setup.Memory.HistoryShare(history.Bytes, history.MaxBytes);
         if (HasUnpublished(state, changes) || history.Bytes > share)
         {
             publishedRevision = state.Revision;

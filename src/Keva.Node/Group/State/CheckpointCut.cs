@@ -10,7 +10,7 @@ namespace Keva.Node.Group.State;
 internal sealed class CheckpointCut(long revision, int chunkBytes)
 {
     private readonly TaskCompletionSource<SnapshotOpening> opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile EarlierRecords? earlier;
+    private volatile UndoRecords? earlier;
 
     public long Revision => revision;
 
@@ -19,7 +19,7 @@ internal sealed class CheckpointCut(long revision, int chunkBytes)
     public Task<SnapshotOpening> Opened => opened.Task;
 
     /// <summary>Undoes the snapshot's changes after the revision. Null until the state has reached the revision.</summary>
-    public EarlierRecords? Earlier
+    public UndoRecords? Earlier
     {
         get => earlier;
         set => earlier = value;

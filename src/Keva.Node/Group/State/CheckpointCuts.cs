@@ -101,7 +101,7 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
         var applied = positions.Where(position => position.Revision > cut.Revision)
             .Select(position => position.Before)
             .FirstOrDefault(new EntryId(new LogIndex(state.AppliedIndex), new Term(state.AppliedTerm)));
-        var earlier = new EarlierRecords(cut.Revision, applied);
+        var earlier = new UndoRecords(cut.Revision, applied);
         earlier.Add(history.After(cut.Revision));
         earlier.Add(unpublished);
         if (cut.Revision < Math.Max(history.From, positionsFrom) || !earlier.IsComplete)

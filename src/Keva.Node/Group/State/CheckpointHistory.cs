@@ -20,8 +20,8 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     private readonly KeyHistory saved = new(Math.Min(maxBytes, maxSavedBytes), KeysInDigest);
 
     // The first and the last revision whose changes are in the checkpoint; null for none.
-    private (long First, long Last)? kept;
-    private (long First, long Last)? keptAfterWrite;
+    private (long First, long Last)? storedRange;
+    private (long First, long Last)? rangeAfterWrite;
 
     public long Bytes => history.Bytes;
 
@@ -37,7 +37,7 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     {
         history.Begin(revision, changes);
         saved.Begin(revision, changes);
-        keptAfterWrite = kept = changes.Count > 0 ? (changes[0].Revision, changes[^1].Revision) : null;
+        rangeAfterWrite = storedRange = changes.Count > 0 ? (changes[0].Revision, changes[^1].Revision) : null;
     }
 
     /// <inheritdoc cref="KeyHistory.Add"/>
@@ -55,7 +55,7 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
 
     /// <summary>Returns the past changes to add to the next checkpoint, and those to remove from it.</summary>
     /// <param name="revision">The revision of that checkpoint.</param>
-    public HistoryDelta Take(long revision = long.MaxValue)
+    public HistoryDelta TakeDelta(long revision = long.MaxValue)
     {
         if (saved.FirstRevision > revision)
         {
@@ -63,25 +63,27 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
         }
 
         var from = saved.From;
-        var added = saved.After(Math.Max(from, kept?.Last ?? 0));
+        var added = saved.After(Math.Max(from, storedRange?.Last ?? 0));
         added = saved.Revision > revision ? [.. added.TakeWhile(change => change.Revision <= revision)] : added;
-        keptAfterWrite = saved.FirstRevision is { } first ? (first, added.Count > 0 ? added[^1].Revision : kept!.Value.Last) : null;
-        return new HistoryDelta(kept?.First <= from ? from : null, added)
+        rangeAfterWrite = saved.FirstRevision is { } first ? (first, added.Count > 0 ? added[^1].Revision : storedRange!.Value.Last) : null;
+        return new HistoryDelta(storedRange?.First <= from ? from : null, added)
         {
             // A digest belongs to the oldest revision, and is removed with it.
-            Digest = keptAfterWrite is not null && keptAfterWrite?.First != kept?.First ? saved.Digest() : null,
+            Digest = rangeAfterWrite is not null && rangeAfterWrite?.First != storedRange?.First ? saved.Digest() : null,
         };
     }
 
-    /// <summary>Like <see cref="Take"/>, but leaves the checkpoint without past changes, so that it needs less of a full disk.</summary>
+    /// <summary>
+    /// Like <see cref="TakeDelta"/>, but leaves the checkpoint without past changes, so that it needs less of a full disk.
+    /// </summary>
     public HistoryDelta TakeNone()
     {
-        keptAfterWrite = null;
-        return new HistoryDelta(kept?.Last, []);
+        rangeAfterWrite = null;
+        return new HistoryDelta(storedRange?.Last, []);
     }
 
-    /// <summary>Tells this object whether the changes returned by <see cref="Take"/> are in the checkpoint now.</summary>
-    public void OnWritten(bool isThere) => keptAfterWrite = kept = isThere ? keptAfterWrite : kept;
+    /// <summary>Tells this object whether the changes returned by <see cref="TakeDelta"/> are in the checkpoint now.</summary>
+    public void OnWritten(bool isThere) => rangeAfterWrite = storedRange = isThere ? rangeAfterWrite : storedRange;
 }
 
 /// <summary>How the history in a checkpoint changes. Any thread may read it.</summary>

@@ -14,7 +14,7 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     private const int MinBytesPerChange = 160;
 
     private const int BlockBytes = 32 << 10;
-    private const int FewestKeysToEstimate = 1024;
+    private const int MinKeysToEstimate = 1024;
 
     // With this share, the checkpoint costs about as many written bytes as the journal does.
     private const double LogPerRewrittenByte = 0.4;
@@ -22,7 +22,7 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     // The highest worthwhile size of the log since the last write began, and the one before that write.
     private long worthwhileBytes;
     private long worthwhileAtBegin;
-    private int nextEstimateAt = FewestKeysToEstimate;
+    private int nextEstimateAt = MinKeysToEstimate;
 
     // The total size of the applied commands at three moments: now, when the running checkpoint write began, and when the last successful
     // checkpoint write began.
@@ -51,7 +51,7 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
         MinBytesPerChange * Math.Max(state.DirtyCount, state.AppliedIndex - (running?.Index ?? Checkpointed)));
 
     /// <summary>Whether the lag has reached one of the limits in the settings, and is worth a write.</summary>
-    public bool IsLong(StateMachine state) => BytesWaiting(state) >= worthwhileBytes
+    public bool IsDue(StateMachine state) => BytesWaiting(state) >= worthwhileBytes
         && (state.AppliedIndex - Checkpointed >= settings.CheckpointMaxLogEntries
             || appliedBytes - checkpointedBytes >= settings.CheckpointMaxLogBytes);
 
@@ -80,7 +80,7 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
         bytesAtBegin = cut?.AppliedBytes ?? appliedBytes;
         worthwhileAtBegin = worthwhileBytes;
         worthwhileBytes = 0;
-        nextEstimateAt = FewestKeysToEstimate;
+        nextEstimateAt = MinKeysToEstimate;
     }
 
     public void OnWriteEnded(bool hasSucceeded)

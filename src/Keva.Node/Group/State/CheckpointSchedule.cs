@@ -23,7 +23,7 @@ internal sealed class CheckpointSchedule(TimeSpan interval, CheckpointLag lag)
 
     private int TicksPerInterval => Math.Max(MinTicksPerInterval, (int)Math.Ceiling(interval / MaxTickInterval));
 
-    public bool IsDueByLogSize(StateMachine state) => !IsPostponed && lag.IsLong(state);
+    public bool IsDueByLogSize(StateMachine state) => !IsPostponed && lag.IsDue(state);
 
     /// <summary>Returns whether a write is due.</summary>
     public bool Tick(long appliedIndex)

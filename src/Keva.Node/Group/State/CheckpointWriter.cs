@@ -20,7 +20,7 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
 {
     private readonly CheckpointSchedule schedule = new(setup.Settings.CheckpointInterval, lag);
     private readonly CheckpointCuts cuts = new(setup.Checkpoints, history.Recent, lag);
-    private readonly CheckpointWaits waits = new();
+    private readonly CheckpointWaiters waiters = new();
     private StateMachine state = setup.State;
 
     // The delta that is being written.
@@ -80,7 +80,7 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
     /// <summary>Answers the requester as soon as the checkpoint covers all entries applied so far.</summary>
     public void Request(IActorRef requester)
     {
-        waits.Add(state.AppliedIndex, requester);
+        waiters.Add(state.AppliedIndex, requester);
         AnswerWaits();
     }
 
@@ -153,13 +153,13 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
     public void PublishLogSize()
     {
         setup.Memory.WantedLogBytes = lag.WantedBytes;
-        setup.Memory.ShowLog(lag.BytesWaiting(state), lag.BytesBeingWritten, schedule.IsPostponed);
+        setup.Memory.ReportLog(lag.BytesWaiting(state), lag.BytesBeingWritten, schedule.IsPostponed);
     }
 
     private void AnswerWaits(StorageProblem? problem = null)
     {
         ServeCuts();
-        if (waits.Answer(lag.Checkpointed, problem))
+        if (waiters.Answer(lag.Checkpointed, problem))
         {
             StartWrite();
         }
@@ -195,7 +195,7 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
         var past = HistoryDelta.None;
         if (members.CommandVersion >= CommandVersions.Of(CommandKind.TimedTransaction))
         {
-            past = schedule.IsPostponed ? history.TakeNone() : history.Take(taken.Metadata.Revision);
+            past = schedule.IsPostponed ? history.TakeNone() : history.TakeDelta(taken.Metadata.Revision);
         }
 
         setup.Checkpoints.Write(

@@ -21,11 +21,11 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
     /// Takes the next chunk. Returns its records, which the caller writes to the checkpoint; the header has none. Returns null if this is
     /// not a chunk of this snapshot.
     /// </summary>
-    public CheckpointRecord[]? Take(long chunkNumber, ReadOnlyMemory<byte> data)
+    public CheckpointRecord[]? ReadChunk(long chunkNumber, ReadOnlyMemory<byte> data)
     {
         if (chunkNumber == 0)
         {
-            return TakeHeader(data) ? [] : null;
+            return ReadHeader(data) ? [] : null;
         }
 
         if (loader is null || !SnapshotChunkCodec.TryReadRecords(data, out var chunk))
@@ -61,7 +61,7 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
         return result.Problem == LoadProblem.None ? null : result.Detail;
     }
 
-    private bool TakeHeader(ReadOnlyMemory<byte> data)
+    private bool ReadHeader(ReadOnlyMemory<byte> data)
     {
         if (!SnapshotChunkCodec.TryReadHeader(data.Span, out var header)
             || header.AppliedIndex != Description.LastEntry.Index.Value

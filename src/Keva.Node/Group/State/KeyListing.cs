@@ -27,9 +27,9 @@ public static class KeyListing
         PageOf(state, range, clockIsBehindBy, past: null);
 
     /// <summary>Also serves <see cref="KeyRange.Revision"/> and <see cref="KeyRange.WithCount"/>.</summary>
-    internal static ListOutcome Of(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, KeyHistory history)
+    internal static ListOutcome ListKeys(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, KeyHistory history)
     {
-        var keys = KeyInterval.OfPrefix(range.Prefix);
+        var keys = KeyInterval.ForPrefix(range.Prefix);
         keys = range.Within?.Keys.Intersect(keys) ?? keys;
         if (range.IsEstimate)
         {
@@ -66,7 +66,7 @@ public static class KeyListing
     }
 
     private static KeyInterval CoveredBy(ListOutcome page, KeyRange range) =>
-        new(range.After, page.Next is { } last ? KeyInterval.OfPrefix(last).End : KeyInterval.UserKeys.End);
+        new(range.After, page.Next is { } last ? KeyInterval.ForPrefix(last).End : KeyInterval.UserKeys.End);
 
     private static ListOutcome PageOf(StateMachine state, KeyRange range, TimeSpan clockIsBehindBy, RecordOverlay? past)
     {
@@ -76,7 +76,7 @@ public static class KeyListing
         ReadOnlyMemory<byte> last = default;
         ReadOnlyMemory<byte>? next = null;
         var pageBytes = 0L;
-        var walk = new KeyWalk(state, past, range.Prefix.Span, range.After.Span, range.Delimiter.Span, range.Within?.Keys);
+        var walk = new KeyIterator(state, past, range.Prefix.Span, range.After.Span, range.Delimiter.Span, range.Within?.Keys);
 
         // The node that asks adds up the pages of all parts.
         var maxBytes = MaxPageBytes / Math.Max(1, (range.Within?.Home.Parts ?? 0) / 2);

@@ -44,7 +44,7 @@ public sealed class SnapshotActor : ReceiveActor
         Receive<ReadingDone>(OnReadingDone);
         Receive<CloseSnapshot>(message => Close(message.Peer));
         Receive<BeginSnapshotReceive>(OnBeginReceive);
-        Receive<GiveUpSnapshotReceive>(_ => ForgetIncoming());
+        Receive<GiveUpSnapshotReceive>(_ => DiscardIncoming());
         Receive<ReceiveOpened>(OnReceiveOpened);
         Receive<WriteSnapshotChunk>(OnWriteChunk);
         Receive<WritingDone>(OnWritingDone);
@@ -180,7 +180,7 @@ public sealed class SnapshotActor : ReceiveActor
     private void OnBeginReceive(BeginSnapshotReceive message)
     {
         consensus = Sender;
-        ForgetIncoming();
+        DiscardIncoming();
         incoming = new IncomingSnapshot(message.Snapshot);
         var number = ++receiveNumber;
         var self = Self;
@@ -218,7 +218,7 @@ public sealed class SnapshotActor : ReceiveActor
         {
             waitingChunks.Enqueue(message);
         }
-        else if (incoming.Take(message.ChunkNumber, message.Data) is not { } records)
+        else if (incoming.ReadChunk(message.ChunkNumber, message.Data) is not { } records)
         {
             FailReceive($"chunk {message.ChunkNumber} does not belong to this snapshot");
         }
@@ -285,7 +285,7 @@ public sealed class SnapshotActor : ReceiveActor
     private void OnStateDropped()
     {
         var self = Self;
-        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)) { Begins = BeforeLoad });
+        checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender)) { BeforeLoad = BeforeLoad });
     }
 
     private void OnLoaded(CheckpointLoaded message)
@@ -294,7 +294,7 @@ public sealed class SnapshotActor : ReceiveActor
 
         // The store reports to the consensus actor. So the node cannot become ready while it still shows its old spaces and size.
         store.Tell(new ReplaceState(message.State, incoming!.Description.Configuration), consensus);
-        ForgetIncoming();
+        DiscardIncoming();
     }
 
     // If the checkpoint can never be written again, every later attempt to receive a snapshot would fail, too. This node would lag behind
@@ -313,11 +313,11 @@ public sealed class SnapshotActor : ReceiveActor
     private void FailReceive(string problem)
     {
         NodeLog.SnapshotNotReceived(logger, problem);
-        ForgetIncoming();
+        DiscardIncoming();
         consensus.Tell(SnapshotReceiveFailed.Instance);
     }
 
-    private void ForgetIncoming()
+    private void DiscardIncoming()
     {
         incomingFile?.Dispose();
         incomingFile = null;

@@ -50,7 +50,7 @@ public sealed record StoreActorSetup(
     internal RevisionClock Revisions { get; init; } = new(Clock);
 
     /// <summary>The group's part of the node's memory.</summary>
-    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Alone();
+    internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Standalone();
 }
 
 /// <summary>
@@ -62,12 +62,12 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly StoreActorSetup setup;
     private readonly IActorRef gateway;
     private readonly NodeMemory.Account memory;
-    private readonly TimeOfTerm time;
+    private readonly LeaderTimeEstimate time;
     private readonly StoreReader reader;
     private readonly ChangePublisher publisher;
     private readonly CheckpointWriter checkpoints;
     private readonly StoreEviction eviction;
-    private readonly DueExpiries expiries = new();
+    private readonly ExpirySchedule expiries = new();
     private StateMachine state;
     private SpaceTable spaces;
     private IActorRef consensus = ActorRefs.Nobody;
@@ -84,16 +84,16 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         this.gateway = gateway;
         state = setup.State;
         memory = setup.Memory;
-        time = new TimeOfTerm(setup.Clock);
+        time = new LeaderTimeEstimate(setup.Clock);
         var history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
         reader = new StoreReader(history, time, setup.Clock);
         publisher = new ChangePublisher(setup, history, watching);
         checkpoints = new CheckpointWriter(setup, history, new CheckpointLag(setup.Settings, state.AppliedIndex), Self);
         eviction = new StoreEviction(memory, setup.Clock);
         setup.Observer?.OnStateMachine(state);
-        ShowRevision();
+        PublishRevision();
         setup.ShowSpaces(spaces = state.Spaces);
-        ShowStatistics();
+        PublishStatistics();
         checkpoints.ResetCuts();
         publisher.Start(state);
     }
@@ -109,16 +109,17 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case ApplyEntries message: OnApply(message); break;
             case ReadKeys message: reader.Read(state, message, Sender, isLoading); break;
             case ForgetReads message: reader.Forget(message); break;
-            case LookAtExpiries: OnLookAtExpiries(); break;
-            case CountOverdue message: Sender.Tell(new OverdueCounted(message, state.CountDueAt(message.Time, message.Most))); break;
-            case LookAtCheckpoint: OnLookAtCheckpoint(); break;
+            case ExpiryTick: OnExpiryTick(); break;
+            case CountOverdue message: Sender.Tell(
+                new OverdueCounted(message, state.CountExpiredAt(message.Time, message.MaxCount))); break;
+            case CheckpointTick: OnCheckpointTick(); break;
             case CheckpointWritten message: OnCheckpointWritten(message); break;
             case BringCheckpoint: checkpoints.Request(Sender); break;
             case CheckpointCut cut when isLoading: cut.Fail("the replica is loading a snapshot"); break;
             case CheckpointCut cut: checkpoints.AddCut(cut); break;
             case PrepareReplacement: checkpoints.Pause(Sender); break;
             case CheckpointWanted: checkpoints.OnMemoryPressure(); break;
-            case WeighWrites message: OnWeigh(message); break;
+            case MeasureWrites message: OnMeasureWrites(message); break;
             case FindVictims message: OnFindVictims(message); break;
             case CountEvictable: OnCountEvictable(); break;
             case FindSessionKeys: OnFindSessionKeys(); break;
@@ -131,10 +132,10 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         var self = Self;
-        memory.AskForCheckpoint = () => self.Tell(CheckpointWanted.Instance, ActorRefs.NoSender);
+        memory.RequestCheckpoint = () => self.Tell(CheckpointWanted.Instance, ActorRefs.NoSender);
         gateway.Tell(new CommandsApplied(LastApplied, []));
-        Timers.StartPeriodicTimer("checkpoint", LookAtCheckpoint.Instance, checkpoints.TickInterval, checkpoints.TickInterval);
-        PlanCountOfEvictable();
+        Timers.StartPeriodicTimer("checkpoint", CheckpointTick.Instance, checkpoints.TickInterval, checkpoints.TickInterval);
+        ScheduleEvictableCount();
     }
 
     protected override void PostStop() => checkpoints.ResetCuts();
@@ -178,8 +179,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
         // The leader stops counting these entries as under way when it hears that they are applied. So the use must include them first.
         memory.UsedBytes = state.UsedBytes;
-        ShowRevision();
-        ShowChangedSpaces();
+        PublishRevision();
+        PublishChangedSpaces();
         gateway.Tell(new CommandsApplied(LastApplied, own));
         consensus.Tell(new EntriesApplied(LastApplied.Index, LatestMark(), state.WantedCommands));
         if (publisher.HasUnpublished(state, changes))
@@ -189,14 +190,14 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
         reader.ServeWaiting(state);
         var isOutdated = hasExpired || terms != (state.AppliedTerm, time.Term);
-        Schedule(LookAtExpiries.Instance, expiries.Plan(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
+        Schedule(ExpiryTick.Instance, expiries.Schedule(state.FirstEnd, time.NowIn(state.AppliedTerm), isOutdated));
         checkpoints.OnBatchApplied();
-        ShowStatistics();
-        PlanCountOfEvictable();
+        PublishStatistics();
+        ScheduleEvictableCount();
     }
 
-    private void OnWeigh(WeighWrites message) =>
-        Sender.Tell(new WritesWeighed([.. message.Payloads.Select(payload => Growth.Of(payload, state))]));
+    private void OnMeasureWrites(MeasureWrites message) =>
+        Sender.Tell(new WritesMeasured([.. message.Payloads.Select(payload => Growth.Measure(payload, state))]));
 
     private void OnFindVictims(FindVictims message)
     {
@@ -211,7 +212,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
     }
 
-    private void PlanCountOfEvictable() => Schedule(CountEvictable.Instance, eviction.ScheduleCount(spaces));
+    private void ScheduleEvictableCount() => Schedule(CountEvictable.Instance, eviction.ScheduleCount(spaces));
 
     private void Schedule(object message, TimeSpan? delay)
     {
@@ -237,16 +238,16 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         new SessionKeys([.. state.KeysOfSessions().Where(key => !SystemKeys.Contains(key.Span)).Take(FindSessionKeys.MaxCount)]));
 
     // Group 0's command version counts for all groups. It is shown before the table, so a router never sees a move without its version.
-    private void ShowRevision()
+    private void PublishRevision()
     {
-        setup.Revisions.Meet(state.Revision);
+        setup.Revisions.AdvanceTo(state.Revision);
         if (memory.Group == GroupId.Zero)
         {
             setup.Revisions.IsEnabled = checkpoints.Configuration.CommandVersion >= CommandVersions.OneOrder;
         }
     }
 
-    private void ShowChangedSpaces()
+    private void PublishChangedSpaces()
     {
         if (!ReferenceEquals(spaces, state.Spaces))
         {
@@ -254,15 +255,15 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
     }
 
-    private void OnLookAtExpiries()
+    private void OnExpiryTick()
     {
-        var (isDue, wait) = expiries.Look(state.FirstEnd, time.NowIn(state.AppliedTerm));
+        var (isDue, wait) = expiries.Check(state.FirstEnd, time.NowIn(state.AppliedTerm));
         if (isDue)
         {
             consensus.Tell(EndDueRecords.Instance);
         }
 
-        Schedule(LookAtExpiries.Instance, wait);
+        Schedule(ExpiryTick.Instance, wait);
     }
 
     private void NoteConfiguration(in LogEntry entry)
@@ -278,18 +279,18 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private StateHashMark LatestMark() =>
         state.LatestMark is { } mark ? new StateHashMark(new LogIndex(mark.Index), mark.Hash) : StateHashMark.None;
 
-    private void OnLookAtCheckpoint()
+    private void OnCheckpointTick()
     {
         publisher.Publish(state, []);
         eviction.Tick(state.Revision);
-        PlanCountOfEvictable();
+        ScheduleEvictableCount();
         checkpoints.Tick();
     }
 
     private void OnCheckpointWritten(CheckpointWritten message)
     {
         checkpoints.OnWritten(message.Problem, consensus);
-        ShowStatistics();
+        PublishStatistics();
         checkpoints.NotifyWaiters(message.Problem);
     }
 
@@ -315,22 +316,22 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         setup.Observer?.OnStateMachine(state);
         checkpoints.OnReplaced(state, message.Configuration!);
         isLoading = false;
-        ShowRevision();
-        ShowChangedSpaces();
+        PublishRevision();
+        PublishChangedSpaces();
         gateway.Tell(new StateReplaced(LastApplied));
         checkpoints.ResetCuts();
         publisher.Start(state);
-        Schedule(LookAtExpiries.Instance, expiries.Look(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
+        Schedule(ExpiryTick.Instance, expiries.Check(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
         reader.ServeWaiting(state);
         checkpoints.Resume();
-        ShowStatistics();
-        PlanCountOfEvictable();
+        PublishStatistics();
+        ScheduleEvictableCount();
         Sender.Tell(SnapshotInstalled.Instance);
     }
 
-    private void ShowStatistics()
+    private void PublishStatistics()
     {
-        setup.Statistics.Show(state, checkpoints.CheckpointedIndex, reader.WaitingCount);
+        setup.Statistics.Publish(state, checkpoints.CheckpointedIndex, reader.WaitingCount);
         memory.UsedBytes = state.UsedBytes;
         checkpoints.PublishLogSize();
     }
@@ -345,13 +346,13 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         public static readonly CountEvictable Instance = new();
     }
 
-    private sealed record LookAtExpiries
+    private sealed record ExpiryTick
     {
-        public static readonly LookAtExpiries Instance = new();
+        public static readonly ExpiryTick Instance = new();
     }
 
-    private sealed record LookAtCheckpoint
+    private sealed record CheckpointTick
     {
-        public static readonly LookAtCheckpoint Instance = new();
+        public static readonly CheckpointTick Instance = new();
     }
 }

@@ -6,7 +6,7 @@ using Keva.Store.Ranges;
 namespace Keva.Node.Group.State;
 
 /// <summary>Serves each read as soon as the state has reached the index that the read needs.</summary>
-internal sealed class StoreReader(CheckpointHistory history, TimeOfTerm time, TimeProvider clock)
+internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate time, TimeProvider clock)
 {
     private readonly PriorityQueue<(ReadKeys Read, IActorRef Reader), long> waitingReads = new();
     private readonly ChangesSince changesSince = history.Since;
@@ -54,9 +54,11 @@ internal sealed class StoreReader(CheckpointHistory history, TimeOfTerm time, Ti
         var behind = ClockLag(message, state.AppliedTerm);
         reader.Tell(new KeysRead(message.BatchId, records, state.Revision)
         {
-            Pages = message.Ranges is { } ranges ? [.. ranges.Select(range => KeyListing.Of(state, range, behind, history.Recent))] : null,
+            Pages = message.Ranges is { } ranges
+                ? [.. ranges.Select(range => KeyListing.ListKeys(state, range, behind, history.Recent))]
+                : null,
             Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
-            Unknown = message.Revisions is { } revisions ? PastRecords.Rewind(message.Keys, revisions, records, history.Recent) : null,
+            Unknown = message.Revisions is { } revisions ? HistoricalReads.Rewind(message.Keys, revisions, records, history.Recent) : null,
             ClockIsBehindBy = behind,
             Spaces = state.Spaces,
         });

@@ -15,15 +15,15 @@ namespace Keva.Node.Group.Watching;
 /// <param name="rememberedKeys">How many keys and prefixes of dropped changes the history remembers.</param>
 internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
 {
-    private readonly ForgottenChanges? forgotten = rememberedKeys > 0 ? new(rememberedKeys) : null;
+    private readonly CompactedChanges? compacted = rememberedKeys > 0 ? new(rememberedKeys) : null;
 
     // This is a list and not a queue, so that a watcher's missed changes can be found without reading all older changes. Dropped changes
     // stay at the front of the list and are removed in bulk, because each removal moves all other changes.
     private readonly List<KeyChange> changes = [];
     private int dropped;
 
-    // All changes after this revision are either in this history or summarized in ForgottenChanges.
-    private long began;
+    // All changes after this revision are either in this history or summarized in CompactedChanges.
+    private long startRevision;
 
     public long MaxBytes { get; set; } = maxBytes;
 
@@ -49,13 +49,13 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     {
         changes.Clear();
         dropped = 0;
-        forgotten?.Clear();
-        began = before.Count > 0 ? before[0].Revision - 1 : revision;
-        From = began;
+        compacted?.Clear();
+        startRevision = before.Count > 0 ? before[0].Revision - 1 : revision;
+        From = startRevision;
         Bytes = 0;
         if (before.FirstOrDefault(IsDigest) is { Record.IsNone: false } digest && digest.Revision == From + 1)
         {
-            TakeOver(digest.Record.KeySpan[SystemKeys.HistoryDigest.Length..]);
+            LoadDigest(digest.Record.KeySpan[SystemKeys.HistoryDigest.Length..]);
         }
 
         Add([.. before.Where(change => !IsDigest(change))], revision);
@@ -68,8 +68,8 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     public KeyChange Digest()
     {
         var start = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(start, began);
-        var key = KeyValueRecord.KeyOnly([.. SystemKeys.HistoryDigest, .. start], forgotten!.Encode());
+        BinaryPrimitives.WriteInt64LittleEndian(start, startRevision);
+        var key = KeyValueRecord.KeyOnly([.. SystemKeys.HistoryDigest, .. start], compacted!.Encode());
         return new KeyChange(KeyChangeKind.Deleted, FirstRevision!.Value, key);
     }
 
@@ -108,7 +108,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     /// </summary>
     /// <remarks>Also returns null if the keys were in another Raft group for a while, because this history lacks that time.</remarks>
     public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix) =>
-        Since(revision, prefix, change => MovedKeys.Return(change, prefix.Span) || MovedKeys.ArriveAfter(change, prefix, revision));
+        Since(revision, prefix, change => MovedKeys.ReturnsKeys(change, prefix.Span) || MovedKeys.ArriveAfter(change, prefix, revision));
 
     /// <summary>
     /// Like <see cref="Since(long, ReadOnlyMemory{byte})"/>, for a reader that gets the rest from the other groups. Returns null if keys
@@ -122,7 +122,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     {
         foreach (ref readonly var change in CollectionsMarshal.AsSpan(changes)[FirstAfter(revision)..])
         {
-            if (SliceEvent.Of(change) is { } arrival && revision < arrival.ClosedAt && !arrival.Keys.Intersect(keys).IsEmpty)
+            if (SliceEvent.FromChange(change) is { } arrival && revision < arrival.ClosedAt && !arrival.Keys.Intersect(keys).IsEmpty)
             {
                 return true;
             }
@@ -140,7 +140,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
 
     private List<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix, Func<KeyChange, bool> isGap)
     {
-        if (AreForgotten(revision, prefix.Span))
+        if (AreCompacted(revision, prefix.Span))
         {
             return null;
         }
@@ -153,7 +153,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
                 return null;
             }
 
-            if (KeyWatchers.IsOf(prefix.Span, change))
+            if (KeyWatchers.Matches(prefix.Span, change))
             {
                 missed.Add(change);
             }
@@ -162,11 +162,11 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
         return missed;
     }
 
-    private void TakeOver(ReadOnlySpan<byte> digest)
+    private void LoadDigest(ReadOnlySpan<byte> digest)
     {
-        if (BinaryPrimitives.TryReadInt64LittleEndian(digest, out var start) && forgotten?.TryAddAll(digest[sizeof(long)..]) == true)
+        if (BinaryPrimitives.TryReadInt64LittleEndian(digest, out var start) && compacted?.TryAddAll(digest[sizeof(long)..]) == true)
         {
-            began = start;
+            startRevision = start;
         }
     }
 
@@ -175,12 +175,14 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
         From = changes[dropped].Revision;
         for (; dropped < changes.Count && changes[dropped].Revision == From; dropped++)
         {
-            if (forgotten is not null)
+            if (compacted is not null)
             {
                 var returned = MovedKeys.ReturningWith(changes[dropped]);
                 var changed = returned.IsEmpty ? changes[dropped].Record.Key : returned;
-                var beginning = SliceEvent.Of(changes[dropped]) is { ClosedAt: not null } arrival ? arrival.Keys.CommonPrefix : changed;
-                forgotten.Add(beginning.Span, From);
+                var beginning = SliceEvent.FromChange(changes[dropped]) is { ClosedAt: not null } arrival
+                    ? arrival.Keys.CommonPrefix
+                    : changed;
+                compacted.Add(beginning.Span, From);
             }
 
             Bytes -= changes[dropped].Bytes;
@@ -201,6 +203,6 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
         return start;
     }
 
-    private bool AreForgotten(long revision, ReadOnlySpan<byte> prefix) =>
-        revision < From && (revision < began || forgotten is null || forgotten.MayConcern(prefix, revision));
+    private bool AreCompacted(long revision, ReadOnlySpan<byte> prefix) =>
+        revision < From && (revision < startRevision || compacted is null || compacted.MayAffect(prefix, revision));
 }

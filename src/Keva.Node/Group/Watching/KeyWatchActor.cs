@@ -20,20 +20,20 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     public const int MostWatchers = 10_000;
 
     /// <summary>
-    /// The actor sends the latest revision to all watchers whenever the new changes add up to 1/PartsOfHistory of the history's capacity.
+    /// The actor sends the latest revision to all watchers whenever the new changes add up to 1/ProgressSteps of the history's capacity.
     /// Even watchers whose keys have not changed get this update. A watcher that reconnects resumes from the last revision that it got, and
     /// these updates keep that revision recent enough to be in the history.
     /// </summary>
-    private const int PartsOfHistory = 8;
+    private const int ProgressSteps = 8;
 
     /// <summary>Watchers get the latest revision at least this often. The message also shows them that the node is alive.</summary>
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxProgressInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// When the history fills quickly, the actor still waits at least this long before it sends the latest revision to all watchers again.
     /// Sending the revision to 10,000 watchers once a second takes a fifth of one CPU core.
     /// </summary>
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinProgressInterval = TimeSpan.FromSeconds(1);
 
     private readonly KeyHistory history;
     private readonly KeyWatchers watchers = new();
@@ -41,7 +41,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     private readonly StoreStatistics statistics;
 
     // The value of history.BytesAdded when the latest revision was last sent to all watchers.
-    private long bytesWhenTold;
+    private long bytesAtProgress;
     private SpaceTable spaces = SpaceTable.Empty;
 
     public KeyWatchActor(long historyBytes, StoreStatistics statistics)
@@ -61,9 +61,9 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             case WatchKeys message: OnWatch(message); break;
             case UnwatchKeys message: OnUnwatch(message); break;
             case AwaitRevision message: OnAwait(message); break;
-            case AskWatchProgress: Sender.Tell(new RangeOutcome(null, Revision: history.Revision)); break;
-            case SilenceIsLong: TellRevision(); break;
-            case PauseIsOver: TellRevisionIfHistoryMoves(); break;
+            case GetWatchProgress: Sender.Tell(new RangeOutcome(null, Revision: history.Revision)); break;
+            case ProgressDue: NotifyProgress(); break;
+            case ThrottleEnded: NotifyProgressIfDue(); break;
             default: Unhandled(received); break;
         }
     }
@@ -84,14 +84,14 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         history.MaxBytes = message.HistoryBytes ?? history.MaxBytes;
         history.Add(message.Changes, message.Revision, message.HistoryShare);
         spaces = message.Spaces;
-        Tell(message.Changes, message.Revision);
+        Notify(message.Changes, message.Revision);
         for (var i = awaited.Count - 1; i >= 0; i--)
         {
             OnAwait(awaited.GetAt(i).Value);
         }
 
-        TellRevisionIfHistoryMoves();
-        ShowStatistics();
+        NotifyProgressIfDue();
+        PublishStatistics();
     }
 
     private void OnAwait(AwaitRevision message)
@@ -103,50 +103,51 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         }
 
         awaited.Remove(message.Watcher);
-        watchers.TellRevision(message.Prefix, message.Watcher, history.Revision);
+        watchers.NotifyProgress(message.Prefix, message.Watcher, history.Revision);
     }
 
     private void OnUnwatch(UnwatchKeys message)
     {
         awaited.Remove(message.Watcher);
         watchers.Remove(message.Prefix, message.Watcher);
-        ShowStatistics();
+        PublishStatistics();
     }
 
-    private void Tell(IReadOnlyList<KeyChange> changes, long revision)
+    private void Notify(IReadOnlyList<KeyChange> changes, long revision)
     {
         for (var i = 0; i < changes.Count; i++)
         {
             if (changes[i].IsSummary)
             {
-                TellAroundSummaries(changes, changes[i].Revision, revision);
+                NotifyAroundSummaries(changes, changes[i].Revision, revision);
                 return;
             }
 
             var moved = MovedKeys.LeavingWith(changes[i]);
-            var slice = SliceEvent.Of(changes[i]);
+            var slice = SliceEvent.FromChange(changes[i]);
             if (!moved.IsEmpty || slice is { ClosedAt: null })
             {
-                watchers.Tell([.. changes.Take(i)], changes[i].Revision);
-                watchers.CompleteMoved(prefix => slice?.Concerns(prefix) ?? MovedKeys.Overlap(prefix, moved.Span), changes[i].Revision);
-                Tell([.. changes.Skip(i + 1)], revision);
+                watchers.Notify([.. changes.Take(i)], changes[i].Revision);
+                watchers.CompleteMoved(prefix => slice?.Affects(prefix) ?? MovedKeys.Overlap(prefix, moved.Span), changes[i].Revision);
+                Notify([.. changes.Skip(i + 1)], revision);
                 return;
             }
         }
 
-        watchers.Tell(changes, revision);
+        watchers.Notify(changes, revision);
     }
 
     // The watchers of summarized keys cannot get the whole revision, so they must get no part of it.
-    private void TellAroundSummaries(IReadOnlyList<KeyChange> changes, long summarized, long revision)
+    private void NotifyAroundSummaries(IReadOnlyList<KeyChange> changes, long summarized, long revision)
     {
-        watchers.Tell([.. changes.TakeWhile(change => change.Revision < summarized)], summarized - 1);
+        watchers.Notify([.. changes.TakeWhile(change => change.Revision < summarized)], summarized - 1);
         foreach (var summary in changes.Where(change => change.IsSummary && change.Revision == summarized))
         {
-            watchers.CompleteConcerned(summary.Record.Key);
+            watchers.CompleteAffected(summary.Record.Key);
         }
 
-        Tell([.. changes.Where(change => change.Revision > summarized || (change.Revision == summarized && !change.IsSummary))], revision);
+        Notify(
+            [.. changes.Where(change => change.Revision > summarized || (change.Revision == summarized && !change.IsSummary))], revision);
     }
 
     private void OnWatch(WatchKeys message)
@@ -158,10 +159,10 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             return;
         }
 
-        var hasKeys = !spaces.AwaitsMove(message.NeedsLayout) && spaces.ServesWatch(message.Prefix, message.IsOfKey);
+        var hasKeys = !spaces.AwaitsMove(message.NeedsLayout) && spaces.ServesWatch(message.Prefix, message.IsSingleKey);
         if (message.FollowsAllGroups ? spaces.IsInRepair : !hasKeys)
         {
-            Sender.Tell(new KeysWatched(null, KevaFailure.Elsewhere));
+            Sender.Tell(new KeysWatched(null, KevaFailure.WrongGroup));
             return;
         }
 
@@ -183,46 +184,46 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         var first = new KeyChanges(missed, Math.Max(history.Revision, message.Since ?? 0));
         WatchBacklog.Queue.CountMissed(message.Watcher, first);
         Sender.Tell(new KeysWatched(first, null));
-        ShowStatistics();
-        if (!Timers.IsTimerActive(SilenceIsLong.Instance))
+        PublishStatistics();
+        if (!Timers.IsTimerActive(ProgressDue.Instance))
         {
-            Timers.StartPeriodicTimer(SilenceIsLong.Instance, SilenceIsLong.Instance, MaxSilence, MaxSilence);
+            Timers.StartPeriodicTimer(ProgressDue.Instance, ProgressDue.Instance, MaxProgressInterval, MaxProgressInterval);
         }
     }
 
-    private void TellRevisionIfHistoryMoves()
+    private void NotifyProgressIfDue()
     {
         if (watchers.Count > 0
-            && history.BytesAdded - bytesWhenTold >= history.MaxBytes / PartsOfHistory
-            && !Timers.IsTimerActive(PauseIsOver.Instance))
+            && history.BytesAdded - bytesAtProgress >= history.MaxBytes / ProgressSteps
+            && !Timers.IsTimerActive(ThrottleEnded.Instance))
         {
-            TellRevision();
-            Timers.StartSingleTimer(PauseIsOver.Instance, PauseIsOver.Instance, ShortestPause);
+            NotifyProgress();
+            Timers.StartSingleTimer(ThrottleEnded.Instance, ThrottleEnded.Instance, MinProgressInterval);
         }
     }
 
-    private void TellRevision()
+    private void NotifyProgress()
     {
-        bytesWhenTold = history.BytesAdded;
-        watchers.TellRevision(history.Revision);
+        bytesAtProgress = history.BytesAdded;
+        watchers.NotifyProgress(history.Revision);
     }
 
-    private void ShowStatistics()
+    private void PublishStatistics()
     {
-        statistics.ShowWatching(watchers.Count, history.Count, history.Bytes);
+        statistics.PublishWatches(watchers.Count, history.Count, history.Bytes);
         if (watchers.Count == 0)
         {
-            Timers.Cancel(SilenceIsLong.Instance);
+            Timers.Cancel(ProgressDue.Instance);
         }
     }
 
-    private sealed record SilenceIsLong
+    private sealed record ProgressDue
     {
-        public static readonly SilenceIsLong Instance = new();
+        public static readonly ProgressDue Instance = new();
     }
 
-    private sealed record PauseIsOver
+    private sealed record ThrottleEnded
     {
-        public static readonly PauseIsOver Instance = new();
+        public static readonly ThrottleEnded Instance = new();
     }
 }

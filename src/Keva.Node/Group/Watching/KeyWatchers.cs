@@ -11,7 +11,7 @@ namespace Keva.Node.Group.Watching;
 /// </summary>
 internal sealed class KeyWatchers
 {
-    private readonly Dictionary<byte[], Group> groups = new(BytesComparer.Instance);
+    private readonly Dictionary<byte[], WatcherGroup> groups = new(BytesComparer.Instance);
     private readonly SortedDictionary<int, int> lengths = [];
 
     public int Count { get; private set; }
@@ -19,22 +19,22 @@ internal sealed class KeyWatchers
     /// <summary>
     /// Whether the change concerns watchers of this prefix. The empty prefix matches all keys except the store's internal ones.
     /// </summary>
-    public static bool IsOf(ReadOnlySpan<byte> prefix, in KeyChange change) => IsOf(prefix, change.Record.Key.Span);
+    public static bool Matches(ReadOnlySpan<byte> prefix, in KeyChange change) => Matches(prefix, change.Record.Key.Span);
 
-    /// <inheritdoc cref="IsOf(ReadOnlySpan{byte}, in KeyChange)"/>
-    public static bool IsOf(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key) =>
+    /// <inheritdoc cref="Matches(ReadOnlySpan{byte}, in KeyChange)"/>
+    public static bool Matches(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key) =>
         key.StartsWith(prefix) && (!prefix.IsEmpty || !SystemKeys.Contains(key));
 
     /// <summary>Whether a change of some key with this beginning may concern watchers of the prefix.</summary>
-    public static bool MayConcern(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> beginning) =>
-        beginning.StartsWith(prefix) ? IsOf(prefix, beginning) : prefix.StartsWith(beginning);
+    public static bool MayAffect(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> beginning) =>
+        beginning.StartsWith(prefix) ? Matches(prefix, beginning) : prefix.StartsWith(beginning);
 
     public void Add(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher)
     {
         var key = prefix.ToArray();
         if (!groups.TryGetValue(key, out var group))
         {
-            groups[key] = group = new Group(key);
+            groups[key] = group = new WatcherGroup(key);
             lengths[key.Length] = lengths.GetValueOrDefault(key.Length) + 1;
         }
 
@@ -50,7 +50,7 @@ internal sealed class KeyWatchers
             Count--;
             if (group.Watchers.Count == 0)
             {
-                Forget(key);
+                RemoveGroup(key);
             }
         }
     }
@@ -58,7 +58,7 @@ internal sealed class KeyWatchers
     /// <summary>
     /// Reports the changes to all watchers that they concern. If a watcher does not read its changes in time, its watch ends.
     /// </summary>
-    public void Tell(IReadOnlyList<KeyChange> changes, long revision)
+    public void Notify(IReadOnlyList<KeyChange> changes, long revision)
     {
         if (Count == 0)
         {
@@ -66,50 +66,50 @@ internal sealed class KeyWatchers
         }
 
         var lookup = groups.GetAlternateLookup<ReadOnlySpan<byte>>();
-        var concerned = new List<Group>();
+        var concerned = new List<WatcherGroup>();
         foreach (var change in changes)
         {
             var key = change.Record.Key.Span;
             foreach (var length in lengths.Keys)
             {
-                if (length <= key.Length && lookup.TryGetValue(key[..length], out var group) && IsOf(key[..length], change))
+                if (length <= key.Length && lookup.TryGetValue(key[..length], out var group) && Matches(key[..length], change))
                 {
-                    if (group.News.Count == 0)
+                    if (group.Pending.Count == 0)
                     {
                         concerned.Add(group);
                     }
 
-                    group.News.Add(change);
+                    group.Pending.Add(change);
                 }
             }
         }
 
         foreach (var group in concerned)
         {
-            Tell(group, new KeyChanges(group.News, revision));
-            group.News = [];
+            Notify(group, new KeyChanges(group.Pending, revision));
+            group.Pending = [];
         }
 
-        ForgetEmpty(concerned);
+        RemoveEmpty(concerned);
     }
 
     /// <summary>Tells all watchers that they have received all changes up to this revision.</summary>
-    public void TellRevision(long revision)
+    public void NotifyProgress(long revision)
     {
         var nothing = new KeyChanges([], revision);
         foreach (var group in groups.Values)
         {
-            Tell(group, nothing);
+            Notify(group, nothing);
         }
 
-        ForgetEmpty([.. groups.Values]);
+        RemoveEmpty([.. groups.Values]);
     }
 
     /// <summary>Tells one watcher that it has received all changes up to this revision, unless its watch has ended.</summary>
-    public void TellRevision(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher, long revision)
+    public void NotifyProgress(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher, long revision)
     {
         if (groups.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(prefix.Span, out var group) && group.Watchers.Contains(watcher)
-            && !TryTell(watcher, new KeyChanges([], revision)))
+            && !TryNotify(watcher, new KeyChanges([], revision)))
         {
             Remove(prefix, watcher);
         }
@@ -122,18 +122,18 @@ internal sealed class KeyWatchers
 
         // Send the watchers the revision of the move. The Raft group that now has the keys starts at that revision, so the watchers can
         // resume there.
-        concerned.ForEach(group => Tell(group, new KeyChanges([], revision)));
+        concerned.ForEach(group => Notify(group, new KeyChanges([], revision)));
         Complete(concerned);
     }
 
     /// <summary>Ends all watches that may cover keys with this beginning.</summary>
-    public void CompleteConcerned(ReadOnlyMemory<byte> beginning) =>
-        Complete([.. groups.Values.Where(group => MayConcern(group.Prefix, beginning.Span))]);
+    public void CompleteAffected(ReadOnlyMemory<byte> beginning) =>
+        Complete([.. groups.Values.Where(group => MayAffect(group.Prefix, beginning.Span))]);
 
     /// <summary>Ends all watches.</summary>
     public void Complete() => Complete([.. groups.Values]);
 
-    private static bool TryTell(ChannelWriter<KeyChanges> watcher, KeyChanges changes)
+    private static bool TryNotify(ChannelWriter<KeyChanges> watcher, KeyChanges changes)
     {
         if (watcher.TryWrite(changes))
         {
@@ -144,7 +144,7 @@ internal sealed class KeyWatchers
         return false;
     }
 
-    private void Complete(List<Group> ended)
+    private void Complete(List<WatcherGroup> ended)
     {
         foreach (var group in ended)
         {
@@ -154,24 +154,25 @@ internal sealed class KeyWatchers
             }
 
             Count -= group.Watchers.Count;
-            Forget(group.Prefix);
+            RemoveGroup(group.Prefix);
         }
     }
 
-    private void Tell(Group group, KeyChanges changes) => Count -= group.Watchers.RemoveWhere(watcher => !TryTell(watcher, changes));
+    private void Notify(WatcherGroup group, KeyChanges changes) =>
+        Count -= group.Watchers.RemoveWhere(watcher => !TryNotify(watcher, changes));
 
-    private void ForgetEmpty(List<Group> told)
+    private void RemoveEmpty(List<WatcherGroup> notified)
     {
-        foreach (var group in told)
+        foreach (var group in notified)
         {
             if (group.Watchers.Count == 0)
             {
-                Forget(group.Prefix);
+                RemoveGroup(group.Prefix);
             }
         }
     }
 
-    private void Forget(byte[] prefix)
+    private void RemoveGroup(byte[] prefix)
     {
         groups.Remove(prefix);
         if (--lengths[prefix.Length] == 0)
@@ -180,12 +181,12 @@ internal sealed class KeyWatchers
         }
     }
 
-    private sealed class Group(byte[] prefix)
+    private sealed class WatcherGroup(byte[] prefix)
     {
         public byte[] Prefix => prefix;
 
         public HashSet<ChannelWriter<KeyChanges>> Watchers { get; } = [];
 
-        public List<KeyChange> News { get; set; } = [];
+        public List<KeyChange> Pending { get; set; } = [];
     }
 }

@@ -18,7 +18,7 @@ internal static class MovedKeys
     public static ReadOnlyMemory<byte> ReturningWith(in KeyChange change) => change.Kind == KeyChangeKind.Set ? default : PrefixIn(change);
 
     /// <summary>Whether the change ends a space that had keys with the prefix.</summary>
-    public static bool Return(in KeyChange change, ReadOnlySpan<byte> prefix) =>
+    public static bool ReturnsKeys(in KeyChange change, ReadOnlySpan<byte> prefix) =>
         ReturningWith(change) is { IsEmpty: false } returned && Overlap(prefix, returned.Span);
 
     /// <summary>
@@ -29,7 +29,7 @@ internal static class MovedKeys
         var key = change.Record.KeySpan;
         if (change.Kind == KeyChangeKind.Set || !SystemKeys.IsSpace(key))
         {
-            return SliceEvent.Of(change) is { IsRestore: true };
+            return SliceEvent.FromChange(change) is { IsRestore: true };
         }
 
         var name = SystemKeys.PrefixOfSpace(key);
@@ -41,7 +41,7 @@ internal static class MovedKeys
 
     /// <summary>Whether the change brings keys with the prefix whose changes after <paramref name="since"/> are in another group.</summary>
     public static bool ArriveAfter(in KeyChange change, ReadOnlyMemory<byte> prefix, long since) =>
-        SliceEvent.Of(change) is { } arrival && since < arrival.ClosedAt && arrival.Concerns(prefix);
+        SliceEvent.FromChange(change) is { } arrival && since < arrival.ClosedAt && arrival.Affects(prefix);
 
     /// <summary>Whether one prefix begins with the other, so that a key can match both.</summary>
     public static bool Overlap(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => one.StartsWith(other) || other.StartsWith(one);

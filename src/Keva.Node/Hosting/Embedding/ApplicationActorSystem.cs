@@ -18,7 +18,7 @@ namespace Keva.Node.Hosting.Embedding;
 /// <param name="foundation">What the node needs before its actor system exists.</param>
 internal sealed class ApplicationActorSystem(NodeFoundation foundation) : Setup
 {
-    private const int LeastThreads = 16;
+    private const int MinThreads = 16;
 
     // Actors of the application may block their threads. Keva's actors must not depend on those threads, so Keva's actors run on their own
     // dispatcher.
@@ -57,7 +57,7 @@ internal sealed class ApplicationActorSystem(NodeFoundation foundation) : Setup
         // Raise the thread pool's minimum size, so that the application is less likely to block all threads and delay the heartbeats. Above
         // its minimum size, the pool adds only two threads a second.
         ThreadPool.GetMinThreads(out var workers, out var completions);
-        ThreadPool.SetMinThreads(Math.Max(workers, LeastThreads), completions);
+        ThreadPool.SetMinThreads(Math.Max(workers, MinThreads), completions);
         var foundation = NodeFoundation.Open(settings);
         var setup = new ApplicationActorSystem(foundation);
         return akka

@@ -16,5 +16,5 @@ public static class KevaAkkaHostingExtensions
     /// <exception cref="KevaConfigurationException">The options are invalid.</exception>
     /// <exception cref="IOException">The working directory cannot be used.</exception>
     public static AkkaConfigurationBuilder WithKeva(this AkkaConfigurationBuilder builder, StartOptions options) =>
-        ApplicationActorSystem.Configure(builder, LoadedSettings.Of(options));
+        ApplicationActorSystem.Configure(builder, EmbeddedSettings.Load(options));
 }

@@ -10,7 +10,7 @@ internal sealed class KevaHostedService(KevaNode node, IHostApplicationLifetime 
     /// The exit code of the process if the other nodes of the Akka cluster have declared this node's actors dead. By the convention of
     /// sysexits.h, 75 means "try again".
     /// </summary>
-    private const int ActorsGivenUp = 75;
+    private const int DownedExitCode = 75;
 
     // If the node runs in an application's actor system, it must start before the application's own actors, which may use the store. The
     // host calls this method before it starts any service, regardless of the order in which the services were added.
@@ -40,7 +40,7 @@ internal sealed class KevaHostedService(KevaNode node, IHostApplicationLifetime 
         {
             if (cause is ActorsGivenUpException)
             {
-                Environment.ExitCode = ActorsGivenUp;
+                Environment.ExitCode = DownedExitCode;
             }
 
             lifetime.StopApplication();

@@ -11,7 +11,7 @@ public static class KevaLoggingExtensions
     /// <summary>Sends log lines to <c>telemetry.otlp-endpoint</c>. Does nothing if that setting is empty.</summary>
     public static ILoggingBuilder AddKevaOtlp(this ILoggingBuilder builder, NodeSettings settings)
     {
-        OtlpExport.AddLogs(builder, TelemetrySetupFrom.Settings(settings));
+        OtlpExport.AddLogs(builder, TelemetrySetupFactory.Create(settings));
         return builder;
     }
 }

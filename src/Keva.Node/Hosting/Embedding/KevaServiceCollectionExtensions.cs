@@ -28,14 +28,14 @@ public static class KevaServiceCollectionExtensions
             return services;
         }
 
-        services.TryAddSingleton(_ => LoadedSettings.Of(options));
+        services.TryAddSingleton(_ => EmbeddedSettings.Load(options));
         services.AddSingleton(provider =>
         {
             var settings = provider.GetRequiredService<NodeSettings>();
             var loggers = provider.GetRequiredService<ILoggerFactory>();
             if (provider.GetService<IConfiguration>() is { } configuration && configuration.GetSection("Keva").Exists())
             {
-                foreach (var (key, path) in LoadedSettings.IgnoredIn(configuration, options))
+                foreach (var (key, path) in EmbeddedSettings.FindIgnored(configuration, options))
                 {
                     NodeLog.SettingIgnored(loggers.CreateLogger<KevaNode>(), key, path, EnvironmentLayer.NameOf(path));
                 }

@@ -23,7 +23,7 @@ internal static class CertificateCheck
 
     private static ConfigurationProblem? Check(SettingsLoadResult node, TimeProvider clock)
     {
-        if (FindProblem(node.Settings!, clock) is not { } problem)
+        if (Validate(node.Settings!, clock) is not { } problem)
         {
             return null;
         }
@@ -33,12 +33,12 @@ internal static class CertificateCheck
         return new ConfigurationProblem(node.Effective.Values.First(value => value.Path == setting).Origin, problem);
     }
 
-    private static string? FindProblem(NodeSettings settings, TimeProvider clock)
+    private static string? Validate(NodeSettings settings, TimeProvider clock)
     {
         try
         {
             using var store = new CertificateStore(settings.Security);
-            return FindProblem(store.Current, settings, clock.GetUtcNow()) is { } problem
+            return Validate(store.Current, settings, clock.GetUtcNow()) is { } problem
                 ? $"security.certificate: {settings.Security.Certificate}: {problem}"
                 : null;
         }
@@ -48,7 +48,7 @@ internal static class CertificateCheck
         }
     }
 
-    private static string? FindProblem(NodeCertificate certificate, NodeSettings settings, DateTimeOffset now)
+    private static string? Validate(NodeCertificate certificate, NodeSettings settings, DateTimeOffset now)
     {
         if (certificate.ValidateTime(now) is { } problem)
         {
@@ -57,6 +57,6 @@ internal static class CertificateCheck
 
         // In a single-node cluster, only clients see the certificate, and clients do not require it to contain the node's name.
         var isAlone = settings.InitialMembers.Length < 2 && settings.JoinAddresses.IsEmpty;
-        return isAlone ? null : PeerTrust.WhyNot(certificate.Certificate, settings.Identity);
+        return isAlone ? null : PeerTrust.ValidateName(certificate.Certificate, settings.Identity);
     }
 }

@@ -17,11 +17,11 @@ internal sealed class MemoryPlan
     private const long FixedBytes = 128 << 20;
 
     // The records take up to a quarter more than they count, and the garbage collector needs room to work.
-    private const double ShareOfData = 0.6;
-    private const double HighestShareOfData = 0.75;
+    private const double DataShare = 0.6;
+    private const double MaxDataShare = 0.75;
 
     // Each queue gets at most this fraction of the memory.
-    private const int ShareOfQueue = 24;
+    private const int QueueDivisor = 24;
 
     private const int BytesPerConnection = 64 * 1024;
     private const long MaxUnreadChangeBytes = 64 << 20;
@@ -43,13 +43,13 @@ internal sealed class MemoryPlan
     public MemoryPlan(NodeSettings settings, long heapLimit, bool ownsProcess)
     {
         MemoryBytes = ownsProcess ? heapLimit : heapLimit / 2;
-        AutomaticLimit = Math.Max((long)(ShareOfData * (MemoryBytes - FixedBytes)), MemoryBytes / 10);
+        AutomaticLimit = Math.Max((long)(DataShare * (MemoryBytes - FixedBytes)), MemoryBytes / 10);
         var limit = settings.Store.MaxBytes ?? AutomaticLimit;
-        IsLimitTooHigh = limit > Math.Max(AutomaticLimit, HighestShareOfData * (heapLimit - FixedBytes));
+        IsLimitTooHigh = limit > Math.Max(AutomaticLimit, MaxDataShare * (heapLimit - FixedBytes));
 
         // Every queue must take the largest write, and the next one.
         var twoWrites = (2L * (settings.Store.MaxKeyBytes + settings.Store.MaxValueBytes)) + (128 * 1024);
-        var queue = Math.Max(MemoryBytes / ShareOfQueue, twoWrites);
+        var queue = Math.Max(MemoryBytes / QueueDivisor, twoWrites);
         Settings = Lower(settings, queue);
         Budgets = new MemoryBudgets
         {
@@ -107,27 +107,27 @@ internal sealed class MemoryPlan
         var history = Math.Max(store.HistoryBytes, settings.EtcdEndpoint is null ? 0 : Math.Min(HistoryBytesForEtcd, queue / 2));
         return settings with
         {
-            Http = http with { MaxConnections = connections, MaxQueuedBytes = AtMost(queue, "http.max-queued-bytes", http.MaxQueuedBytes) },
+            Http = http with { MaxConnections = connections, MaxQueuedBytes = Cap(queue, "http.max-queued-bytes", http.MaxQueuedBytes) },
             Journal = journal with
             {
-                CheckpointMaxLogBytes = AtMost(queue, "journal.checkpoint-max-log-bytes", journal.CheckpointMaxLogBytes),
+                CheckpointMaxLogBytes = Cap(queue, "journal.checkpoint-max-log-bytes", journal.CheckpointMaxLogBytes),
             },
             Raft = raft with
             {
-                MaxUncommittedBytes = AtMost(queue, "raft.max-uncommitted-bytes", raft.MaxUncommittedBytes),
-                RetainedLogBytes = AtMost(queue / 2, "raft.retained-log-bytes", raft.RetainedLogBytes),
+                MaxUncommittedBytes = Cap(queue, "raft.max-uncommitted-bytes", raft.MaxUncommittedBytes),
+                RetainedLogBytes = Cap(queue / 2, "raft.retained-log-bytes", raft.RetainedLogBytes),
             },
-            Store = store with { HistoryBytes = AtMost(queue / 2, "store.history-bytes", history) },
+            Store = store with { HistoryBytes = Cap(queue / 2, "store.history-bytes", history) },
         };
     }
 
-    private long AtMost(long most, string name, long value)
+    private long Cap(long max, string name, long value)
     {
-        if (value > most)
+        if (value > max)
         {
-            lowered.Add($"{name} to {RoundedSize.Of(most)}");
+            lowered.Add($"{name} to {RoundedSize.Format(max)}");
         }
 
-        return Math.Min(value, most);
+        return Math.Min(value, max);
     }
 }

@@ -61,26 +61,26 @@ public static class SettingsLoader
     {
         // Any problems with the file have already been reported. If there are any, do not look for this node in the file, because the file
         // may have been read only in part.
-        var placement = problems.Count > 0 ? null : NodePlacer.Place(options, file, problems);
+        var resolved = problems.Count > 0 ? null : NodeResolver.Resolve(options, file, problems);
         var binder = new SettingsBinder(
             [
                 .. HoconLayer.Read(options, problems),
                 .. file?.Settings ?? [],
-                .. placement?.WaitTime is { } waitTime ? [waitTime] : ImmutableArray<SettingValue>.Empty,
+                .. resolved?.WaitTime is { } waitTime ? [waitTime] : ImmutableArray<SettingValue>.Empty,
                 .. EnvironmentLayer.Read(options.Environment, problems),
                 .. CommandLineLayer.Read(options.Set, problems),
             ],
             problems);
-        var settings = Bind(binder, placement);
+        var settings = Bind(binder, resolved);
         binder.ReportUnknown();
         if (problems.Count == 0 && settings is not null)
         {
             new SettingsRules(
-                path => placement?.Values.FirstOrDefault(value => value.Path == path)?.Origin ?? binder.Take(path).Origin, problems)
+                path => resolved?.Values.FirstOrDefault(value => value.Path == path)?.Origin ?? binder.Take(path).Origin, problems)
                 .Check(settings);
         }
 
-        var values = binder.Effective().AddRange(placement?.Values ?? []);
+        var values = binder.Effective().AddRange(resolved?.Values ?? []);
         return new SettingsLoadResult(
             problems.Count == 0 ? settings : null,
             new EffectiveConfiguration([.. values.OrderBy(value => value.Path, StringComparer.Ordinal)]),
@@ -97,7 +97,7 @@ public static class SettingsLoader
             ];
 
     /// <summary>Reads every section, so that each is checked. Returns null if it is not known which node this is.</summary>
-    private static NodeSettings? Bind(SettingsBinder binder, NodePlacement? placement)
+    private static NodeSettings? Bind(SettingsBinder binder, ResolvedNode? resolved)
     {
         var clusterName = binder.Section("cluster").Name("name");
         var clustering = ClusteringSettings.Bind(binder.Section("cluster"));
@@ -115,17 +115,17 @@ public static class SettingsLoader
         var logging = LoggingSettings.Bind(binder.Section("logging"));
         var telemetry = TelemetrySettings.Bind(binder.Section("telemetry"));
         var warnings = WarningSettings.Bind(binder.Section("warnings"));
-        return placement is null ? null : new NodeSettings
+        return resolved is null ? null : new NodeSettings
         {
-            Identity = placement.Self.Name,
-            WorkingDirectory = placement.WorkingDirectory,
+            Identity = resolved.Self.Name,
+            WorkingDirectory = resolved.WorkingDirectory,
             ClusterName = clusterName,
             AdoptsClusterName = binder.Take("cluster.name").Origin.Kind == OriginKind.Reference,
-            PeerEndpoint = placement.Self.PeerEndpoint,
-            HttpEndpoint = placement.Self.HttpEndpoint,
-            EtcdEndpoint = placement.EtcdEndpoint,
-            InitialMembers = placement.InitialMembers,
-            JoinAddresses = placement.JoinAddresses,
+            PeerEndpoint = resolved.Self.PeerEndpoint,
+            HttpEndpoint = resolved.Self.HttpEndpoint,
+            EtcdEndpoint = resolved.EtcdEndpoint,
+            InitialMembers = resolved.InitialMembers,
+            JoinAddresses = resolved.JoinAddresses,
             Raft = raft,
             Journal = journal,
             SqlJournal = sqlJournal,
@@ -133,7 +133,7 @@ public static class SettingsLoader
             Http = http,
             Transport = transport,
             Gossip = gossip,
-            Security = security.Of(placement.Self.Name),
+            Security = security.ForNode(resolved.Self.Name),
             Membership = membership,
             Clustering = clustering,
             Actors = actors,

@@ -145,7 +145,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
     private void CheckTags(NodeSettings settings)
     {
         var zone = settings.Membership.Zone;
-        var excess = MemberTags.ExcessOf(settings.ClusterName, settings.PeerEndpoint, settings.HttpEndpoint, zone, settings.EtcdUrl);
+        var excess = MemberTags.ExcessBytes(settings.ClusterName, settings.PeerEndpoint, settings.HttpEndpoint, zone, settings.EtcdUrl);
         if (excess > 0)
         {
             Report(
@@ -159,8 +159,8 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
     {
         var raft = settings.Raft;
         var frame = settings.Transport.MaxFrameBytes;
-        RequireRoom(frame, "transport.max-frame-bytes", raft.MaxAppendBytes, "raft.max-append-bytes");
-        RequireRoom(frame, "transport.max-frame-bytes", raft.SnapshotChunkBytes, "raft.snapshot-chunk-bytes");
+        RequireCapacity(frame, "transport.max-frame-bytes", raft.MaxAppendBytes, "raft.max-append-bytes");
+        RequireCapacity(frame, "transport.max-frame-bytes", raft.SnapshotChunkBytes, "raft.snapshot-chunk-bytes");
         Require(
             raft.MaxInflightBytes >= raft.MaxAppendBytes,
             "raft.max-inflight-bytes",
@@ -179,13 +179,13 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
             ("http.max-queued-bytes", settings.Http.MaxQueuedBytes),
         ])
         {
-            RequireRoom(size, path, largestWrite, "store.max-value-bytes", "store.max-key-bytes and store.max-value-bytes together");
+            RequireCapacity(size, path, largestWrite, "store.max-value-bytes", "store.max-key-bytes and store.max-value-bytes together");
         }
 
         // A watch of a space gets a value and the previous value in one frame.
         if (settings.KeepsPreviousValues)
         {
-            RequireRoom(frame, "transport.max-frame-bytes", 2 * largestWrite, "store.max-value-bytes", "two keys with their values");
+            RequireCapacity(frame, "transport.max-frame-bytes", 2 * largestWrite, "store.max-value-bytes", "two keys with their values");
         }
     }
 
@@ -209,7 +209,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
     private void Require(bool holds, string path, long value, string relation, string otherPath, long other) =>
         Require(holds, path, ByteSizeFormat.Render(value), relation, otherPath, otherPath, ByteSizeFormat.Render(other));
 
-    private void RequireRoom(long size, string path, long content, string contentPath, string? contentName = null) => Require(
+    private void RequireCapacity(long size, string path, long content, string contentPath, string? contentName = null) => Require(
         size >= content + FrameAllowance,
         path,
         ByteSizeFormat.Render(size),

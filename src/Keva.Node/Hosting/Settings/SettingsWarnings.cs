@@ -27,7 +27,7 @@ internal static class SettingsWarnings
 
         foreach (var (path, origin) in settings.Akka.Given)
         {
-            if (IgnoredAkkaSettings.InsteadOf(path) is { } instead)
+            if (IgnoredAkkaSettings.ReplacementFor(path) is { } instead)
             {
                 yield return $"{origin}: {path} has no effect. {instead}";
             }

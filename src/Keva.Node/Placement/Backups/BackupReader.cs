@@ -16,11 +16,11 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
 {
     // The initial size of the buffer. The buffer grows only as bytes arrive. It is not sized from the length in a frame's header, because a
     // damaged length could be huge.
-    private const int FirstRoom = 1 << 20;
+    private const int InitialBufferBytes = 1 << 20;
 
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private BackupDescription? description;
-    private byte[] buffer = new byte[FirstRoom];
+    private byte[] buffer = new byte[InitialBufferBytes];
     private byte[] lastKey = [];
 
     /// <summary>The number of records read so far.</summary>
@@ -44,7 +44,7 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
 
         if (begin.Length < BackupFormat.PreambleSize)
         {
-            throw Cut();
+            throw Truncated();
         }
 
         var format = BinaryPrimitives.ReadUInt32LittleEndian(begin.Span[BackupFormat.Magic.Length..]);
@@ -100,13 +100,13 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
 
     private async Task<(byte Kind, ReadOnlyMemory<byte> Content)> ReadFrameAsync(CancellationToken cancellation)
     {
-        var header = await ReadWholeAsync(BackupFormat.FrameHeaderSize, cancellation);
+        var header = await ReadExactlyAsync(BackupFormat.FrameHeaderSize, cancellation);
         hash.AppendData(header.Span);
         var kind = header.Span[0];
         var length = BinaryPrimitives.ReadUInt32LittleEndian(header.Span[1..]);
         if (kind == BackupFormat.End && length == BackupFormat.EndSize)
         {
-            var end = await ReadWholeAsync(BackupFormat.EndSize, cancellation);
+            var end = await ReadExactlyAsync(BackupFormat.EndSize, cancellation);
             CheckEnd(end.Span);
             return (kind, end);
         }
@@ -117,7 +117,7 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
             throw Damaged("one of its frames is malformed");
         }
 
-        var content = await ReadWholeAsync((int)length, cancellation);
+        var content = await ReadExactlyAsync((int)length, cancellation);
         hash.AppendData(content.Span);
         return (kind, content);
     }
@@ -147,10 +147,10 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> ReadWholeAsync(int length, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> ReadExactlyAsync(int length, CancellationToken cancellation)
     {
         var bytes = await ReadUpToAsync(length, cancellation);
-        return bytes.Length == length ? bytes : throw Cut();
+        return bytes.Length == length ? bytes : throw Truncated();
     }
 
     /// <summary>Reads this many bytes, or fewer if the stream ends.</summary>
@@ -177,7 +177,7 @@ public sealed class BackupReader(Stream stream, string name) : IDisposable
         return buffer.AsMemory(0, filled);
     }
 
-    private BackupException Cut() =>
+    private BackupException Truncated() =>
         new(
             $"{name} is not whole: it ends after {Length} bytes, in the middle of a backup. "
             + "Copy it again from the original, or use another backup");

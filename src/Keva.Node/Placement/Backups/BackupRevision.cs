@@ -15,7 +15,7 @@ internal sealed class BackupRevision(GroupStores stores, SpaceDirectory director
 
     /// <summary>The revision includes all acknowledged writes. Returns null if the groups share no order of revisions.</summary>
     /// <param name="lead">How far the revision lies ahead. Unless this is zero, <see cref="AdvanceAsync"/> must follow.</param>
-    public async Task<Moment?> ChooseAsync(IEnumerable<BackupGroup> groups, TimeSpan lead)
+    public async Task<ReadPoint?> ChooseAsync(IEnumerable<BackupGroup> groups, TimeSpan lead)
     {
         if (!directory.Revisions.IsInUse)
         {
@@ -32,10 +32,10 @@ internal sealed class BackupRevision(GroupStores stores, SpaceDirectory director
     public async Task AdvanceAsync(IEnumerable<BackupGroup> groups, long revision, TimeSpan lead)
     {
         await Task.Delay(lead, clock, CancellationToken.None);
-        directory.Revisions.Meet(revision);
-        await Polling.UntilAsync(() => ReachAsync(groups, revision), moment => moment.Failures.Count == 0, AdvanceTimeout, clock);
+        directory.Revisions.AdvanceTo(revision);
+        await Polling.UntilAsync(() => ReachAsync(groups, revision), point => point.Failures.Count == 0, AdvanceTimeout, clock);
     }
 
-    private Task<Moment> ReachAsync(IEnumerable<BackupGroup> groups, long revision) => new CommonRevision(stores, directory)
+    private Task<ReadPoint> ReachAsync(IEnumerable<BackupGroup> groups, long revision) => new CommonRevision(stores, directory)
         .ReachAsync([.. groups.Select(group => directory.Table.Named(group.Name)).Distinct()], ReadConsistency.Linearizable, revision);
 }

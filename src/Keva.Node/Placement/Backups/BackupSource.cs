@@ -79,7 +79,8 @@ internal sealed class BackupSource(
     private const int Attempts = 5;
 
     // How far ahead the revision of each try lies (see BackupRevision). Members of release 0.5 can serve only the first try.
-    private static readonly TimeSpan[] Leads = [TimeSpan.Zero, TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)];
+    private static readonly TimeSpan[] LeadTimes =
+        [TimeSpan.Zero, TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)];
 
     private static readonly KevaFailure Restoring = new(
         KevaError.PreconditionFailed, "A backup is being restored into this cluster, so it does not have all its keys yet.");
@@ -94,9 +95,9 @@ internal sealed class BackupSource(
     /// <summary>Without this, each group is shown at a revision of its own.</summary>
     public BackupRevision? Revisions { get; init; }
 
-    public static KevaFailure Needing(string group, KevaFailure failure) => group.Length == 0 ? failure : failure with
+    public static KevaFailure GroupFailure(string group, KevaFailure failure) => group.Length == 0 ? failure : failure with
     {
-        Message = $"The backup failed, because it needs {NameList.OfSpaces([group])}: {failure.Message.TrimEnd('.')}.",
+        Message = $"The backup failed, because it needs {NameList.JoinSpaces([group])}: {failure.Message.TrimEnd('.')}.",
     };
 
     /// <param name="skipsUnavailable">Whether to leave out the spaces and parts that do not serve, instead of failing.</param>
@@ -111,14 +112,14 @@ internal sealed class BackupSource(
                 // A node that lags behind may not know all groups yet. After this linearizable read, it knows every group in which a write
                 // was acknowledged.
                 var failure = (await service.GetAsync(AnyKey)).Error;
-                if (failure is null && layout() is { IsSettled: false } moving && (failure = WhyNot(moving)) is null)
+                if (failure is null && layout() is { IsSettled: false } moving && (failure = ValidateLayout(moving)) is null)
                 {
                     isHeld = true;
                     await holdMover(true);
                 }
 
                 var before = layout();
-                if ((failure ??= WhyNot(before)) is not null)
+                if ((failure ??= ValidateLayout(before)) is not null)
                 {
                     return new BackupOpening(null, failure);
                 }
@@ -137,7 +138,7 @@ internal sealed class BackupSource(
         }
     }
 
-    private static KevaFailure? WhyNot(Layout? present)
+    private static KevaFailure? ValidateLayout(Layout? present)
     {
         if (present is { Slice.IsRestore: true })
         {
@@ -171,7 +172,7 @@ internal sealed class BackupSource(
     {
         var named = present?.Groups.Append("").ToHashSet(StringComparer.Ordinal);
         var opening = default(BackupOpening);
-        foreach (var lead in Leads)
+        foreach (var lead in LeadTimes)
         {
             cancellation.ThrowIfCancellationRequested();
             var all = groups().Where(group => named?.Contains(group.Name) != false).ToArray();
@@ -180,7 +181,8 @@ internal sealed class BackupSource(
             if (!skipsUnavailable && probes.FirstOrDefault(probe => probe.Failure is not null) is ({ } needed, { } reason))
             {
                 var advice = "To back up the rest, add --skip-unavailable (in HTTP: ?skip-unavailable=true)";
-                return new BackupOpening(null, Needing(needed.Name, reason with { Message = $"{reason.Message.TrimEnd('.')}. {advice}" }));
+                return new BackupOpening(
+                    null, GroupFailure(needed.Name, reason with { Message = $"{reason.Message.TrimEnd('.')}. {advice}" }));
             }
 
             var asked = probes.Where(probe => probe.Failure is null).Select(probe => probe.Group).ToArray();
@@ -199,18 +201,18 @@ internal sealed class BackupSource(
     private async Task<BackupOpening> OpenTogetherAsync(
         BackupGroup[] all, BackupGroup[] asked, Layout? present, TimeSpan lead, CancellationToken cancellation)
     {
-        var moment = asked.Length == 0 || Revisions is null ? null : await Revisions.ChooseAsync(asked, lead);
-        if (asked.FirstOrDefault(group => moment?.Failures.ContainsKey(group.Name) == true) is { } needed)
+        var point = asked.Length == 0 || Revisions is null ? null : await Revisions.ChooseAsync(asked, lead);
+        if (asked.FirstOrDefault(group => point?.Failures.ContainsKey(group.Name) == true) is { } needed)
         {
-            return new BackupOpening(null, Needing(needed.Name, moment!.Failures[needed.Name]));
+            return new BackupOpening(null, GroupFailure(needed.Name, point!.Failures[needed.Name]));
         }
 
         var openings = all.Select(group => asked.Contains(group)
-            ? group.OpenAsync(moment?.Revision ?? 0, cancellation)
+            ? group.OpenAsync(point?.Revision ?? 0, cancellation)
             : Task.FromResult(default(BackupOpening))).ToArray();
-        if (moment is not null && lead > TimeSpan.Zero)
+        if (point is not null && lead > TimeSpan.Zero)
         {
-            await Revisions!.AdvanceAsync(asked, moment.Revision, lead);
+            await Revisions!.AdvanceAsync(asked, point.Revision, lead);
         }
 
         var whole = default(BackupOpening);
@@ -219,7 +221,7 @@ internal sealed class BackupSource(
             var opened = all.Zip(await Task.WhenAll(openings)).ToArray();
             return whole = opened.FirstOrDefault(one => one.Second.Snapshot is null && asked.Contains(one.First)) is ({ }, var failed)
                 ? failed
-                : Merge(opened, present) with { IsOrdered = moment is not null };
+                : Merge(opened, present) with { IsOrdered = point is not null };
         }
         finally
         {

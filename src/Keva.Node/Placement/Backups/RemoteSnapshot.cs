@@ -19,7 +19,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 {
     // The time between two keep-alive messages. A member closes a snapshot only after a minute without any message from this node, so a few
     // lost messages do no harm.
-    private static readonly TimeSpan BetweenSigns = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
 
     private static readonly KevaFailure NoAnswer = new(KevaError.NotReady, "this node did not answer in time");
 
@@ -28,7 +28,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     private readonly TimeSpan timeout;
     private readonly NodeId member;
     private readonly long number;
-    private readonly ITimer signs;
+    private readonly ITimer keepAlive;
 
     private RemoteSnapshot(
         IActorRef members, string space, TimeSpan timeout, TimeProvider clock, SpaceSnapshotState opened, StoreMetadata content)
@@ -40,7 +40,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
         number = opened.Number;
         Metadata = CheckpointRecords.Describe(content, ClusterConfiguration.Empty);
         RecordCount = content.RecordCount;
-        signs = clock.CreateTimer(_ => GiveSign(), state: null, BetweenSigns, Timeout.InfiniteTimeSpan);
+        keepAlive = clock.CreateTimer(_ => SendKeepAlive(), state: null, KeepAliveInterval, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Describes the snapshot. Its Raft configuration is empty, because a backup does not need one.</summary>
@@ -81,17 +81,17 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 
     public void Dispose()
     {
-        signs.Dispose();
-        Tell(new CloseSpaceSnapshot(number));
+        keepAlive.Dispose();
+        Send(new CloseSpaceSnapshot(number));
     }
 
     private static Task<SpaceSnapshotState> AskAsync(IActorRef members, object request, TimeSpan timeout) =>
         members.AskLightly(request, timeout, inTurn: false, static _ => SpaceSnapshotState.Failed(NoAnswer));
 
-    private void GiveSign()
+    private void SendKeepAlive()
     {
-        Tell(new KeepSpaceSnapshot(number));
-        signs.Change(BetweenSigns, Timeout.InfiniteTimeSpan);
+        Send(new KeepSpaceSnapshot(number));
+        keepAlive.Change(KeepAliveInterval, Timeout.InfiniteTimeSpan);
     }
 
     private async Task ReadAsync(long chunkNumber, Action<ChunkReading> completed)
@@ -105,5 +105,5 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     }
 
     // The answer does not matter: if the member has lost the snapshot, the next read fails.
-    private void Tell(object request) => _ = AskAsync(members, new AskMember(member, request), timeout);
+    private void Send(object request) => _ = AskAsync(members, new AskMember(member, request), timeout);
 }

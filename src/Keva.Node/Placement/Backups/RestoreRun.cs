@@ -27,11 +27,11 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
 
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
 
-    private static readonly KevaFailure Disturbed = new(
+    private static readonly KevaFailure LayoutChanged = new(
         KevaError.ChangeUnderWay, "The layout of the cluster changed during the restore, or cannot be read. Restore the backup again.");
 
     /// <summary>Why an unfinished restore cannot go on with this backup; null if it can. The keys of two backups must not mix.</summary>
-    public static KevaFailure? WhyNotResume(Layout closed, BackupDescription backup) => closed.Obstacle == NoteOf(backup)
+    public static KevaFailure? ValidateResume(Layout closed, BackupDescription backup) => closed.Obstacle == DescribeRestore(backup)
         ? null
         : new KevaFailure(KevaError.ChangeUnderWay, $"{closed.Obstacle} For another backup, start another empty cluster.");
 
@@ -46,18 +46,18 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         var isResumed = layout.Slice is { IsRestore: true };
         if (!isResumed)
         {
-            var closing = layout.Closing(Slice.OfRestore) with { Obstacle = NoteOf(description) };
+            var closing = layout.Closing(Slice.ForRestore) with { Obstacle = DescribeRestore(description) };
             await SendAsync("", new LayoutChange.Replace(layout.Number, closing));
         }
 
         if (await readLayout() is not { Slice.IsRestore: true } closed)
         {
-            return Disturbed;
+            return LayoutChanged;
         }
 
         var tokens = new List<KeyValueRecord>();
         var pages = new Pages(this, closed, RestoredRevision.After(description.Revision, clock.GetUtcNow(), description.TakenAt));
-        var failure = WhyNotResume(closed, description) ?? (isResumed ? null : await CloseAllAsync(closed));
+        var failure = ValidateResume(closed, description) ?? (isResumed ? null : await CloseAllAsync(closed));
         while (failure is null && await backup.ReadAsync(cancellation) is { } records)
         {
             foreach (var record in LiveRecordsOf(records, tokens))
@@ -69,7 +69,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         return failure ?? await pages.FinishAsync() ?? await WriteTokensAsync(tokens) ?? await OpenAsync(closed);
     }
 
-    private static string NoteOf(BackupDescription backup) => string.Create(
+    private static string DescribeRestore(BackupDescription backup) => string.Create(
         CultureInfo.InvariantCulture,
         $"The backup of {backup.Time:yyyy-MM-dd HH:mm:ss} UTC with revision {backup.Revision} is being restored. "
         + $"If the restore has broken off, repeat it: keva restore FILE --spread.");
@@ -80,7 +80,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         failure?.Error is KevaError.NoLeader or KevaError.NotReady or KevaError.Joining or KevaError.Busy or KevaError.OutcomeUnknown;
 
     private static KevaFailure? FailureOf(WriteOutcome outcome) =>
-        outcome.Error ?? (outcome.Transaction is { Refusal: not TransactionRefusal.None } ? Disturbed : null);
+        outcome.Error ?? (outcome.Transaction is { Refusal: not TransactionRefusal.None } ? LayoutChanged : null);
 
     /// <summary>Closes the keys in every group. If a client has written a key just before, opens the keys again.</summary>
     private async Task<KevaFailure?> CloseAllAsync(Layout closed)

@@ -6,7 +6,7 @@ namespace Keva.Node.Placement.Backups;
 
 /// <summary>Shows a group's snapshot as it was at an earlier revision. The chunks can only be read sequentially.</summary>
 /// <param name="earlier">Must have the keys of all changes up to the snapshot's own revision.</param>
-internal sealed class RewoundSnapshot(ICheckpointSnapshot snapshot, EarlierRecords earlier) : ICheckpointSnapshot
+internal sealed class RewoundSnapshot(ICheckpointSnapshot snapshot, UndoRecords earlier) : ICheckpointSnapshot
 {
     private const int ChunkBytes = 128 << 10;
 

@@ -17,7 +17,7 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
     /// <summary>All spaces and parts, in the order of their names.</summary>
     public IEnumerable<BackupGroup> GroupsOf(ClusterView view)
     {
-        var healthy = view.JudgeSpaces().Where(space => space.HasMajority == true).Select(space => space.Group).ToHashSet();
+        var healthy = view.EvaluateSpaces().Where(space => space.HasMajority == true).Select(space => space.Group).ToHashSet();
         var table = directory.Table;
         return table.All.Select(space => new BackupGroup(space.Prefix, (revision, cancellation) => OpenAsync(space, revision, cancellation))
         {
@@ -37,12 +37,12 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
         var opening = route switch
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
-            { Replica: { } replica, Gateway: var gateway, Views: var views } => await new GroupReplica(
+            { Replica: { } replica, Gateway: var gateway, Views: var views } => await new ReplicaSnapshots(
                 new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints, clock).OpenAsync(revision, cancellation),
             { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, revision, timeout, clock, cancellation),
         };
         return opening.Failure is { } failure
-            ? new BackupOpening(null, BackupSource.Needing(name, failure))
+            ? new BackupOpening(null, BackupSource.GroupFailure(name, failure))
             : opening;
     }
 }

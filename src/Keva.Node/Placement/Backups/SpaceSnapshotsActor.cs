@@ -25,7 +25,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
     // The asking node waits only a few seconds for an answer, and bringing the checkpoint up to date may take longer. So this actor checks
     // its snapshots at this interval, and tells waiting nodes that their snapshot is still being prepared.
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private static readonly KevaFailure TooMany = new(KevaError.NotReady, $"the member has {MaxOpen} snapshots open for other backups");
 
@@ -53,11 +53,11 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         lastNumber = firstNumber;
         Receive<OpenSpaceSnapshot>(message => OnOpen(message.Revision));
         Receive<Opened>(OnOpened);
-        Receive<KeepSpaceSnapshot>(OnKeep);
+        Receive<KeepSpaceSnapshot>(OnKeepAlive);
         Receive<ReadSpaceSnapshot>(OnRead);
         Receive<ChunkRead>(OnChunkRead);
         Receive<CloseSpaceSnapshot>(OnClose);
-        Receive<Look>(_ => OnLook());
+        Receive<Tick>(_ => OnTick());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -82,10 +82,10 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
         if (snapshots.Count == 0)
         {
-            Timers.StartPeriodicTimer(Look.Instance, Look.Instance, BetweenLooks, BetweenLooks);
+            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval, TickInterval);
         }
 
-        snapshots.Add(++lastNumber, new Snapshot { LastSign = now(), Asker = Sender });
+        snapshots.Add(++lastNumber, new Snapshot { LastActivity = now(), Asker = Sender });
         _ = OpenAsync(Self, lastNumber, revision, stopping.Token);
     }
 
@@ -118,7 +118,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnKeep(KeepSpaceSnapshot message)
+    private void OnKeepAlive(KeepSpaceSnapshot message)
     {
         if (!snapshots.TryGetValue(message.Number, out var snapshot))
         {
@@ -126,7 +126,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
             return;
         }
 
-        (snapshot.LastSign, snapshot.Asker) = (now(), Sender);
+        (snapshot.LastActivity, snapshot.Asker) = (now(), Sender);
         if (snapshot.Opening is not null)
         {
             AnswerAsker(message.Number, snapshot);
@@ -164,7 +164,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
             return;
         }
 
-        snapshot.LastSign = now();
+        snapshot.LastActivity = now();
         var actor = Self;
         var asker = Sender;
         opened.Read(message.Chunk, reading => actor.Tell(new ChunkRead(message.Number, asker, reading), ActorRefs.NoSender));
@@ -196,11 +196,11 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         Sender.Tell(new SpaceSnapshotState(null, self, message.Number, null));
     }
 
-    private void OnLook()
+    private void OnTick()
     {
         foreach (var (number, snapshot) in snapshots.ToArray())
         {
-            if (now() - snapshot.LastSign > MaxSilence)
+            if (now() - snapshot.LastActivity > MaxSilence)
             {
                 Close(number, snapshot);
             }
@@ -217,7 +217,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         snapshots.Remove(number);
         if (snapshots.Count == 0)
         {
-            Timers.Cancel(Look.Instance);
+            Timers.Cancel(Tick.Instance);
         }
     }
 
@@ -231,7 +231,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         /// <summary>The actor that waits for the snapshot to open; null if no actor waits.</summary>
         public IActorRef? Asker { get; set; }
 
-        public TimeSpan LastSign { get; set; }
+        public TimeSpan LastActivity { get; set; }
 
         /// <summary>A lower bound for the number of chunks in the snapshot.</summary>
         public long KnownChunks { get; set; } = 1;
@@ -243,8 +243,8 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
     private sealed record ChunkRead(long Number, IActorRef Asker, ChunkReading Reading);
 
-    private sealed record Look
+    private sealed record Tick
     {
-        public static readonly Look Instance = new();
+        public static readonly Tick Instance = new();
     }
 }

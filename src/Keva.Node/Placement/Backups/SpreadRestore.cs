@@ -27,7 +27,7 @@ internal sealed class SpreadRestore(
     {
         var rules = backup.Rules is { } saved
             ? new LayoutRules(saved.Select(rule => rule.For(parts)))
-            : Layout.Of(backup.Groups.Where(group => !group.IsPart).Select(space => space.Prefix)).Rules;
+            : Layout.FromSpaces(backup.Groups.Where(group => !group.IsPart).Select(space => space.Prefix)).Rules;
         return rules.Parts > 0 ? rules : LayoutPlanner.Spread(rules, "", "", parts, keep: ["akka-lease/"]);
     }
 
@@ -52,8 +52,8 @@ internal sealed class SpreadRestore(
         return directory.Table.Layout switch
         {
             { IsInDoubt: true } => InDoubt,
-            { Slice.IsRestore: true } closed => RestoreRun.WhyNotResume(closed, backup),
-            _ => await WhyNotEmptyAsync() ?? await ApplyRulesAsync(backup),
+            { Slice.IsRestore: true } closed => RestoreRun.ValidateResume(closed, backup),
+            _ => await ValidateEmptyAsync() ?? await ApplyRulesAsync(backup),
         };
     }
 
@@ -69,7 +69,7 @@ internal sealed class SpreadRestore(
             ? await new RestoreRun(TransactAsync, ReadLayoutAsync, clock).RunAsync(layout, backup, description, cancellation)
             : NotSettled);
 
-    private async Task<KevaFailure?> WhyNotEmptyAsync()
+    private async Task<KevaFailure?> ValidateEmptyAsync()
     {
         var page = await store.ListAsync(new KeyRange { Limit = 1 });
         return page.Error ?? (page.Keys.Count > 0 ? RestoreRun.HasKeys : null);

@@ -14,7 +14,7 @@ namespace Keva.Node.Placement.Moves;
 
 /// <summary>Plans and stores where an operator wants the keys. The <see cref="Mover"/> then moves the keys.</summary>
 internal sealed class LayoutOperations(
-    GroupStores stores, SpaceDirectory directory, ClusterUpgrade upgrade, Func<Task<ClusterUse>> survey, TimeProvider clock)
+    GroupStores stores, SpaceDirectory directory, ClusterUpgrade upgrade, Func<Task<ClusterKeyUsage>> survey, TimeProvider clock)
 {
     private const string Leases = "akka-lease/";
 
@@ -32,7 +32,7 @@ internal sealed class LayoutOperations(
 
     public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> SpreadAsync(SpreadRequest request)
     {
-        if ((await ConfirmTableAsync() ?? WhyNotAt(request.Prefix) ?? WhyNotKeep(request)) is { } refusal)
+        if ((await ConfirmTableAsync() ?? ValidatePrefix(request.Prefix) ?? ValidateKeep(request)) is { } refusal)
         {
             return (null, refusal);
         }
@@ -45,13 +45,13 @@ internal sealed class LayoutOperations(
         }
 
         // With one order of revisions, watches follow spread keys.
-        var isOrdered = View.HeldBackBy(CommandVersions.OneOrder).Count == 0;
+        var isOrdered = View.UpgradeBlockers(CommandVersions.OneOrder).Count == 0;
         use = use with { Uses = [.. use.Uses.Where(one => !isOrdered || one.Reason != KeepReason.Watches)] };
         var rules = table.Layout.Rules;
         var replicas = request.Replicas ?? ReplicasOfParts(table);
         var parts = request.Parts ?? PartCount.For(View.Health.Members.Count, replicas, rules.Parts);
         var together = request.Together ?? rules.All.FirstOrDefault(rule => rule.Prefix == request.Prefix)?.Home.Together ?? "";
-        var kept = KeptOf(request, rules, LayoutPlanner.Spread(rules, request.Prefix, together, parts, keep: []), use);
+        var kept = KeptPrefixesOf(request, rules, LayoutPlanner.Spread(rules, request.Prefix, together, parts, keep: []), use);
 
         // If a program needs all keys of the prefix together, none of them moves.
         var wanted = kept.Any(one => one.Prefix == request.Prefix)
@@ -59,27 +59,28 @@ internal sealed class LayoutOperations(
             : LayoutPlanner.Spread(rules, request.Prefix, together, parts, kept.Select(one => one.Prefix));
         var (plan, failure) = await ApplyAsync(table, new WantedLayout(wanted, replicas) { IsOrdered = isOrdered }, request.IsDryRun);
         var sizes = new MoveEstimate(stores, table, View);
-        var measured = new List<KeptModel>();
+        var measured = new List<KeptPrefixModel>();
         foreach (var (prefix, reason) in plan is null ? [] : kept)
         {
-            var (keys, bytes) = await sizes.MeasureAsync(KeyInterval.OfPrefix(Encoding.UTF8.GetBytes(prefix)));
-            measured.Add(new KeptModel(prefix, JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString()), keys, bytes));
+            var (keys, bytes) = await sizes.MeasureAsync(KeyInterval.ForPrefix(Encoding.UTF8.GetBytes(prefix)));
+            measured.Add(new KeptPrefixModel(prefix, JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString()), keys, bytes));
         }
 
         return (plan is null ? null : plan with { Kept = measured, CountedSeconds = use.Seconds, Uncounted = use.Uncounted }, failure);
     }
 
-    /// <param name="ignoresRoom">Whether to begin although the estimate exceeds a node's limit. The move stops at a full node.</param>
-    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> UnspreadAsync(string prefix, bool isDryRun, bool ignoresRoom = false)
+    /// <param name="ignoresCapacity">Whether to begin although the estimate exceeds a node's limit. The move stops at a full node.</param>
+    public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> UnspreadAsync(
+        string prefix, bool isDryRun, bool ignoresCapacity = false)
     {
-        if ((await ConfirmTableAsync() ?? WhyNotAt(prefix)) is { } refusal)
+        if ((await ConfirmTableAsync() ?? ValidatePrefix(prefix)) is { } refusal)
         {
             return (null, refusal);
         }
 
         var table = directory.Table;
         var wanted = LayoutPlanner.Unspread(table.Layout.Rules, prefix);
-        return await ApplyAsync(table, new WantedLayout(wanted, ReplicasOfParts(table)) { IgnoresRoom = ignoresRoom }, isDryRun);
+        return await ApplyAsync(table, new WantedLayout(wanted, ReplicasOfParts(table)) { IgnoresCapacity = ignoresCapacity }, isDryRun);
     }
 
     /// <summary>Creates a space, and begins to move the keys with its prefix there. Returns null on success; otherwise the error.</summary>
@@ -133,10 +134,10 @@ internal sealed class LayoutOperations(
             BytesToMove = estimate.Bytes,
             LargeStem = estimate.LargeStem,
             Nodes = estimate.Nodes,
-            FailuresSurvivedBefore = view.JudgeSpaces().Select(space => space.Spare).Append(view.Health.Spare).Min(),
+            FailuresSurvivedBefore = view.EvaluateSpaces().Select(space => space.Spare).Append(view.Health.Spare).Min(),
             FailuresSurvivedAfter = spares.Append(view.Health.Spare).Min(),
         };
-        var failure = WhyNot(table, change, plan) ?? (request.IgnoresRoom ? null : WhyNoRoom(plan));
+        var failure = ValidatePlan(table, change, plan) ?? (request.IgnoresCapacity ? null : ValidateCapacity(plan));
         if (failure is null && plan.Changes && !isDryRun)
         {
             failure = await upgrade.RaiseAsync(request.IsOrdered ? CommandVersions.OneOrder : CommandVersions.Layouts)
@@ -150,7 +151,7 @@ internal sealed class LayoutOperations(
         table.All.FirstOrDefault(space => space is { IsPart: true, IsEnding: false })?.Replicas ?? Space.DefaultReplicas;
 
     /// <summary>The prefixes that stay in group 0: those that the operator names, and those whose use the rules would break.</summary>
-    private static KeptPrefix[] KeptOf(SpreadRequest request, LayoutRules before, LayoutRules after, ClusterUse use)
+    private static KeptPrefix[] KeptPrefixesOf(SpreadRequest request, LayoutRules before, LayoutRules after, ClusterKeyUsage use)
     {
         var spread = new Layout(0, after.Map, after);
         var used = use.Uses.Prepend(new KeptPrefix(Leases, KeepReason.Leases))
@@ -176,7 +177,7 @@ internal sealed class LayoutOperations(
         return [.. kept];
     }
 
-    private static KevaFailure? WhyNot(SpaceTable table, LayoutChange.Plan change, SpreadPlanModel plan)
+    private static KevaFailure? ValidatePlan(SpaceTable table, LayoutChange.Plan change, SpreadPlanModel plan)
     {
         if (table.Layout is { IsInDoubt: true } or { Slice.IsRestore: true })
         {
@@ -200,18 +201,19 @@ internal sealed class LayoutOperations(
         return null;
     }
 
-    private static KevaFailure? WhyNoRoom(SpreadPlanModel plan) =>
+    private static KevaFailure? ValidateCapacity(SpreadPlanModel plan) =>
         plan.Nodes.FirstOrDefault(node => node.BytesAfter > node.MaxBytes && node.BytesAfter > node.BytesBefore) is { } full
             ? new KevaFailure(
                 KevaError.StoreFull,
-                $"{full.Name} would hold about {RoundedSize.Of(full.BytesAfter)}, and its limit is {RoundedSize.Of(full.MaxBytes!.Value)} "
+                $"{full.Name} would hold about {RoundedSize.Format(full.BytesAfter)}, "
+                + $"and its limit is {RoundedSize.Format(full.MaxBytes!.Value)} "
                 + "(store.max-bytes). Nothing was done.",
                 full.MaxBytes)
             : null;
 
     private async Task<KevaFailure?> CommitAsync(LayoutChange.Plan change)
     {
-        if (SpaceOperations.WhyNotFounded(await stores.Main.TransactAsync(change.ToTransaction())) is { } failure)
+        if (SpaceOperations.ValidateFounded(await stores.Main.TransactAsync(change.ToTransaction())) is { } failure)
         {
             return failure;
         }
@@ -223,12 +225,12 @@ internal sealed class LayoutOperations(
     // After a linearizable read, this node's table has every change that was acknowledged.
     private async Task<KevaFailure?> ConfirmTableAsync() => (await stores.Main.GetAsync(SystemKeys.Layout)).Error;
 
-    private KevaFailure? WhyNotAt(string prefix) =>
+    private KevaFailure? ValidatePrefix(string prefix) =>
         directory.Table.Layout.Rules.RuleOf(prefix) is { Home.Group.Length: > 0 } space && space.Prefix != prefix
             ? new KevaFailure(KevaError.BadRequest, $"'{prefix}' is inside the space '{space.Prefix}', whose keys move only all together.")
             : null;
 
-    private KevaFailure? WhyNotKeep(SpreadRequest request) =>
+    private KevaFailure? ValidateKeep(SpreadRequest request) =>
         request.Keep.FirstOrDefault(kept => !kept.StartsWith(request.Prefix, StringComparison.Ordinal) || kept == request.Prefix
             || (directory.Table.Find(Encoding.UTF8.GetBytes(kept)) is { } space && space.Name != request.Prefix
                 && !EmptiedSpaces.IsEmptied(directory.Table, space))) is { } wrong

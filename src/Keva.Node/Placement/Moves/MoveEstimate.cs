@@ -12,7 +12,7 @@ namespace Keva.Node.Placement.Moves;
 internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, ClusterView view)
 {
     // Below this number of keys, an uneven spread does not matter.
-    private const int FewestKeysOfLargeStem = 100;
+    private const int MinKeysOfLargeStem = 100;
 
     private readonly Dictionary<NodeId, long> growth = [];
     private double movingKeys;
@@ -68,8 +68,8 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
     {
         var all = sample.Sum(key => key.Keys);
         var stems = sample.Where(key => home.StemLengthOf(key.Key.Span) is not null)
-            .GroupBy(key => KeyGroups.Show(key.Key[..home.StemLengthOf(key.Key.Span)!.Value]), StringComparer.Ordinal);
-        var matters = home.Parts > 1 && all >= FewestKeysOfLargeStem;
+            .GroupBy(key => KeyGroups.Excerpt(key.Key[..home.StemLengthOf(key.Key.Span)!.Value]), StringComparer.Ordinal);
+        var matters = home.Parts > 1 && all >= MinKeysOfLargeStem;
         return matters ? stems.FirstOrDefault(stem => stem.Sum(key => key.Keys) > all / 2)?.Key : null;
     }
 
@@ -100,7 +100,7 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
     private async Task<SampledKey[]> SampleAsync(HomeRange range)
     {
         var request = new KeyRange { Within = range, WithCount = true, SkipsUnavailable = true, IsEstimate = true };
-        var lists = new GroupLists(stores, table, ReadConsistency.Stale);
+        var lists = new MultiGroupList(stores, table, ReadConsistency.Stale);
         var pages = await Task.WhenAll(range.Home.Groups.Select(name => lists.ListGroupAsync(name, request)));
         return
         [

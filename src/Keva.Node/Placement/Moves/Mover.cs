@@ -24,7 +24,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
 
     private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(32);
-    private static readonly TimeSpan MaxRest = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxCooldown = TimeSpan.FromSeconds(5);
 
     // Keys may be closed while the mover waits to change the layout again, so this wait is short.
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
@@ -34,7 +34,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
 
     private Dictionary<uint, TimeSpan> emptySince = [];
     private TimeSpan now;
-    private TimeSpan restUntil;
+    private TimeSpan cooldownUntil;
     private TimeSpan retryAt;
     private TimeSpan timeout = FirstTimeout;
     private TimeSpan answeredAt;
@@ -45,16 +45,16 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private string? obstacle;
 
     /// <summary>Returns how long an emptied group stays, so that watches can still read its last changes.</summary>
-    public Func<TimeSpan> KeepsEmptyFor { get; init; } = static () => TimeSpan.Zero;
+    public Func<TimeSpan> EmptyRetention { get; init; } = static () => TimeSpan.Zero;
 
-    /// <summary>When to call <see cref="Look"/> again; null if only an answer or a change in the cluster can give work.</summary>
-    public TimeSpan? NextLook
+    /// <summary>When to call <see cref="Tick"/> again; null if only an answer or a change in the cluster can give work.</summary>
+    public TimeSpan? NextTick
     {
         get
         {
             if (requests.IsWaiting)
             {
-                return requests.PausesUntil ?? Deadline;
+                return requests.RetryAt ?? Deadline;
             }
 
             if (retryAt > now)
@@ -62,7 +62,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
                 return retryAt;
             }
 
-            return restUntil > now ? restUntil : null;
+            return cooldownUntil > now ? cooldownUntil : null;
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private TimeSpan? Deadline => closedAt is not null && timeout > FirstTimeout ? answeredAt + timeout : closedAt + timeout;
 
     /// <summary>Call this regularly, and after each answer.</summary>
-    public void Look(SpaceTable table, bool leads, TimeSpan time)
+    public void Tick(SpaceTable table, bool leads, TimeSpan time)
     {
         now = time;
         var layout = table.Layout;
@@ -99,11 +99,11 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         }
     }
 
-    private static KeyInterval Cut(Slice pending, ReadOnlyMemory<byte> last)
+    private static KeyInterval CutSlice(Slice pending, ReadOnlyMemory<byte> last)
     {
         // A stem is never in two groups, so the slice ends with a stem of both homes.
         var stem = new[] { pending.From, pending.To }.Min(home => home.StemLengthOf(last.Span));
-        var end = (stem is { } length ? KeyInterval.OfPrefix(last[..length]) : KeyInterval.OfKey(last)).End;
+        var end = (stem is { } length ? KeyInterval.ForPrefix(last[..length]) : KeyInterval.ForKey(last)).End;
         return pending.Keys.Intersect(KeyInterval.UserKeys with { End = end });
     }
 
@@ -128,7 +128,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
             obstacle = null;
             Replace(layout, layout.Reopened() with { Obstacle = text });
         }
-        else if (now >= restUntil)
+        else if (now >= cooldownUntil)
         {
             obstacle = null;
             BeginWork(table, layout);
@@ -154,22 +154,22 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         }
     }
 
-    private bool HasLongBeenEmpty(Space space) => emptySince.TryGetValue(space.Group, out var since) && now - since >= KeepsEmptyFor();
+    private bool HasLongBeenEmpty(Space space) => emptySince.TryGetValue(space.Group, out var since) && now - since >= EmptyRetention();
 
     private bool AreHealthy(SpaceTable table, Slice pending)
     {
-        var ill = pending.Groups.FirstOrDefault(name =>
+        var unhealthy = pending.Groups.FirstOrDefault(name =>
             name.Length > 0 && !(table.Named(name) is { IsEnding: false } space && isHealthy(space)));
-        unhealthySince = ill is null ? null : unhealthySince ?? now;
-        obstacle = now - unhealthySince >= HealthTimeout ? $"'{ill}' takes no writes. See keva cluster status." : null;
-        return ill is null;
+        unhealthySince = unhealthy is null ? null : unhealthySince ?? now;
+        obstacle = now - unhealthySince >= HealthTimeout ? $"'{unhealthy}' takes no writes. See keva cluster status." : null;
+        return unhealthy is null;
     }
 
     // Group 0 may have lost its last layouts. The group with the highest one knows where the keys are.
     private void CatchUp(SpaceTable table, Layout own, IEnumerable<Layout> found)
     {
         var highest = found.Prepend(own).MaxBy(layout => layout.Number)!;
-        restUntil = now + FirstTimeout;
+        cooldownUntil = now + FirstTimeout;
         if (highest.Groups.FirstOrDefault(name => name.Length > 0 && table.Named(name) is not { IsEnding: false }) is { } unknown)
         {
             requests.ReadCounter(counter => requests.Write(SpaceChanges.AddWaiting(unknown, table, counter), OnFailed), OnFailed);
@@ -201,12 +201,12 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         if (surveys.FirstOrDefault(survey => !survey.Value.Succeeded).Key is { } space)
         {
             obstacle = $"'{space}' keeps answers for Idempotency-Key from before the move. They expire within ten minutes.";
-            restUntil = now + MaxRest;
+            cooldownUntil = now + MaxCooldown;
             return;
         }
 
         var keys = surveys.Values.SelectMany(survey => survey.Steps)
-            .Aggregate(pending.Keys, (cut, last) => cut.Intersect(Cut(pending, last.Key)));
+            .Aggregate(pending.Keys, (cut, last) => cut.Intersect(CutSlice(pending, last.Key)));
         var closed = layout.Closing(pending with { Keys = keys.Copy() });
         closedAt = now;
         unopened = closed.Slice;
@@ -216,7 +216,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private void Switch(Layout closed, long keys) => Replace(closed, closed.Switched(keys), () =>
     {
         // The mover rests half of the time, so that clients keep most of the cluster's power.
-        restUntil = now + (now - closedAt!.Value);
+        cooldownUntil = now + (now - closedAt!.Value);
         closedAt = null;
         answering = closed.Slice!.To;
         timeout = timeout / 2 > FirstTimeout ? timeout / 2 : FirstTimeout;
@@ -235,13 +235,13 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         var text = outcome switch
         {
             { Transaction: { Refusal: TransactionRefusal.KeyOfSession, Steps: [var record] } } =>
-                $"{NamesKey}{KeyGroups.Show(record.Key)}' belongs to a session, and cannot move. End the session, or unspread the key.",
+                $"{NamesKey}{KeyGroups.Excerpt(record.Key)}' belongs to a session, and cannot move. End the session, or unspread the key.",
             { Error: { Error: KevaError.StoreFull or KevaError.DiskFull } full } => full.Message,
             _ when timeout == MaxTimeout => $"The next keys cannot be moved: {outcome?.Error?.Message ?? "no answer came in time"}",
             _ => null,
         };
-        obstacle = text is null ? null : WholeCharacters.First(text, MaxObstacleCharacters).ToString();
-        restUntil = now + (timeout < MaxRest ? timeout : MaxRest);
+        obstacle = text is null ? null : TextTruncation.Truncate(text, MaxObstacleCharacters).ToString();
+        cooldownUntil = now + (timeout < MaxCooldown ? timeout : MaxCooldown);
         timeout = closedAt is null ? timeout : TimeSpan.FromTicks(Math.Min(2 * timeout.Ticks, MaxTimeout.Ticks));
         closedAt = null;
         answering = null;

@@ -11,39 +11,39 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
 {
     private const int MaxPageBytes = 256 * 1024;
 
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly SpaceReplicaSetup setup;
     private readonly Mover mover;
 
-    public MoverActor(SpaceReplicaSetup setup, SpaceJudge judge)
+    public MoverActor(SpaceReplicaSetup setup, SpaceHealthMonitor health)
     {
         this.setup = setup;
         var requests = new MoverRequests(Send);
         var pageBytes = (int)Math.Min(setup.Raft.MaxAppendBytes, MaxPageBytes);
-        mover = new Mover(requests, pageBytes, space => judge.Judge(space, setup.Views.Current).HasMajority == true)
+        mover = new Mover(requests, pageBytes, space => health.Evaluate(space, setup.Views.Current).HasMajority == true)
         {
-            KeepsEmptyFor = () => setup.Directory.Revisions.IsEnabled ? setup.Groups.Store.EmptyGroupLifetime : TimeSpan.Zero,
+            EmptyRetention = () => setup.Directory.Revisions.IsEnabled ? setup.Groups.Store.EmptyGroupLifetime : TimeSpan.Zero,
         };
-        Receive<LookAtSpace>(_ => Look());
+        Receive<CheckSpace>(_ => Tick());
         Receive<MoverAnswer>(answer =>
         {
             requests.OnAnswer(answer);
-            Look();
+            Tick();
         });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Look();
+    protected override void PreStart() => Tick();
 
-    private void Look()
+    private void Tick()
     {
         var view = setup.Views.Current;
         var now = setup.Now();
-        mover.Look(setup.Directory.Table, view.Leader == view.Self && view.IsReady, now);
-        var wait = mover.NextLook - now is { } soon && soon < BetweenLooks ? soon : BetweenLooks;
-        Timers.StartSingleTimer(LookAtSpace.Instance, LookAtSpace.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.FromMilliseconds(1));
+        mover.Tick(setup.Directory.Table, view.Leader == view.Self && view.IsReady, now);
+        var wait = mover.NextTick - now is { } soon && soon < TickInterval ? soon : TickInterval;
+        Timers.StartSingleTimer(CheckSpace.Instance, CheckSpace.Instance, wait > TimeSpan.Zero ? wait : TimeSpan.FromMilliseconds(1));
     }
 
     private void Send(long round, string group, object request)

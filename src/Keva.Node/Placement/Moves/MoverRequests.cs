@@ -19,21 +19,21 @@ internal sealed record MoverAnswer(long Round, string Group, object Outcome);
 internal sealed class MoverRequests(Action<long, string, object> send)
 {
     // Keys may be closed during a round, so the pauses are few and short.
-    private const int MaxPauses = 3;
+    private const int MaxRetries = 3;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly SortedDictionary<string, object> answers = new(StringComparer.Ordinal);
     private long round;
     private (string Group, object Request)[] requests = [];
     private int lastSent;
-    private int pauses;
+    private int retries;
     private (Action Done, Action<WriteOutcome?> Failed)? next;
 
     public bool IsWaiting => next is not null;
 
     /// <summary>When <see cref="Proceed"/> sends the refused requests again; null if the round does not pause.</summary>
-    public TimeSpan? PausesUntil { get; private set; }
+    public TimeSpan? RetryAt { get; private set; }
 
     public void Write(
         IEnumerable<(string Group, LayoutChange Change)> changes,
@@ -92,7 +92,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         next = null;
         requests = [];
         round = round + 1;
-        PausesUntil = null;
+        RetryAt = null;
     }
 
     private static WriteOutcome AsWrite(object outcome) =>
@@ -103,7 +103,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         answers.Clear();
         next = (done, failed);
         requests = all;
-        pauses = 0;
+        retries = 0;
         Send(all);
     }
 
@@ -117,15 +117,15 @@ internal sealed class MoverRequests(Action<long, string, object> send)
             return false;
         }
 
-        if (refused.Length == lastSent && PausesUntil is null)
+        if (refused.Length == lastSent && RetryAt is null)
         {
-            PausesUntil = now + Pause;
-            return ++pauses <= MaxPauses;
+            RetryAt = now + RetryDelay;
+            return ++retries <= MaxRetries;
         }
 
-        if (PausesUntil is null || now >= PausesUntil)
+        if (RetryAt is null || now >= RetryAt)
         {
-            PausesUntil = null;
+            RetryAt = null;
             Send(refused);
         }
 

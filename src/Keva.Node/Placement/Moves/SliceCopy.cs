@@ -58,10 +58,10 @@ internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageB
             }
         }
 
-        GoOn();
+        Continue();
     }
 
-    private void GoOn()
+    private void Continue()
     {
         if (unsent.Count > 0)
         {
@@ -79,7 +79,7 @@ internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageB
 
     private void Install() => requests.Write(
         [.. unsent.Keys.ToArray().Select(target => (target, new LayoutChange.Install(target, closed, closedAt, TakePage(target))))],
-        _ => GoOn(),
+        _ => Continue(),
         failed);
 
     private List<KeyValueRecord> TakePage(string target)
@@ -87,7 +87,7 @@ internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageB
         var waiting = unsent[target];
         var page = new List<KeyValueRecord>();
         var bytes = 0L;
-        while (waiting.TryPeek(out var record) && ((bytes += LayoutRun.SizeOf(record)) <= pageBytes || page.Count == 0))
+        while (waiting.TryPeek(out var record) && ((bytes += LayoutExecutor.SizeOf(record)) <= pageBytes || page.Count == 0))
         {
             page.Add(waiting.Dequeue());
         }

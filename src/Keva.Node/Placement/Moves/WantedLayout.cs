@@ -13,5 +13,5 @@ internal sealed record WantedLayout(LayoutRules Rules, int Replicas)
     public bool IsOrdered { get; init; }
 
     /// <summary>Whether to begin although the estimate exceeds a node's limit.</summary>
-    public bool IgnoresRoom { get; init; }
+    public bool IgnoresCapacity { get; init; }
 }

@@ -19,13 +19,13 @@ namespace Keva.Node.Placement.Removals;
 internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder views) : IPlacementGuard
 {
     /// <summary>The problem that the leader reports if the removal was judged with an outdated table.</summary>
-    public const string Overtaken = "the spaces or parts of the member have just changed; repeat the request";
+    public const string StaleTable = "the spaces or parts of the member have just changed; repeat the request";
 
     private static readonly CommandKind LayoutKind = CommandVersions.TransactionOf(CommandVersions.Layouts);
 
     // Until this node has caught up, it may not know all spaces.
     public bool IsNeeded(RaftDriver leader, NodeId member) => !views.WasReady || UnappliedSteps(leader).Any(ChangesPlacement)
-        || views.Current.JudgeSpaces().Any(space => space.Needs(member, directory.Table.Leaving.Select(id => new NodeId(id))));
+        || views.Current.EvaluateSpaces().Any(space => space.Needs(member, directory.Table.Leaving.Select(id => new NodeId(id))));
 
     public ChangeVeto? CheckChange(RaftDriver leader, ConfigurationChange change)
     {
@@ -41,7 +41,7 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
 
         return change.Remove.All(member => MayRemove(directory.Table, leader.Core.Configuration, member))
             ? null
-            : new ChangeVeto(ConfigurationRefusal.Invalid, Overtaken);
+            : new ChangeVeto(ConfigurationRefusal.Invalid, StaleTable);
     }
 
     public bool Admits(RaftDriver leader, ReadOnlyMemory<byte> command)
@@ -71,7 +71,7 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
 
         // The node has judged the spaces after it wrote the mark. A rebuilt space has the index 0, and revisions of its own.
         var isNewer = held.Any(space => space.Start.Index > 0 && space.Start.Revision > mark.Revision);
-        return !isNewer && held.Where(IsRecorded).SelectMany(PossibleVoters.Of).All(KeepsMajority);
+        return !isNewer && held.Where(IsRecorded).SelectMany(PossibleVoters.SetsOf).All(KeepsMajority);
 
         bool KeepsMajority(ImmutableArray<NodeId> voters) =>
             !voters.Contains(member) || voters.Count(voter => voter != member && cluster.Find(voter) is not null) > voters.Length / 2;

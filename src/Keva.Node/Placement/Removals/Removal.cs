@@ -35,8 +35,8 @@ internal abstract record RemovalStep
 /// The leader checks the result against its log (<see cref="PlacementGuard"/>).
 /// </summary>
 /// <param name="request">What the operator wants.</param>
-/// <param name="began">When the request arrived, in monotonic time.</param>
-internal sealed class Removal(RemoveMember request, TimeSpan began)
+/// <param name="startedAt">When the request arrived, in monotonic time.</param>
+internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
 {
     // Even with the slowest built-in profile of settings, gossip reports a failed node within this time.
     private static readonly TimeSpan MaxSuspicion = TimeSpan.FromSeconds(15);
@@ -44,8 +44,8 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
     // This is enough for an election in a space, and for the news of it.
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
-    private readonly TimeSpan began = began;
-    private TimeSpan waitsSince = began;
+    private readonly TimeSpan startedAt = startedAt;
+    private TimeSpan waitsSince = startedAt;
     private NodeId marked;
     private bool hasUnmarked;
 
@@ -68,13 +68,13 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         }
 
         // This node has lost its connection to the member, but other nodes may still reach it. Gossip finds out within seconds.
-        if (request.OnlyIfFailed && member.IsSuspected && now - began < MaxSuspicion)
+        if (request.OnlyIfFailed && member.IsSuspected && now - startedAt < MaxSuspicion)
         {
             waitsSince = now;
             return new RemovalStep.Wait();
         }
 
-        if ((WhyUp(member) ?? WhyDangerous(view, member, request.Force)) is { } refusal)
+        if ((ValidateFailed(member) ?? ValidateQuorum(view, member, request.Force)) is { } refusal)
         {
             return new RemovalStep.Refuse(refusal);
         }
@@ -94,8 +94,8 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
     /// </summary>
     public Transaction? UndoAfter(KevaFailure failure, SpaceTable table)
     {
-        var goesOn = failure.Error == KevaError.OutcomeUnknown || (failure.Error == KevaError.ChangeUnderWay && !request.OnlyIfFailed);
-        return !goesOn && table.Leaving.Contains(marked.Value) ? SpaceChanges.Unmark(marked) : null;
+        var continues = failure.Error == KevaError.OutcomeUnknown || (failure.Error == KevaError.ChangeUnderWay && !request.OnlyIfFailed);
+        return !continues && table.Leaving.Contains(marked.Value) ? SpaceChanges.Unmark(marked) : null;
     }
 
     public static KevaFailure NoSuchMember(ClusterView view, string name) => new(
@@ -109,11 +109,11 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         ? new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was changed.")
         : new KevaFailure(KevaError.Joining, "This node has not caught up with the cluster yet. Remove the member through another node.");
 
-    private static string NamesOf(IEnumerable<SpaceHealth> spaces) => NameList.OfSpaces(spaces.Select(space => space.Prefix));
+    private static string NamesOf(IEnumerable<SpaceHealth> spaces) => NameList.JoinSpaces(spaces.Select(space => space.Prefix));
 
     // Removing a voter that does not answer or cannot write to its disk does not weaken the cluster. Removing any other voter may leave the
     // cluster unable to tolerate a failure.
-    private static KevaFailure? WhyDangerous(ClusterView view, MemberView member, bool force)
+    private static KevaFailure? ValidateQuorum(ClusterView view, MemberView member, bool force)
     {
         if (member.Role == MemberRole.Learner
             || member.Standing is MemberStanding.Silent or MemberStanding.DiskFull or MemberStanding.DiskStalls)
@@ -147,7 +147,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
                 + "To remove the member anyway, add --yes (in HTTP: \"force\":true).");
     }
 
-    private string HowToStay(MemberView member) =>
+    private string CancelHint(MemberView member) =>
         request.OnlyIfFailed ? "" : $" '{member.Name}' is leaving now. To keep it: keva cluster remove {member.Name} --cancel.";
 
     // The leader begins no removal of a member with replicas once the mark is gone. But it may have begun one before.
@@ -164,7 +164,8 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
             : new RemovalStep.Cancelled();
     }
 
-    private KevaFailure? WhyUp(MemberView member) => request.OnlyIfFailed && (member.Status == MemberStatus.Up || member.IsSuspected)
+    private KevaFailure? ValidateFailed(MemberView member) => request.OnlyIfFailed
+        && (member.Status == MemberStatus.Up || member.IsSuspected)
         ? new KevaFailure(
             KevaError.MemberIsUp,
             $"'{member.Name}' answers{(member.IsSuspected ? " others, though not this node" : "")}; "
@@ -175,7 +176,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
     {
         // The mark may have expired, for example while this node was paused. Without the mark, the member can get new replicas.
         marked = table.Leaving.Contains(marked.Value) ? marked : NodeId.None;
-        var spaces = view.JudgeSpaces();
+        var spaces = view.EvaluateSpaces();
         var held = spaces.Where(space => space.IsOn(member.Id)).ToArray();
         var atStake = spaces.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
         if (request.AbandonsSpaces)
@@ -184,13 +185,13 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
         }
 
         var needing = atStake.Where(space => space.IsOn(member.Id)).ToArray();
-        var changing = spaces.Where(space => space.Possible is null && GuessedVoters.MayComeToNeed(space, table, member)).ToArray();
+        var changing = spaces.Where(space => space.Possible is null && UnrecordedVoters.MayNeed(space, table, member)).ToArray();
         if (needing.Length == 0 && changing.Length > 0)
         {
             return MarkOr(view, member, WaitOr(mayWait, new KevaFailure(
                 KevaError.ChangeUnderWay,
                 $"The members of {NamesOf(changing)} are changing, or are not known. Repeat the request. "
-                + "If a space has no majority, repair that space first: see keva cluster status." + HowToStay(member))));
+                + "If a space has no majority, repair that space first: see keva cluster status." + CancelHint(member))));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))
@@ -213,14 +214,14 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
                 KevaError.QuorumAtRisk,
                 $"'{member.Name}' may have the last copy of {NamesOf(stopped)}, which cannot move without a majority. Nothing was done. "
                 + "Repair these spaces first: see keva cluster status."))
-            : Empty(view, table, member, held, mayWait);
+            : Drain(view, table, member, held, mayWait);
     }
 
     /// <summary>The leader of the main Raft group moves the replicas of a marked member, if another node can take them.</summary>
-    private RemovalStep Empty(ClusterView view, SpaceTable table, MemberView member, SpaceHealth[] held, bool mayWait)
+    private RemovalStep Drain(ClusterView view, SpaceTable table, MemberView member, SpaceHealth[] held, bool mayWait)
     {
         var orphans = SpacePlacement.WithoutSubstitute(view, table, member.Id).ToArray();
-        var names = NameList.OfSpaces(orphans.Select(space => KeyGroups.Show(space.Prefix)));
+        var names = NameList.JoinSpaces(orphans.Select(space => KeyGroups.Excerpt(space.Prefix)));
         if (orphans.Length > 0 && !request.Force)
         {
             return WaitOr(mayWait && marked == member.Id, new KevaFailure(
@@ -245,7 +246,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan began)
             : MarkOr(view, member, WaitOr(mayWait, new KevaFailure(KevaError.ChangeUnderWay, string.Create(
                 CultureInfo.InvariantCulture,
                 $"The replicas of '{member.Name}' are moving to other nodes; {held.Length} left. Repeat the request until none is.")
-                + HowToStay(member))));
+                + CancelHint(member))));
     }
 
     private RemovalStep MarkOr(ClusterView view, MemberView member, RemovalStep step)

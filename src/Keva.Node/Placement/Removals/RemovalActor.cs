@@ -20,7 +20,7 @@ internal sealed record RemovalSetup(
 /// <summary>Carries out the steps of one <see cref="Removal"/>, answers with a <see cref="RemovalEnded"/>, and stops.</summary>
 internal sealed class RemovalActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly RemovalSetup setup;
     private readonly RemoveMember request;
@@ -40,7 +40,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
         this.request = request;
         this.asker = asker;
         removal = new Removal(request, setup.Now());
-        Receive<Look>(_ => OnLook());
+        Receive<Tick>(_ => OnTick());
         Receive<WriteOutcome>(OnWritten);
         Receive<ConfigurationChangeEnded>(ended => End(FailureOf(ended)));
         Receive<LeaveEnded>(ended => End(ended.Problem is { } problem ? FailureOf(problem) : null));
@@ -48,12 +48,12 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => OnLook();
+    protected override void PreStart() => OnTick();
 
     private static KevaFailure? FailureOf(ConfigurationChangeEnded ended) => ended.Refusal switch
     {
         ConfigurationRefusal.None => null,
-        ConfigurationRefusal.Invalid when ended.Problem == PlacementGuard.Overtaken =>
+        ConfigurationRefusal.Invalid when ended.Problem == PlacementGuard.StaleTable =>
             new KevaFailure(KevaError.ChangeUnderWay, $"The member was not removed: {ended.Problem}."),
         ConfigurationRefusal.Invalid => new KevaFailure(KevaError.BadRequest, $"This change is not possible: {ended.Problem}."),
         ConfigurationRefusal.NotLeader => new KevaFailure(KevaError.NoLeader, "No leader was found in time; nothing was changed."),
@@ -66,14 +66,14 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
         _ => throw new ArgumentOutOfRangeException(nameof(ended), ended.Refusal, "a refusal without a sentence"),
     };
 
-    private void OnLook()
+    private void OnTick()
     {
         var table = setup.Views.WasReady ? setup.Spaces.Table : null;
         var view = setup.Views.Current;
         switch (ReferenceEquals(view, outdated) ? new RemovalStep.Wait() : removal.Next(view, table, setup.Now()))
         {
             case RemovalStep.Wait:
-                Timers.StartSingleTimer(nameof(Look), new Look(), BetweenLooks);
+                Timers.StartSingleTimer(nameof(Tick), new Tick(), TickInterval);
                 break;
             case RemovalStep.Refuse refusal:
                 End(refusal.Failure);
@@ -108,7 +108,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
         else
         {
             outdated = setup.Views.Current;
-            OnLook();
+            OnTick();
         }
     }
 
@@ -133,5 +133,5 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private sealed record Look;
+    private sealed record Tick;
 }

@@ -11,7 +11,7 @@ namespace Keva.Node.Placement.Repairs;
 /// <param name="RecordRevision">The revision of the record.</param>
 internal readonly record struct GroupCounter(uint Last, long RecordRevision)
 {
-    private const long SmallestJump = 100_000;
+    private const long MinJump = 100_000;
 
     private static readonly DateTimeOffset Epoch = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -39,6 +39,6 @@ internal readonly record struct GroupCounter(uint Last, long RecordRevision)
     {
         // A clock that is wrong by decades must not use up the numbers.
         var seconds = Math.Clamp((long)(now - Epoch).TotalSeconds, 0, int.MaxValue);
-        return checked((uint)NumberJump.After(last, SmallestJump, seconds, seconds));
+        return checked((uint)CounterBump.After(last, MinJump, seconds, seconds));
     }
 }

@@ -28,7 +28,7 @@ internal sealed class InspectionActor : ReceiveActor
         {
             // A checkpoint that is read after the log was copied reaches at least to the log's start.
             log = copy;
-            checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
+            checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender)));
         });
         Receive<CheckpointLoaded>(checkpoint => Answer(asker, Inspect(node, space, checkpoint)));
         Receive<CheckpointRefused>(_ => Answer(asker, new ReplicaInspected(space.Group, EntryId.Zero, Content: null)));
@@ -41,7 +41,7 @@ internal sealed class InspectionActor : ReceiveActor
         try
         {
             var stored = StoredReplica.Of(node, space, log!, checkpoint);
-            var group = StoredGroup.Of(log!, stored.Checkpoint, stored.First);
+            var group = StoredGroup.Recover(log!, stored.Checkpoint, stored.First);
             var content = ReplicaContent.Of(space, group.State.Count, group.State.Spaces);
             return new ReplicaInspected(space.Group, group.Server.Log.LastEntry, content);
         }

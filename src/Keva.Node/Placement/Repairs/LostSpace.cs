@@ -43,7 +43,7 @@ internal sealed class LostSpace
         ];
 
         // The best replica knows the latest members.
-        members = SpaceJudge.Judge(space, refill: null, Best?.Status, view).Replicas;
+        members = SpaceHealthMonitor.Evaluate(space, refill: null, Best?.Status, view).Replicas;
     }
 
     public Space Space { get; }
@@ -92,7 +92,7 @@ internal sealed class LostSpace
         replica.Status.Content is { } content && layout.HasBroughtKeys(Space.Name, content.Layout);
 
     /// <summary>Why the space's Raft group must not be replaced; null if it may.</summary>
-    public KevaFailure? WhyNotReplace()
+    public KevaFailure? ValidateReplace()
     {
         if (Space.IsEnding)
         {
@@ -108,7 +108,7 @@ internal sealed class LostSpace
         var unheard = reports.Where(report => report.Status.Error is not null && holders.Contains(report.Node.Id)).ToArray();
         if (unheard.Length > 0)
         {
-            return WhyUnheard(unheard.Select(report => report.Node).ToArray());
+            return DescribeUnanswered(unheard.Select(report => report.Node).ToArray());
         }
 
         if (Best is not null && members.CanHaveMajorityWithout([.. Removed.Select(member => member.Id), .. Abstaining]))
@@ -126,25 +126,25 @@ internal sealed class LostSpace
     public bool IsCoveredBy(uint group, EntryId applied) =>
         Best is null || (group == Space.Group && applied.IsAtLeastAsUpToDateAs(Best.Status.LastEntry!.Value));
 
-    private static KevaFailure WhyUnheard(MemberView[] nodes)
+    private static KevaFailure DescribeUnanswered(MemberView[] nodes)
     {
         var silent = nodes.Where(node => node.Standing == MemberStanding.Silent).Select(node => node.Name).ToArray();
-        var old = nodes.Where(node => node.Abilities?.HasFlag(NodeAbilities.SpaceRebuild) == false).Select(node => node.Name).ToArray();
+        var old = nodes.Where(node => node.Capabilities?.HasFlag(NodeAbilities.SpaceRebuild) == false).Select(node => node.Name).ToArray();
         if (silent.Length > 0)
         {
             return new KevaFailure(
                 KevaError.PreconditionFailed,
-                $"The cluster still has {NameList.Of(silent)}, where the space may have a better replica. Nothing was done. "
+                $"The cluster still has {NameList.Join(silent)}, where the space may have a better replica. Nothing was done. "
                 + "Start the nodes with their directories. If their data is lost for good: keva cluster down-unreachable --force.");
         }
 
         if (old.Length > 0)
         {
             return new KevaFailure(
-                KevaError.UpgradeNeeded, $"{NameList.Of(old)} must first be started with the release of this node. Nothing was done.");
+                KevaError.UpgradeNeeded, $"{NameList.Join(old)} must first be started with the release of this node. Nothing was done.");
         }
 
         return new KevaFailure(
-            KevaError.NotReady, $"The replica on {NameList.Of(nodes.Select(node => node.Name))} cannot be read yet; try again.");
+            KevaError.NotReady, $"The replica on {NameList.Join(nodes.Select(node => node.Name))} cannot be read yet; try again.");
     }
 }

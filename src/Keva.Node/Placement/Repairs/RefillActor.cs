@@ -27,7 +27,7 @@ internal sealed record RefillOrigin(Space Space, ICheckpointStore Checkpoints, R
 /// </summary>
 internal sealed class RefillActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly SpaceReplicaSetup setup;
     private readonly Space space;
@@ -74,7 +74,7 @@ internal sealed class RefillActor : ReceiveActor, IWithTimers
     private void Load(ICheckpointStore checkpoints)
     {
         var self = Self;
-        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
+        checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender)));
     }
 
     private void OnLoaded(CheckpointLoaded checkpoint)
@@ -118,7 +118,7 @@ internal sealed class RefillActor : ReceiveActor, IWithTimers
         log = recovered;
         if (isFilled == true)
         {
-            ForgetOrigin();
+            ReleaseOrigin();
         }
         else
         {
@@ -132,18 +132,18 @@ internal sealed class RefillActor : ReceiveActor, IWithTimers
         if (!stored.IsComplete)
         {
             // An empty space would claim that its keys do not exist. So the space keeps waiting, and an operator can restore it.
-            NodeLog.SpaceNotRebuilt(setup.Logger, KeyGroups.Show(space.Prefix), "its replica on this node has no data");
+            NodeLog.SpaceNotRebuilt(setup.Logger, KeyGroups.Excerpt(space.Prefix), "its replica on this node has no data");
             return;
         }
 
-        state = StoredGroup.Of(log!, stored.Checkpoint, stored.First).State;
+        state = StoredGroup.Recover(log!, stored.Checkpoint, stored.First).State;
 
         // The replica may have missed the end of a move. With its old layout, it would serve keys that another group has by now.
         var layout = GroupsWithoutLayout.LayoutToCopy(setup.Directory.Table);
         var own = GroupsWithoutLayout.LayoutToCopy(state.Spaces);
         if (layout is { IsInDoubt: true })
         {
-            state.Doubt(space.Name, own ?? layout);
+            state.MarkInDoubt(space.Name, own ?? layout);
         }
         else if (layout is not null && !(own?.Number > layout.Number))
         {
@@ -205,10 +205,10 @@ internal sealed class RefillActor : ReceiveActor, IWithTimers
             return;
         }
 
-        NodeLog.SpaceRebuilt(setup.Logger, KeyGroups.Show(space.Prefix), state!.Count);
+        NodeLog.SpaceRebuilt(setup.Logger, KeyGroups.Excerpt(space.Prefix), state!.Count);
         state = null;
         snapshot = null;
-        ForgetOrigin();
+        ReleaseOrigin();
     }
 
     private void OnProblem(StorageProblem problem)
@@ -218,12 +218,12 @@ internal sealed class RefillActor : ReceiveActor, IWithTimers
             throw new CheckpointFailedException(problem.Message);
         }
 
-        NodeLog.SpaceNotRebuilt(setup.Logger, KeyGroups.Show(space.Prefix), problem.Message);
+        NodeLog.SpaceNotRebuilt(setup.Logger, KeyGroups.Excerpt(space.Prefix), problem.Message);
         incoming?.Dispose();
-        Timers.StartSingleTimer(nameof(BeginCopy), new BeginCopy(), BetweenAttempts);
+        Timers.StartSingleTimer(nameof(BeginCopy), new BeginCopy(), RetryInterval);
     }
 
-    private void ForgetOrigin() => setup.JournalActor.Tell(new ForgetLog(new GroupId(origin!.Space.Group)));
+    private void ReleaseOrigin() => setup.JournalActor.Tell(new ForgetLog(new GroupId(origin!.Space.Group)));
 
     private void OnFilled() => Context.Parent.Tell(new RefillDone(space.Group));
 

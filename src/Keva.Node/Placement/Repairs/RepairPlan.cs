@@ -62,23 +62,23 @@ internal abstract record RepairStep
     public sealed record Restore(string Group, bool Force) : RepairStep;
 
     /// <summary>A step that only the operator can take. The plan is made anew afterwards.</summary>
-    public abstract record ByHand : RepairStep;
+    public abstract record Manual : RepairStep;
 
     /// <param name="Seed">The node to join; null if the node is a member.</param>
-    public sealed record Start(SurvivingNode Node, SurvivingNode? Seed) : ByHand;
+    public sealed record Start(SurvivingNode Node, SurvivingNode? Seed) : Manual;
 
     /// <summary>Stops a running node, and repeats the repair on that node's machine, with its directory.</summary>
     /// <param name="Seed">The node of the recovered cluster; null if this node becomes that cluster.</param>
-    public sealed record RepairThere(SurvivingNode Node, SurvivingNode? Seed) : ByHand;
+    public sealed record RepairOnNode(SurvivingNode Node, SurvivingNode? Seed) : Manual;
 
     /// <summary>Makes a new cluster from the backup.</summary>
-    public sealed record RestoreCluster : ByHand;
+    public sealed record RestoreCluster : Manual;
 
     /// <summary>Finds a backup for the group, or gives up its keys.</summary>
     /// <param name="HasLayout">Whether the group can begin again without keys. Otherwise it can only be deleted.</param>
-    public sealed record GiveUp(string Group, bool HasLayout) : ByHand;
+    public sealed record GiveUp(string Group, bool HasLayout) : Manual;
 
     /// <summary>Waits for something that usually takes seconds.</summary>
     /// <param name="Until">What must become true.</param>
-    public sealed record Wait(string Until) : ByHand;
+    public sealed record Wait(string Until) : Manual;
 }

@@ -27,15 +27,15 @@ internal sealed class RepairPlanner
         // A recovered node ranks above the nodes of its former cluster. Older releases recorded no former id, but their recoveries raised
         // the revisions by at least a step.
         basis = nodes.Where(node => node.Main is not null).MaxBy(node => (
-            !nodes.Any(other => other.Succeeds(node.ClusterId)),
-            node.Main!.Revision / RestoredRevision.SmallestStep,
+            !nodes.Any(other => other.IsRecoveredFrom(node.ClusterId)),
+            node.Main!.Revision / RestoredRevision.MinStep,
             node.Main.Leader == node.Name,
             node.Main.Last.Term,
             node.Main.Last.Index));
         var own = LayoutOf(basis?.Main);
         var ofReplicas = Spaces.SelectMany(CopiesOf).Select(copy => LayoutOf(copy.Replica));
         latest = own is null ? null : ofReplicas.Prepend(own).MaxBy(layout => layout?.Number);
-        homes = latest ?? Layout.Of(Spaces.Select(space => space.Name));
+        homes = latest ?? Layout.FromSpaces(Spaces.Select(space => space.Name));
     }
 
     /// <summary>The node that leads the cluster; null if group 0 does not serve.</summary>
@@ -46,13 +46,13 @@ internal sealed class RepairPlanner
 
     private IEnumerable<StoredGroupModel> Spaces => basis?.Replicas.Groups.Skip(1) ?? [];
 
-    private IEnumerable<SurvivingNode> OfThisCluster => nodes.Where(node => node.ClusterId == basis!.ClusterId);
+    private IEnumerable<SurvivingNode> ClusterNodes => nodes.Where(node => node.ClusterId == basis!.ClusterId);
 
     /// <summary>The name of the Raft group that has the key.</summary>
     public string OwnerOf(ReadOnlySpan<byte> key) => homes.OwnerOf(key);
 
     /// <exception cref="ClusterRecoveryException">The nodes do not belong together, or nothing is left.</exception>
-    public RepairPlan Plan(BackupEvidence? backup)
+    public RepairPlan Plan(BackupInventory? backup)
     {
         if (LacksMembers)
         {
@@ -69,21 +69,21 @@ internal sealed class RepairPlanner
         }
 
         RequireOneCluster();
-        if (!HasMajority(basis.Main!, OfThisCluster) && !IsLeaderNamed && backup?.ReplacesMain(basis) == true)
+        if (!HasMajority(basis.Main!, ClusterNodes) && !IsLeaderNamed && backup?.ReplacesMain(basis) == true)
         {
             return PlanNewCluster(backup);
         }
 
         var sources = Spaces.Select(space => SourceOf(space, backup)).ToArray();
-        var main = SourceFrom("", Leader is not null || HasMajority(basis.Main!, OfThisCluster), new Copy(basis, basis.Main!));
-        var steps = main.Kind == SourceKind.Majority ? StepsToGather() : StepsToRecover();
+        var main = SourceFrom("", Leader is not null || HasMajority(basis.Main!, ClusterNodes), new Copy(basis, basis.Main!));
+        var steps = main.Kind == SourceKind.Majority ? StepsToRejoin() : StepsToRecover();
         return new RepairPlan([main, .. sources], [.. Losses(sources, backup)], steps.Count > 0 ? steps : StepsToReplace(sources))
         {
             ForeignBackup = backup?.IsForeignTo(basis) == true ? backup.Description : null,
         };
     }
 
-    private bool IsLeaderNamed => OfThisCluster.Any(node => node.Main?.Leader is not null);
+    private bool IsLeaderNamed => ClusterNodes.Any(node => node.Main?.Leader is not null);
 
     private static Layout? LayoutOf(ReplicaModel? replica) => LayoutCodec.DecodeRecord(replica?.Layout)?.Layout;
 
@@ -109,12 +109,12 @@ internal sealed class RepairPlanner
         }
 
         // A recovered cluster has a new id, but its nodes keep theirs.
-        var strangers = nodes.Where(node => node.ClusterId != basis!.ClusterId && node.Main is not null
+        var foreignNodes = nodes.Where(node => node.ClusterId != basis!.ClusterId && node.Main is not null
             && !node.KnownIds.Intersect(basis.KnownIds, StringComparer.Ordinal).Any());
-        if (strangers.FirstOrDefault() is { } stranger)
+        if (foreignNodes.FirstOrDefault() is { } foreignNode)
         {
             throw new ClusterRecoveryException(
-                $"'{stranger.Name}' belongs to the cluster {stranger.ClusterId}, which has no node in common with the cluster "
+                $"'{foreignNode.Name}' belongs to the cluster {foreignNode.ClusterId}, which has no node in common with the cluster "
                 + $"{basis!.ClusterId} of '{basis.Name}'. Leave out the node that does not belong here");
         }
     }
@@ -127,7 +127,7 @@ internal sealed class RepairPlanner
         orderby stored.Replica!.Last.Term descending, stored.Replica!.Last.Index descending
         select new Copy(node, stored.Replica!);
 
-    private GroupSource SourceOf(StoredGroupModel space, BackupEvidence? backup)
+    private GroupSource SourceOf(StoredGroupModel space, BackupInventory? backup)
     {
         var best = CopiesOf(space).FirstOrDefault();
         if (space.Refill == StoredGroupModel.IsRebuilt)
@@ -151,7 +151,7 @@ internal sealed class RepairPlanner
         return isComplete ? SourceFrom(space.Name, hasMajority: false, best!) : new GroupSource(space.Name, SourceKind.None);
     }
 
-    private IEnumerable<RepairLoss> Losses(GroupSource[] sources, BackupEvidence? backup)
+    private IEnumerable<RepairLoss> Losses(GroupSource[] sources, BackupInventory? backup)
     {
         if (LayoutOf(basis!.Main) is { } own && (own.IsInDoubt || Leader is null) && latest!.HasBroughtKeys("", own))
         {
@@ -191,7 +191,7 @@ internal sealed class RepairPlanner
         }
     }
 
-    private RepairPlan PlanNewCluster(BackupEvidence backup)
+    private RepairPlan PlanNewCluster(BackupInventory backup)
     {
         var isForeign = basis is null || backup.IsForeignTo(basis);
         var newer =
@@ -218,8 +218,8 @@ internal sealed class RepairPlanner
         {
             return
             [
-                new RepairStep.RepairThere(basis, Seed: null),
-                .. others.Where(node => node.IsRunning).Select(node => new RepairStep.RepairThere(node, basis)),
+                new RepairStep.RepairOnNode(basis, Seed: null),
+                .. others.Where(node => node.IsRunning).Select(node => new RepairStep.RepairOnNode(node, basis)),
             ];
         }
 
@@ -230,12 +230,12 @@ internal sealed class RepairPlanner
             .. stopped.Select(node => new RepairStep.Adopt(node, ClusterId: null)),
             new RepairStep.Start(basis, Seed: null),
             .. stopped.Select(node => new RepairStep.Start(node, basis)),
-            .. others.Except(stopped).Select(node => new RepairStep.RepairThere(node, basis)),
+            .. others.Except(stopped).Select(node => new RepairStep.RepairOnNode(node, basis)),
         ];
     }
 
     /// <summary>The steps after which all survivors are members of a cluster that serves.</summary>
-    private List<RepairStep> StepsToGather()
+    private List<RepairStep> StepsToRejoin()
     {
         var former = nodes.Where(node => node.ClusterId is not null && node.ClusterId != basis!.ClusterId).ToArray();
         List<RepairStep> steps =
@@ -243,14 +243,14 @@ internal sealed class RepairPlanner
             .. former.Where(node => !node.IsRunning).Select(node => new RepairStep.Adopt(node, basis!.ClusterId)),
             .. nodes.Where(node => !node.IsRunning).OrderBy(node => !IsMember(node))
                 .Select(node => new RepairStep.Start(node, IsMember(node) ? null : basis)),
-            .. former.Where(node => node.IsRunning).Select(node => new RepairStep.RepairThere(node, basis)),
+            .. former.Where(node => node.IsRunning).Select(node => new RepairStep.RepairOnNode(node, basis)),
         ];
-        return steps.Count == 0 && WhatToAwait() is { } until ? [new RepairStep.Wait(until)] : steps;
+        return steps.Count == 0 && WaitReason() is { } until ? [new RepairStep.Wait(until)] : steps;
     }
 
-    private string? WhatToAwait()
+    private string? WaitReason()
     {
-        if (Leader is null || !HasMajority(Leader.Main!, OfThisCluster))
+        if (Leader is null || !HasMajority(Leader.Main!, ClusterNodes))
         {
             return "the nodes have a leader. If they elect none, look at the network between them, on keva_port";
         }
@@ -262,7 +262,7 @@ internal sealed class RepairPlanner
         // A new node waits while a lost member has its name.
         var joining = nodes.Where(node => IsMember(node) ? node.Main?.Leader is null : members.All(member => member.Name != node.Name));
         return unclear.Concat(joining.Select(node => node.Name)).Distinct(StringComparer.Ordinal).ToArray() is [_, ..] names
-            ? $"both the leader and this command hear from {NameList.Of(names)}, or neither does"
+            ? $"both the leader and this command hear from {NameList.Join(names)}, or neither does"
             : null;
     }
 
@@ -292,11 +292,11 @@ internal sealed class RepairPlanner
             }
         }
 
-        var hopeless = sources.Where(source => source.Kind == SourceKind.None);
-        steps.AddRange(hopeless.Select(source => new RepairStep.GiveUp(source.Group, HasLayout: latest is not null)));
+        var unrecoverable = sources.Where(source => source.Kind == SourceKind.None);
+        steps.AddRange(unrecoverable.Select(source => new RepairStep.GiveUp(source.Group, HasLayout: latest is not null)));
         if (pending.Count > 0)
         {
-            steps.Add(new RepairStep.Wait($"{NameList.OfSpaces(pending)} {(pending.Count == 1 ? "has" : "have")} a leader"));
+            steps.Add(new RepairStep.Wait($"{NameList.JoinSpaces(pending)} {(pending.Count == 1 ? "has" : "have")} a leader"));
         }
         else if (steps.Count == 0 && LayoutOf(basis.Main) is { IsInDoubt: true })
         {

@@ -52,7 +52,7 @@ internal sealed class ReplicaSurvey(ClusterViewHolder views, SpaceDirectory dire
     private Task<ReplicaReport[]> AskAllAsync(Space space, ClusterView view) =>
         Task.WhenAll(view.Members.Where(node => view.IsMember(node.Id)).Select(async node =>
         {
-            var canAnswer = node.Abilities?.HasFlag(NodeAbilities.SpaceRebuild) == true && node.Standing != MemberStanding.Silent;
+            var canAnswer = node.Capabilities?.HasFlag(NodeAbilities.SpaceRebuild) == true && node.Standing != MemberStanding.Silent;
             return new ReplicaReport(node, canAnswer ? await AskUntilLoadedAsync(new FindReplica(space.Group, node.Id)) : NoAnswer);
         }));
 

@@ -18,7 +18,7 @@ namespace Keva.Node.Placement.Repairs;
 /// </summary>
 internal sealed class SetAsideActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
     private readonly SpaceReplicaSetup setup;
     private readonly Space space;
@@ -48,7 +48,7 @@ internal sealed class SetAsideActor : ReceiveActor, IWithTimers
     private void Load()
     {
         var self = Self;
-        checkpoints.Load(new CheckpointLoading(message => self.Tell(message, ActorRefs.NoSender)));
+        checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender)));
     }
 
     private void OnLoaded(CheckpointLoaded checkpoint)
@@ -57,7 +57,7 @@ internal sealed class SetAsideActor : ReceiveActor, IWithTimers
         {
             // A node that replays the repair after a restart has an empty replica, which must not overwrite the file.
             var stored = StoredReplica.Of(setup.Identity.Self, space, log, checkpoint);
-            if (stored.IsComplete && StoredGroup.Of(log, stored.Checkpoint, stored.First) is { State.Count: > 0 } replica)
+            if (stored.IsComplete && StoredGroup.Recover(log, stored.Checkpoint, stored.First) is { State.Count: > 0 } replica)
             {
                 Save(replica);
             }
@@ -97,7 +97,7 @@ internal sealed class SetAsideActor : ReceiveActor, IWithTimers
     private void OnFailed(string problem)
     {
         BackupLog.ReplicaNotSetAside(setup.Logger, space.Name, problem);
-        Timers.StartSingleTimer(nameof(Retry), new Retry(), BetweenAttempts);
+        Timers.StartSingleTimer(nameof(Retry), new Retry(), RetryInterval);
     }
 
     private void DeleteLog() => setup.JournalActor.Tell(new ForgetLog(new GroupId(space.Group)));

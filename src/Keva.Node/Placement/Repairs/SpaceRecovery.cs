@@ -62,7 +62,8 @@ internal sealed class SpaceRecovery(
         KevaError.ChangeUnderWay,
         "Another group is being rebuilt, and may know of further keys that belong here. Nothing was done; try again when it serves.");
 
-    private static readonly KevaFailure Overtaken = new(KevaError.ChangeUnderWay, "Somebody else has just changed the space; try again.");
+    private static readonly KevaFailure ConcurrentChange =
+        new(KevaError.ChangeUnderWay, "Somebody else has just changed the space; try again.");
 
     public required ReplicaSurvey Replicas { get; init; }
 
@@ -88,7 +89,7 @@ internal sealed class SpaceRecovery(
 
         // A group that waits for its data has never run, so no node has a replica.
         var lost = refill is null ? await Replicas.SurveyAsync(space) : new LostSpace(space, cluster.View, [], Layout);
-        if (((refill is null ? lost.WhyNotReplace() : null) ?? WhyNoSurvivor(lost, mayBeEmpty)) is { } refusal)
+        if (((refill is null ? lost.ValidateReplace() : null) ?? ValidateSurvivor(lost, mayBeEmpty)) is { } refusal)
         {
             return (null, refusal);
         }
@@ -106,7 +107,7 @@ internal sealed class SpaceRecovery(
     /// <param name="prefix">The space.</param>
     /// <param name="backup">The description of the backup.</param>
     /// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
-    public async Task<KevaFailure?> WhyNotRestoreAsync(byte[] prefix, BackupDescription backup, bool force)
+    public async Task<KevaFailure?> ValidateRestoreAsync(byte[] prefix, BackupDescription backup, bool force)
     {
         var saved = backup.Groups.FirstOrDefault(space => space.Prefix == Encoding.UTF8.GetString(prefix));
         if (saved is { IsMissing: true })
@@ -122,7 +123,7 @@ internal sealed class SpaceRecovery(
             }
 
             // Group 0 refuses a space inside another one.
-            return directory.Table.Overlapping(prefix).Any() || Layout.StaysInMain(KeyInterval.OfPrefix(prefix)) ? null : NotInMain;
+            return directory.Table.Overlapping(prefix).Any() || Layout.StaysInMain(KeyInterval.ForPrefix(prefix)) ? null : NotInMain;
         }
 
         if (Layout.IsInDoubt && directory.Table.All.Any(other => other.Group != space.Group && IsBeingRebuilt(other)))
@@ -137,7 +138,7 @@ internal sealed class SpaceRecovery(
 
         var isRebuilding = directory.Table.RefillOf(space) is not null;
         if (!isRebuilding && !space.IsPart
-            && cluster.View.JudgeSpaces().Any(judged => judged.Group == space.Group && judged.HasMajority != false)
+            && cluster.View.EvaluateSpaces().Any(health => health.Group == space.Group && health.HasMajority != false)
             && await operations.IsEmptyAsync(prefix) is { } isEmpty)
         {
             return isEmpty ? null : InUse;
@@ -149,7 +150,7 @@ internal sealed class SpaceRecovery(
             return PartServes;
         }
 
-        return lost?.WhyNotReplace() ?? (force ? null : await ValidateCoverageAsync(lost, backup, saved));
+        return lost?.ValidateReplace() ?? (force ? null : await ValidateCoverageAsync(lost, backup, saved));
     }
 
     /// <summary>
@@ -187,7 +188,7 @@ internal sealed class SpaceRecovery(
             + "To replace it with the backup, add --yes (in HTTP: force=true).");
     }
 
-    private KevaFailure? WhyNoSurvivor(LostSpace lost, bool mayBeEmpty) => lost.Best switch
+    private KevaFailure? ValidateSurvivor(LostSpace lost, bool mayBeEmpty) => lost.Best switch
     {
         null when !GroupsWithoutLayout.CanBeRebuiltEmpty(directory.Table) => NoSurvivor,
         _ when mayBeEmpty => null,
@@ -206,7 +207,7 @@ internal sealed class SpaceRecovery(
         {
             return Find(prefix) is { } space && space.Group == counter.Next
                 ? await FillAsync(space, backup: null, revision: 0, CancellationToken.None)
-                : Overtaken;
+                : ConcurrentChange;
         }
         catch (StorageException exception)
         {
@@ -224,7 +225,7 @@ internal sealed class SpaceRecovery(
         }
 
         var latest = await Replicas.FindLatestLayoutAsync();
-        using var checkpoint = await NewCheckpoint.BeginAsync(checkpoints).WaitAsync(cancellation);
+        using var checkpoint = await CheckpointBuilder.BeginAsync(checkpoints).WaitAsync(cancellation);
 
         // No key moves into or out of a group that does not answer, so this layout stays right about the group's keys.
         var table = directory.Table;
@@ -234,9 +235,9 @@ internal sealed class SpaceRecovery(
         {
             var kept = LiveRecordsOf(records, space, table.Layout, latest);
             added += kept.Sum(record => RecordCharge.Of(record));
-            if (view.FindMember(view.Self)?.Capacity is { } capacity && added > capacity.Room)
+            if (view.FindMember(view.Self)?.Capacity is { } capacity && added > capacity.FreeBytes)
             {
-                return FullStore.ForRestore(view.SelfName, capacity);
+                return StoreFullErrors.ForRestore(view.SelfName, capacity);
             }
 
             await checkpoint.AddAsync(kept).WaitAsync(cancellation);
@@ -245,7 +246,7 @@ internal sealed class SpaceRecovery(
         revision = Math.Max(revision, space.Start.Revision);
         if (GroupsWithoutLayout.LayoutToCopy(table) is { } layout)
         {
-            var record = LayoutRecord.Of(space.Name, layout.IsInDoubt ? layout.InDoubt() : layout, revision);
+            var record = LayoutRecord.Create(space.Name, layout.IsInDoubt ? layout.InDoubt() : layout, revision);
             await checkpoint.AddAsync([record]).WaitAsync(cancellation);
         }
 
@@ -260,9 +261,9 @@ internal sealed class SpaceRecovery(
         // The final write succeeds only if the space is still as it was before the checks.
         var (counter, failure) = await ReadCounterAsync();
         var old = Find(prefix);
-        failure ??= await WhyNotRestoreAsync(prefix, description, force);
+        failure ??= await ValidateRestoreAsync(prefix, description, force);
         if (failure is null && old is not null && directory.Table.RefillOf(old) is null
-            && (await Replicas.SurveyAsync(old)).WhyNotReplace() is { } live)
+            && (await Replicas.SurveyAsync(old)).ValidateReplace() is { } live)
         {
             // The space serves, but is empty. Its group must end before another group takes over.
             failure = !old.IsPart && await operations.IsEmptyAsync(prefix) == true ? await operations.DeleteAsync(prefix) : live;
@@ -275,9 +276,11 @@ internal sealed class SpaceRecovery(
         }
 
         failure ??= await WriteAsync(old is null
-            ? SpaceChanges.CreateForRefill(prefix, counter, Alone(cluster.View.Self))
+            ? SpaceChanges.CreateForRefill(prefix, counter, SingleVoter(cluster.View.Self))
             : Refill(old, counter, cluster.View.Self, isOrigin: false));
-        return failure is null && Find(prefix) is { } space && space.Group == counter.Next ? (space, null) : (null, failure ?? Overtaken);
+        return failure is null && Find(prefix) is { } space && space.Group == counter.Next
+            ? (space, null)
+            : (null, failure ?? ConcurrentChange);
     }
 
     private Transaction Refill(Space old, GroupCounter counter, NodeId first, bool isOrigin)
@@ -285,7 +288,8 @@ internal sealed class SpaceRecovery(
         // A move raises a group's revisions to those of the group from which the keys come, and that may have been any group.
         var table = directory.Table;
         var known = table.All.Select(space => space.Start.Revision).Append(old.Start.Revision).Append(table.LayoutRevision).Max();
-        return SpaceChanges.Refill(old, counter, Alone(first), RevisionAfter(known), isOrigin, GroupsWithoutLayout.StepsToReopen(table));
+        return SpaceChanges.Refill(
+            old, counter, SingleVoter(first), RevisionAfter(known), isOrigin, GroupsWithoutLayout.StepsToReopen(table));
     }
 
     private bool IsBeingRebuilt(Space space) =>
@@ -317,7 +321,7 @@ internal sealed class SpaceRecovery(
     private long RevisionAfter(long revision) =>
         RestoredRevision.After(Math.Max(revision, directory.Revisions.Now), clock.GetUtcNow());
 
-    private ClusterConfiguration Alone(NodeId node) => SpacePlacement.Configure(cluster.View, [node]);
+    private ClusterConfiguration SingleVoter(NodeId node) => SpacePlacement.Configure(cluster.View, [node]);
 
     /// <summary>This read is linearizable, so this node's table of spaces is up to date afterwards.</summary>
     private async Task<(GroupCounter Counter, KevaFailure? Failure)> ReadCounterAsync()
@@ -329,6 +333,6 @@ internal sealed class SpaceRecovery(
     private async Task<KevaFailure?> WriteAsync(Transaction change)
     {
         var outcome = await cluster.TransactAsync(change);
-        return outcome.Error ?? SpaceOperations.WhyUnchanged(outcome);
+        return outcome.Error ?? SpaceOperations.ValidateChanged(outcome);
     }
 }

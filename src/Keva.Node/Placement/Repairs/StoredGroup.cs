@@ -42,7 +42,7 @@ internal sealed record StoredGroup(RecoveredServer Server, EntryId Checkpoint, l
     /// The Raft configuration with which the group began. Used if neither the journal nor the checkpoint contains a configuration.
     /// </param>
     /// <exception cref="ClusterRecoveryException">Journal and checkpoint do not match, or an entry cannot be read.</exception>
-    public static StoredGroup Of(RecoveredLog journal, CheckpointLoaded checkpoint, ClusterConfiguration first)
+    public static StoredGroup Recover(RecoveredLog journal, CheckpointLoaded checkpoint, ClusterConfiguration first)
     {
         var state = checkpoint.State;
         var applied = new EntryId(new LogIndex(state.AppliedIndex), new Term(state.AppliedTerm));

@@ -27,7 +27,7 @@ internal sealed record SurvivingNode(ReplicasModel Replicas, string? Directory)
     public IEnumerable<string> KnownIds => Replicas.Members.Select(member => member.Id).Append(Id);
 
     /// <summary>Whether this node's cluster was recovered from the given cluster.</summary>
-    public bool Succeeds(string? clusterId) => Replicas.FormerClusterIds?.Contains(clusterId, StringComparer.Ordinal) == true;
+    public bool IsRecoveredFrom(string? clusterId) => Replicas.FormerClusterIds?.Contains(clusterId, StringComparer.Ordinal) == true;
 
     /// <param name="directory">The directory. This method disposes of it.</param>
     /// <exception cref="IOException">The directory cannot be used. The message says why.</exception>

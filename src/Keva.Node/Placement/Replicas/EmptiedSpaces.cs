@@ -24,7 +24,7 @@ internal sealed class EmptiedSpaces(IKeyValueStore cluster, IKeyValueStore store
 
     /// <summary>Ends the emptied spaces that alone prevent a space with this prefix. Returns null unless that fails.</summary>
     /// <param name="mayHaveKeys">Whether the new space takes existing keys.</param>
-    public async Task<KevaFailure?> MakeRoomAsync(byte[] prefix, bool mayHaveKeys)
+    public async Task<KevaFailure?> RemoveBlockingAsync(byte[] prefix, bool mayHaveKeys)
     {
         if (FindObstacle(directory.Table, prefix) is null)
         {

@@ -9,7 +9,7 @@ namespace Keva.Node.Placement.Replicas;
 /// <param name="cluster">Group 0.</param>
 internal sealed class Founders(IKeyValueStore cluster, SpaceDirectory directory, TimeProvider clock)
 {
-    private static readonly TimeSpan LongestLagOfView = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxViewLag = TimeSpan.FromSeconds(5);
 
     public static KevaFailure TooFew(int replicas) => new(
         KevaError.NotReady,
@@ -18,12 +18,12 @@ internal sealed class Founders(IKeyValueStore cluster, SpaceDirectory directory,
 
     /// <summary>Waits a moment if too few members serve, or if a new leader has not judged all members yet.</summary>
     public Task WaitAsync(int replicas) => Polling.UntilAsync(
-        () => AreAllJudged() && SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null,
-        LongestLagOfView,
+        () => IsHealthKnown() && SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null,
+        MaxViewLag,
         clock);
 
     /// <summary>Waits a moment if a new leader has not judged all members yet.</summary>
-    public Task WaitUntilJudgedAsync() => Polling.UntilAsync(AreAllJudged, LongestLagOfView, clock);
+    public Task WaitForHealthAsync() => Polling.UntilAsync(IsHealthKnown, MaxViewLag, clock);
 
-    private bool AreAllJudged() => cluster.View.Health.Members.All(member => member.Standing != MemberStanding.Unknown);
+    private bool IsHealthKnown() => cluster.View.Health.Members.All(member => member.Standing != MemberStanding.Unknown);
 }

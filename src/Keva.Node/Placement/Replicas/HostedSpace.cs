@@ -13,8 +13,8 @@ namespace Keva.Node.Placement.Replicas;
 /// <summary>This node's actors and state for one space. Only <see cref="HostedSpaces"/> uses it.</summary>
 internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, ClusterViewHolder remoteViews)
 {
-    private readonly SpaceRoute toOthers = new(remote, remoteViews, Replica: null);
-    private SpaceRoute? shown;
+    private readonly SpaceRoute remoteRoute = new(remote, remoteViews, Replica: null);
+    private SpaceRoute? published;
 
     public SpaceChanged Change { get; set; } = change;
 
@@ -60,7 +60,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     public bool IsInspecting { get; set; }
 
     /// <summary>Whether the status must come from another member.</summary>
-    public bool LacksStatus => shown?.OwnStatus is null;
+    public bool LacksStatus => published?.OwnStatus is null;
 
     public bool NeedsReplica(NodeId self) =>
         SpaceMembers.Wanted(Space).IsVoter(self) || (!HasLeft && (HadReplica || SpaceMembers.Known(Space).IsVoter(self)));
@@ -73,7 +73,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
             // A node that has left the group, and is not wanted back, votes for nobody.
             var hasLeft = HasLeft && !SpaceMembers.Wanted(Space).IsVoter(setup.Identity.Self);
             var never = new EntryId(new LogIndex(long.MaxValue), new Term(long.MaxValue));
-            return new SpaceStatus(null, null, 0, 0, ClusterHealth.Nothing) { VotesFrom = hasLeft ? never : default };
+            return new SpaceStatus(null, null, 0, 0, ClusterHealth.Empty) { VotesFrom = hasLeft ? never : default };
         }
 
         if (Loaded?.Route is not { Views.Statistics: { } log } route)
@@ -108,15 +108,15 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     /// <param name="isConfirmed">
     /// Whether the table of spaces is confirmed. Until then, a replica gets no votes, but the only voter would not need any.
     /// </param>
-    public void ShowRoute(SpaceDirectory directory, NodeId self, bool isConfirmed)
+    public void PublishRoute(SpaceDirectory directory, NodeId self, bool isConfirmed)
     {
         var isServing = Loaded is { } loaded && (loaded.IsComplete || loaded.Route.Views.WasReady)
             && !IsClosing && SpaceMembers.Wanted(Space).IsVoter(self)
             && (isConfirmed || SpaceMembers.Known(Space).Voters.Length > 1);
-        var route = isServing ? Loaded!.Route : toOthers;
-        if (!ReferenceEquals(route, shown))
+        var route = isServing ? Loaded!.Route : remoteRoute;
+        if (!ReferenceEquals(route, published))
         {
-            shown = route;
+            published = route;
             directory.Set(Space.Group, route);
         }
     }

@@ -13,10 +13,10 @@ namespace Keva.Node.Placement.Replicas;
 
 /// <summary>Starts and stops this node's replicas, so that they match the table of spaces. It publishes the route to each space.</summary>
 /// <param name="context">The context of the <see cref="SpacesActor"/>, which becomes the parent of the replicas.</param>
-internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setup, SpaceJudge judge, ForwardingActors forwarding)
+internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setup, SpaceHealthMonitor health, ForwardingActors forwarding)
 {
     /// <summary>At every this many looks, the node asks the members of the other spaces for their status.</summary>
-    private const int LooksBetweenSurveys = 4;
+    private const int TicksPerSurvey = 4;
 
     private static readonly SpaceStatus NotLoaded =
         SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "it is still loading its data"));
@@ -31,7 +31,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     private readonly Dictionary<IActorRef, Space> ending = [];
     private SpaceTable table = SpaceTable.Empty;
     private uint replicasStarted;
-    private int looks;
+    private int ticks;
 
     /// <summary>Whether the table is known to be at least as new as this process.</summary>
     public bool IsConfirmed { get; private set; }
@@ -43,7 +43,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
     private NodeId ThisNode => setup.Identity.Self;
 
-    public void Follow(SpaceTable next)
+    public void Reconcile(SpaceTable next)
     {
         table = next;
         foreach (var (group, host) in hosted.Where(entry => table.All.All(space => space.Group != entry.Key)).ToArray())
@@ -73,14 +73,14 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         }
     }
 
-    public void Look()
+    public void Tick()
     {
-        var isSurveyDue = looks++ % LooksBetweenSurveys == 0;
+        var isSurveyDue = ticks++ % TicksPerSurvey == 0;
         foreach (var host in hosted.Values)
         {
             Host(host);
-            host.Replica?.Tell(LookAtSpace.Instance);
-            if (host is { IsAsking: false, LacksStatus: true } && (isSurveyDue || !judge.HasReportOf(host.Space)))
+            host.Replica?.Tell(CheckSpace.Instance);
+            if (host is { IsAsking: false, LacksStatus: true } && (isSurveyDue || !health.HasReportOf(host.Space)))
             {
                 AskForStatus(host);
             }
@@ -92,7 +92,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     {
         foreach (var host in hosted.Values)
         {
-            host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+            host.PublishRoute(setup.Directory, ThisNode, IsConfirmed);
             if (host.LacksStatus)
             {
                 AskForStatus(host);
@@ -105,7 +105,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         if (hosted.TryGetValue(message.Group, out var host))
         {
             host.IsAsking = false;
-            judge.Note(host.Space, message.Status);
+            health.OnStatus(host.Space, message.Status);
         }
     }
 
@@ -161,7 +161,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         if (hosted.Values.FirstOrDefault(host => sender.Equals(host.Replica)) is { } host)
         {
             host.IsClosing = true;
-            host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+            host.PublishRoute(setup.Directory, ThisNode, IsConfirmed);
         }
 
         forwarding.Responder.Forward(message);
@@ -178,7 +178,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
             host.Inspected = null;
             host.IsInspecting = false;
             host.IsClosing = false;
-            host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+            host.PublishRoute(setup.Directory, ThisNode, IsConfirmed);
         }
         else
         {
@@ -198,7 +198,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         else
         {
             var checkpoint = CheckpointsOf(space.Group);
-            var props = ActorProps.Of(() => new SetAsideActor(setup, space, checkpoint, message.Log));
+            var props = ActorProps.Create(() => new SetAsideActor(setup, space, checkpoint, message.Log));
             ending.Add(context.Watch(context.ActorOf(props, NameOf("aside", space))), space);
         }
     }
@@ -250,7 +250,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
     private void Drop(uint group, HostedSpace host)
     {
         hosted.Remove(group);
-        judge.Forget(group);
+        health.Remove(group);
         setup.Directory.Remove(group);
         forwarding.Forwarder.Tell(new GroupDropped(new GroupId(group)));
         var isOrigin = SuccessorOf(group) is not null;
@@ -293,7 +293,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
             StartReplica(host);
         }
 
-        host.ShowRoute(setup.Directory, ThisNode, IsConfirmed);
+        host.PublishRoute(setup.Directory, ThisNode, IsConfirmed);
     }
 
     private void StartReplica(HostedSpace host)
@@ -309,7 +309,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         var responder = forwarding.Responder;
         var checkpoint = CheckpointsOf(host.Space.Group);
         host.Replica = context.ActorOf(
-            ActorProps.Of(() => new SpaceReplicaActor(own, change, checkpoint, responder)),
+            ActorProps.Create(() => new SpaceReplicaActor(own, change, checkpoint, responder)),
             NameOf($"replica{replicasStarted}", host.Space));
         if (IsConfirmed)
         {
@@ -326,7 +326,8 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
             var target = CheckpointsOf(host.Space.Group);
             var origin = refill.Origin is { } former ? new RefillOrigin(former, CheckpointsOf(former.Group), host.OriginLog) : null;
             host.OriginLog = null;
-            host.Refiller = context.ActorOf(ActorProps.Of(() => new RefillActor(setup, space, target, origin)), NameOf("refill", space));
+            host.Refiller =
+                context.ActorOf(ActorProps.Create(() => new RefillActor(setup, space, target, origin)), NameOf("refill", space));
         }
     }
 

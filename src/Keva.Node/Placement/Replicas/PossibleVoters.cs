@@ -9,7 +9,7 @@ namespace Keva.Node.Placement.Replicas;
 
 /// <summary>
 /// The sets of voters that a space has or may get, as the table of spaces records them. Each order adds a set. Only the space's leader
-/// removes sets, once no leader can follow their orders any more (<see cref="SpaceStewardship"/>). In <see cref="Space.EarlierOrders"/>,
+/// removes sets, once no leader can follow their orders any more (<see cref="SpaceReconciler"/>). In <see cref="Space.EarlierTargets"/>,
 /// a set is one byte for its size, and then its node ids as uint64, little endian.
 /// </summary>
 internal static class PossibleVoters
@@ -18,10 +18,10 @@ internal static class PossibleVoters
     public static bool AreEnabled(int commandVersion) => commandVersion >= CommandVersions.PossibleVoters;
 
     public static bool AreRecorded(Space space, int commandVersion) =>
-        space.EarlierOrders is not null || (space.IsAsFounded && AreEnabled(commandVersion));
+        space.EarlierTargets is not null || (space.IsAsFounded && AreEnabled(commandVersion));
 
     /// <summary>The sets that the table names. Unless <see cref="AreRecorded"/>, the space may have further voters.</summary>
-    public static IEnumerable<ImmutableArray<NodeId>> Of(Space space)
+    public static IEnumerable<ImmutableArray<NodeId>> SetsOf(Space space)
     {
         yield return SpaceMembers.Known(space).Voters;
         if (!space.IsSettled)
@@ -29,23 +29,23 @@ internal static class PossibleVoters
             yield return SpaceMembers.Wanted(space).Voters;
         }
 
-        foreach (var order in Decode(space.EarlierOrders ?? []))
+        foreach (var order in Decode(space.EarlierTargets ?? []))
         {
             yield return order;
         }
     }
 
-    public static bool Include(Space space, NodeId node) => Of(space).Any(voters => voters.Contains(node));
+    public static bool Include(Space space, NodeId node) => SetsOf(space).Any(voters => voters.Contains(node));
 
-    /// <summary>The <see cref="Space.EarlierOrders"/> after a new order has replaced the present one.</summary>
-    public static byte[]? AfterNewOrder(Space space, int commandVersion)
+    /// <summary>The <see cref="Space.EarlierTargets"/> after a new order has replaced the present one.</summary>
+    public static byte[]? AfterNewTarget(Space space, int commandVersion)
     {
         if (!AreRecorded(space, commandVersion))
         {
             return null;
         }
 
-        var earlier = space.EarlierOrders ?? [];
+        var earlier = space.EarlierTargets ?? [];
         var replaced = SpaceMembers.Wanted(space).Voters;
         var isListed = Decode(earlier).Append(SpaceMembers.Known(space).Voters).Any(voters => voters.SequenceEqual(replaced));
         return isListed ? earlier : [.. earlier, .. Encode(replaced)];

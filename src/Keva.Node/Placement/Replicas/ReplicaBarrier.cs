@@ -56,7 +56,7 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
     private async Task<bool> HasTableAsync(NodeId node)
     {
         // Only releases with this ability answer requests for group 0.
-        var isSilent = views.Current.FindMember(node)?.Abilities?.HasFlag(NodeAbilities.WatchCount) == false;
+        var isSilent = views.Current.FindMember(node)?.Capabilities?.HasFlag(NodeAbilities.WatchCount) == false;
         if (isSilent || !actors.TryGet<SpacesActor>(out var spaces))
         {
             return true;

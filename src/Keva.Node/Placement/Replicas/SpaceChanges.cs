@@ -17,7 +17,7 @@ namespace Keva.Node.Placement.Replicas;
 /// </summary>
 internal static class SpaceChanges
 {
-    // Below command version 11, the leader deletes an old mark much earlier (MarkExpiry). A leader of release 332313e does not.
+    // Below command version 11, the leader deletes an old mark much earlier (LeavingMarkExpiry). A leader of release 332313e does not.
     private const long MarkMilliseconds = 24 * 60 * 60 * 1000;
 
     /// <summary>
@@ -29,7 +29,7 @@ internal static class SpaceChanges
         var order = Replace(space, space with
         {
             Wanted = ClusterConfigurationCodec.Encode(wanted),
-            EarlierOrders = PossibleVoters.AfterNewOrder(space, wanted.CommandVersion),
+            EarlierTargets = PossibleVoters.AfterNewTarget(space, wanted.CommandVersion),
         });
         var newcomers = wanted.Voters.Except(SpaceMembers.Possible(space));
         return order with { If = order.If.AddRange(newcomers.Select(id => Condition.RevisionIs(SystemKeys.LeavingMember(id.Value), 0))) };
@@ -42,7 +42,7 @@ internal static class SpaceChanges
     {
         Configuration = space.Wanted,
         HasMoved = space.HasMoved || !space.IsSettled,
-        EarlierOrders = recordsVoters || space.EarlierOrders is not null ? [] : null,
+        EarlierTargets = recordsVoters || space.EarlierTargets is not null ? [] : null,
     });
 
     /// <summary>Begins to delete the space.</summary>

@@ -21,13 +21,13 @@ internal sealed record SpaceDropped
 }
 
 /// <summary>Tells the actor to check whether the space needs any action.</summary>
-internal sealed record LookAtSpace
+internal sealed record CheckSpace
 {
-    public static readonly LookAtSpace Instance = new();
+    public static readonly CheckSpace Instance = new();
 }
 
 /// <summary>Group 0 has answered a read of the space's record, which the space's leader began in this term.</summary>
-internal sealed record OrderRead(Term Term, ReadOutcome Outcome);
+internal sealed record TargetRead(Term Term, ReadOutcome Outcome);
 
 /// <summary>The space has answered a linearizable read, which its leader began in this term after it had seen this record.</summary>
 internal sealed record LeadershipRead(Term Term, long RecordRevision, ReadOutcome Outcome);

@@ -21,7 +21,7 @@ namespace Keva.Node.Placement.Replicas;
 /// <param name="clock">Measures the timeout while waiting for a space to be created or deleted.</param>
 internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore store, SpaceDirectory directory, TimeProvider clock)
 {
-    public const int MostPrefixBytes = BackupSpace.MaxPrefixBytes;
+    public const int MaxPrefixBytes = BackupSpace.MaxPrefixBytes;
 
     public const int MaxSpaces = BackupSpace.MaxCount;
 
@@ -29,7 +29,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private const int MaxAttempts = 3;
 
-    private static readonly KevaFailure JustChanged = new(
+    private static readonly KevaFailure ConcurrentChange = new(
         KevaError.ChangeUnderWay, "Somebody else has just changed the space; nothing was done, try again.");
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -45,7 +45,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     public required GroupStores Groups { get; init; }
 
-    public required UseSurvey Uses { get; init; }
+    public required KeyUsageSurvey Uses { get; init; }
 
     public required ClusterUpgrade Upgrade { get; init; }
 
@@ -75,9 +75,9 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return null;
         }
 
-        var refusal = WhyNot(prefix)
-            ?? (force ? null : await Uses.WhyNotCreateSpaceAsync(prefix))
-            ?? await emptied.MakeRoomAsync(prefix, movesKeys);
+        var refusal = ValidatePrefix(prefix)
+            ?? (force ? null : await Uses.ValidateNewSpaceAsync(prefix))
+            ?? await emptied.RemoveBlockingAsync(prefix, movesKeys);
         if (refusal is not null)
         {
             return refusal;
@@ -87,7 +87,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         var isInSpace = directory.Table.Overlapping(prefix).Any(space => space.Name != name || space.IsEnding);
         var isEmptied = FindExactly(prefix) is { IsEnding: false };
         var needsMove = movesKeys || isEmptied || replicas != Space.DefaultReplicas
-            || (!isInSpace && !layout.StaysInMain(KeyInterval.OfPrefix(prefix)));
+            || (!isInSpace && !layout.StaysInMain(KeyInterval.ForPrefix(prefix)));
         return await (needsMove ? CreateByMoveAsync(prefix, movesKeys, replicas) : CreateEmptyAsync(prefix));
     }
 
@@ -102,14 +102,14 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         if (SpacePlacement.Choose(cluster.View, directory.Table) is not { } founders)
         {
             var view = cluster.View;
-            return view.Members.FirstOrDefault(member => !SpaceRoom.Fits(view, directory.Table, null, member.Id)) is { } full
-                ? FullStore.On(full.Name, full.Capacity!.Value)
+            return view.Members.FirstOrDefault(member => !ReplicaCapacity.Fits(view, directory.Table, null, member.Id)) is { } full
+                ? StoreFullErrors.OnNode(full.Name, full.Capacity!.Value)
                 : Founders.TooFew(Space.DefaultReplicas);
         }
 
         var outcome = await cluster.TransactAsync(
             Transaction.Of(TransactionStep.CreateSpace(prefix, ClusterConfigurationCodec.Encode(founders))));
-        if ((WhyNotFounded(outcome) ?? await WaitUntilServingAsync(prefix)) is { } failure)
+        if ((ValidateFounded(outcome) ?? await WaitUntilServingAsync(prefix)) is { } failure)
         {
             return failure;
         }
@@ -161,7 +161,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
                 await Barrier.WaitAsync();
             }
 
-            if (failure != JustChanged || attempt == MaxAttempts)
+            if (failure != ConcurrentChange || attempt == MaxAttempts)
             {
                 return failure;
             }
@@ -170,7 +170,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private async Task<KevaFailure?> EndAsync(Space space)
     {
-        if (WhyNotDelete(space, isLost: false) is { } refusal)
+        if (ValidateDelete(space, isLost: false) is { } refusal)
         {
             return refusal;
         }
@@ -182,7 +182,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         }
 
         var outcome = space.IsEnding ? default : await cluster.TransactAsync(SpaceChanges.BeginEnd(space));
-        if ((outcome.Error ?? WhyUnchanged(outcome)) is { } failure)
+        if ((outcome.Error ?? ValidateChanged(outcome)) is { } failure)
         {
             return failure;
         }
@@ -196,12 +196,12 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
 
     private async Task<KevaFailure?> DropLostAsync(Space space)
     {
-        if (WhyNotDelete(space, isLost: true) is { } refusal)
+        if (ValidateDelete(space, isLost: true) is { } refusal)
         {
             return refusal;
         }
 
-        if (await Groups.OfAsync(space) is { } group
+        if (await Groups.GetAsync(space) is { } group
             && (await group.GetAsync(GroupsWithoutLayout.ProbeKeyOf(directory.Table, space))).Error is null)
         {
             return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");
@@ -239,7 +239,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     }
 
     /// <summary>Deleting a group that has only some keys of a prefix would leave the others behind.</summary>
-    private KevaFailure? WhyNotDelete(Space space, bool isLost)
+    private KevaFailure? ValidateDelete(Space space, bool isLost)
     {
         var layout = directory.Table.Layout;
         if (space.IsPart && layout.Groups.Contains(space.Name, StringComparer.Ordinal))
@@ -264,26 +264,26 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         var outcome = await cluster.TransactAsync(directory.Revisions.IsEnabled
             ? SpaceChanges.Drop(space, revision, unchangedAfter: space.IsPart ? revision : null)
             : SpaceChanges.Drop(space, revision));
-        return outcome.Error ?? WhyUnchanged(outcome);
+        return outcome.Error ?? ValidateChanged(outcome);
     }
 
     private async Task<KevaFailure?> MoveAsync(Space space, string from, string to)
     {
-        await new Founders(cluster, directory, clock).WaitUntilJudgedAsync();
+        await new Founders(cluster, directory, clock).WaitForHealthAsync();
         var view = cluster.View;
         var wanted = SpaceMembers.Wanted(space);
         var source = wanted.Members.FirstOrDefault(member => member.Name == from);
         var target = view.Members.FirstOrDefault(member => member.Name == to);
-        if (WhyNotMove() is { } refusal)
+        if (ValidateMove() is { } refusal)
         {
             var error = space is { IsEnding: false, IsSettled: false } ? KevaError.ChangeUnderWay : KevaError.BadRequest;
             return new KevaFailure(error, $"{refusal} Nothing was done.");
         }
 
         var outcome = await cluster.TransactAsync(SpaceChanges.Move(space, SpacePlacement.Move(view, space, source!.Id, target!.Id)));
-        return outcome.Error ?? WhyUnchanged(outcome);
+        return outcome.Error ?? ValidateChanged(outcome);
 
-        string? WhyNotMove() => target switch
+        string? ValidateMove() => target switch
         {
             _ when space.IsEnding => "The space is being deleted.",
             _ when directory.Table.RefillOf(space) is not null => "The space waits for its keys.",
@@ -293,7 +293,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             _ when wanted.Find(target.Id) is not null => $"'{to}' has a replica of the space already.",
             _ when !SpacePlacement.CanTake(view, directory.Table, target.Id) =>
                 $"'{to}' does not serve now, or is about to leave, so it cannot take a replica.",
-            _ when !SpaceRoom.Fits(view, directory.Table, space, target.Id) =>
+            _ when !ReplicaCapacity.Fits(view, directory.Table, space, target.Id) =>
                 $"'{to}' has no room for the space within its store.max-bytes.",
             _ => null,
         };
@@ -302,34 +302,35 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     private async Task<KevaFailure?> CancelMoveAsync(Space space)
     {
         var outcome = space.IsSettled ? default : await cluster.TransactAsync(SpaceChanges.Move(space, SpaceMembers.Known(space)));
-        return outcome.Error ?? WhyUnchanged(outcome);
+        return outcome.Error ?? ValidateChanged(outcome);
     }
 
     /// <summary>
     /// Checks the prefix of a new space, and prepares the cluster for spaces. Returns null on success; otherwise the error.
     /// </summary>
-    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => WhyNot(prefix) ?? await AllowSpacesAsync()
-        ?? (directory.Table.Layout.StaysInMain(KeyInterval.OfPrefix(prefix))
-            ? await emptied.MakeRoomAsync(prefix, mayHaveKeys: false)
+    public async Task<KevaFailure?> PrepareAsync(byte[] prefix) => ValidatePrefix(prefix) ?? await AllowSpacesAsync()
+        ?? (directory.Table.Layout.StaysInMain(KeyInterval.ForPrefix(prefix))
+            ? await emptied.RemoveBlockingAsync(prefix, mayHaveKeys: false)
             : null);
 
-    public static KevaFailure? WhyUnchanged(WriteOutcome outcome) => outcome.Transaction is { Succeeded: false } ? JustChanged : null;
+    public static KevaFailure? ValidateChanged(WriteOutcome outcome) =>
+        outcome.Transaction is { Succeeded: false } ? ConcurrentChange : null;
 
     /// <summary>The leader answers "busy" if a founder of the new group is leaving (<see cref="PlacementGuard"/>).</summary>
-    public static KevaFailure? WhyNotFounded(WriteOutcome outcome) => outcome.Error is { Error: KevaError.Busy }
+    public static KevaFailure? ValidateFounded(WriteOutcome outcome) => outcome.Error is { Error: KevaError.Busy }
         ? new KevaFailure(KevaError.ChangeUnderWay, "A member is leaving, or the leader is busy. Nothing was done; try again.")
         : outcome.Error;
 
     public Space? FindExactly(byte[] prefix) => directory.Table.Named(Encoding.UTF8.GetString(prefix));
 
-    private KevaFailure? WhyNot(byte[] prefix)
+    private KevaFailure? ValidatePrefix(byte[] prefix)
     {
-        if (prefix is not [.., (byte)'/'] || prefix.Length > MostPrefixBytes)
+        if (prefix is not [.., (byte)'/'] || prefix.Length > MaxPrefixBytes)
         {
             return new KevaFailure(
                 KevaError.BadRequest,
                 "The name of a space is the beginning of its keys. "
-                + $"It ends with a slash, such as cache/, and has at most {MostPrefixBytes} bytes.");
+                + $"It ends with a slash, such as cache/, and has at most {MaxPrefixBytes} bytes.");
         }
 
         if (Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases))

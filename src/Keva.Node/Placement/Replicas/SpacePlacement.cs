@@ -18,7 +18,7 @@ namespace Keva.Node.Placement.Replicas;
 internal sealed class SpacePlacement(TimeSpan replaceAfter)
 {
     /// <summary>A move is undone if the node that should get the replica has been silent for this long.</summary>
-    private static readonly TimeSpan GiveUpTargetAfter = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TargetTimeout = TimeSpan.FromSeconds(30);
 
     private readonly SortedDictionary<NodeId, TimeSpan> silentSince = [];
 
@@ -28,7 +28,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     public Func<Space, bool> IsStuck { get; init; } = static _ => false;
 
     /// <summary>Forgets how long members have been silent. Called when this node no longer leads group 0.</summary>
-    public void Forget() => silentSince.Clear();
+    public void Reset() => silentSince.Clear();
 
     /// <summary>
     /// Chooses the members of a new space. Returns null if too few nodes are available for all the replicas that the space needs. A space
@@ -36,7 +36,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// </summary>
     public static ClusterConfiguration? Choose(ClusterView view, SpaceTable spaces) => ChooseAmong(
         view,
-        ByLoad(Candidates(view, spaces).Where(member => SpaceRoom.Fits(view, spaces, null, member.Id)), spaces, ofParts: false),
+        ByLoad(Candidates(view, spaces).Where(member => ReplicaCapacity.Fits(view, spaces, null, member.Id)), spaces, ofParts: false),
         Space.DefaultReplicas);
 
     /// <summary>Like <see cref="Choose"/>, for a group that gets existing keys. Full nodes count: the move may give them room.</summary>
@@ -84,7 +84,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         var others = Candidates(view, spaces).Where(other => other.Id != member).ToArray();
         return spaces.All.Where(space => SpaceMembers.Wanted(space) is var wanted && wanted.IsVoter(member)
             && spaces.RefillOf(space) is null
-            && !others.Any(other => !wanted.IsVoter(other.Id) && SpaceRoom.Fits(view, spaces, space, other.Id)));
+            && !others.Any(other => !wanted.IsVoter(other.Id) && ReplicaCapacity.Fits(view, spaces, space, other.Id)));
     }
 
     /// <summary>
@@ -92,7 +92,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// </summary>
     public (Space Space, ClusterConfiguration Wanted)? Next(ClusterView view, SpaceTable spaces, TimeSpan now)
     {
-        NoteSilence(view, now);
+        TrackSilence(view, now);
         return Repair(view, spaces, now)
             ?? (spaces.All.All(space => space is { IsSettled: true, IsEnding: false } || IsStuck(space))
                 ? SpreadOverZones(view, spaces) ?? Balance(view, spaces, ofParts: true) ?? Balance(view, spaces, ofParts: false)
@@ -102,7 +102,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     private static ClusterConfiguration? ChooseAmong(ClusterView view, NodeId[] candidates, int replicas)
     {
         var chosen = new List<NodeId>();
-        while (chosen.Count < replicas && BestBeside(view, chosen, candidates) is { IsNone: false } next)
+        while (chosen.Count < replicas && BestByZone(view, chosen, candidates) is { IsNone: false } next)
         {
             chosen.Add(next);
         }
@@ -129,7 +129,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     /// Returns the candidate whose zone contains the fewest members of the space. In a tie, the earlier candidate wins. Returns NodeId.None
     /// if all candidates are already members of the space.
     /// </summary>
-    private static NodeId BestBeside(ClusterView view, IReadOnlyList<NodeId> members, IEnumerable<NodeId> candidates) =>
+    private static NodeId BestByZone(ClusterView view, IReadOnlyList<NodeId> members, IEnumerable<NodeId> candidates) =>
         candidates.Except(members).OrderBy(id => InZoneOf(view, id, members)).FirstOrDefault();
 
     /// <summary>How many of the other nodes are in the zone of the given node.</summary>
@@ -178,7 +178,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     {
         var voters = SpaceMembers.Wanted(space).Voters;
         var known = SpaceMembers.Known(space);
-        if (voters.Any(id => !known.IsVoter(id) && IsSilentFor(GiveUpTargetAfter, id, now)))
+        if (voters.Any(id => !known.IsVoter(id) && IsSilentFor(TargetTimeout, id, now)))
         {
             return known;
         }
@@ -186,8 +186,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         var removed = voters.FirstOrDefault(id => !view.IsMember(id));
         var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsSilentFor(replaceAfter, id, now)) : removed;
         var needsMember = !lost.IsNone || voters.Length < space.Replicas;
-        var substitute = BestBeside(
-            view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && SpaceRoom.Fits(view, spaces, space, id)));
+        var substitute = BestByZone(
+            view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && ReplicaCapacity.Fits(view, spaces, space, id)));
         if (!lost.IsNone && !substitute.IsNone)
         {
             return Move(view, space, lost, substitute);
@@ -227,8 +227,8 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             var order = space.IsPart ? forParts : forSpaces;
             foreach (var from in Enumerable.Reverse(order).Where(id => voters.Contains(id) && InZoneOf(view, id, voters.Remove(id)) > 0))
             {
-                var roomy = order.Where(id => id == from || SpaceRoom.FitsWell(view, spaces, space, id));
-                var to = BestBeside(view, voters.Remove(from), roomy);
+                var fitting = order.Where(id => id == from || ReplicaCapacity.FitsWell(view, spaces, space, id));
+                var to = BestByZone(view, voters.Remove(from), fitting);
                 if (GainInZones(view, voters, from, to) > 0 && MayImprove(space))
                 {
                     return (space, Move(view, space, from, to));
@@ -256,7 +256,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
                 foreach (var (space, voters) in placed)
                 {
                     if (voters.Contains(from) && !voters.Contains(to) && GainInZones(view, voters, from, to) >= 0
-                        && SpaceRoom.FitsWell(view, spaces, space, to) && MayImprove(space))
+                        && ReplicaCapacity.FitsWell(view, spaces, space, to) && MayImprove(space))
                     {
                         return (space, Move(view, space, from, to));
                     }
@@ -267,7 +267,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         return null;
     }
 
-    private void NoteSilence(ClusterView view, TimeSpan now)
+    private void TrackSilence(ClusterView view, TimeSpan now)
     {
         foreach (var member in view.Members)
         {

@@ -20,8 +20,8 @@ namespace Keva.Node.Placement.Replicas;
 
 /// <summary>
 /// The parent of the actors of one space on this node. Loads the replica's data from the disk, and then starts the same kinds of actors
-/// that the cluster's main Raft group (group 0) uses. If the replica leads, it does what <see cref="SpaceDuties"/> says. When the space no
-/// longer needs the replica, <see cref="ReplicaTeardown"/> removes it.
+/// that the cluster's main Raft group (group 0) uses. If the replica leads, it does what <see cref="SpaceReconfiguration"/> says. When the
+/// space no longer needs the replica, <see cref="ReplicaTeardown"/> removes it.
 /// </summary>
 internal sealed class SpaceReplicaActor : ReceiveActor
 {
@@ -29,7 +29,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     /// A node without a replica fetches the changes for its clients' watches in pages of at most this many bytes. With this limit, clients
     /// that read slowly cost that node little memory.
     /// </summary>
-    private const int MaxBytesOfPage = 64 * 1024;
+    private const int MaxPageBytes = 64 * 1024;
 
     private readonly SpaceReplicaSetup setup;
     private readonly IActorRef responder;
@@ -37,7 +37,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     private readonly ClusterViewHolder views;
     private readonly NodeStatistics statistics = new();
     private readonly ICheckpointStore checkpoints;
-    private readonly SpaceStewardship stewardship;
+    private readonly SpaceReconciler reconciler;
     private readonly GroupHost host;
     private readonly ReplicaTeardown teardown;
     private SpaceTable moved = SpaceTable.Empty;
@@ -61,7 +61,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         var options = setup.Gateway with { IsOfSpace = true, NeedsLayout = first.Space.IsFilledByMove };
         statistics.Gateway.Total = setup.Groups.Requests;
         host = new GroupHost(Context, setup.Groups, group, options, checkpoints, views, statistics);
-        stewardship = new SpaceStewardship(setup, first, views, host.Gateway, Self);
+        reconciler = new SpaceReconciler(setup, first, views, host.Gateway, Self);
         teardown = new ReplicaTeardown(Context, setup, group, host, checkpoints);
         Receive<object>(OnLoaded, GroupHost.IsLoadResult);
         Receive<ConsensusStarted>(_ => OnMayTakePart(() => hasConsensusStarted = true));
@@ -78,19 +78,19 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<RetireReplica>(_ => teardown.Retire());
         Receive<RecoveredLog>(teardown.OnLogCopied);
         Receive<InspectReplica>(_ => OnInspect());
-        Receive<LookAtSpace>(_ => OnLook());
-        Receive<ConfigurationInForce>(stewardship.OnConfiguration);
-        Receive<MembershipHasEnded>(_ => stewardship.OnMembershipEnded());
-        Receive<WriteOutcome>(outcome => stewardship.OnWritten(Sender, outcome, Volatile.Read(ref moved)));
-        Receive<LayoutRead>(stewardship.OnLayoutRead);
-        Receive<OrderRead>(stewardship.OnOrderRead);
-        Receive<LeadershipRead>(stewardship.OnLeadershipRead);
+        Receive<CheckSpace>(_ => OnCheckSpace());
+        Receive<ConfigurationInForce>(reconciler.OnConfiguration);
+        Receive<MembershipHasEnded>(_ => reconciler.OnMembershipEnded());
+        Receive<WriteOutcome>(outcome => reconciler.OnWritten(Sender, outcome, Volatile.Read(ref moved)));
+        Receive<LayoutRead>(reconciler.OnLayoutRead);
+        Receive<TargetRead>(reconciler.OnTargetRead);
+        Receive<LeadershipRead>(reconciler.OnLeadershipRead);
         Receive<TransferBegun>(_ => { });
         Receive<GatewayDrained>(_ => teardown.StopActors());
         Receive<Terminated>(_ => teardown.OnActorStopped());
         Receive<WritesPersisted>(message => teardown.ClearCheckpoint(), message => message.Sequence == ForgetLog.Sequence);
         Receive<WritesPersisted>(_ => { });
-        Receive<CheckpointCleared>(message => teardown.OnCheckpointCleared(message.Problem, stewardship.Name));
+        Receive<CheckpointCleared>(message => teardown.OnCheckpointCleared(message.Problem, reconciler.Name));
     }
 
     // If a child actor fails, the whole node fails.
@@ -102,18 +102,18 @@ internal sealed class SpaceReplicaActor : ReceiveActor
 
     private void OnLoaded(object result)
     {
-        if (!host.Take(result))
+        if (!host.OnLoadResult(result))
         {
             return;
         }
 
-        var space = stewardship.Space;
+        var space = reconciler.Space;
         var stored = StoredReplica.Of(setup.Identity.Self, space, host.Log!, host.Checkpoint!);
         host.Checkpoint = stored.Checkpoint;
         isComplete = stored.IsComplete;
         if (stored.IsFounder)
         {
-            host.Gateway.Tell(GroupBegins.Instance);
+            host.Gateway.Tell(GroupFounded.Instance);
         }
 
         // In the space's own Raft group, the table of spaces is empty until the space is deleted (see SpaceChanges.End). From then on, the
@@ -121,11 +121,11 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         var actors = host.Start(
             setup.Identity,
             setup.Raft with { SharesHeartbeats = true, FoundingTerm = new Term(space.Start.Term) },
-            new MemberPolicy(setup.Membership, Self, () => stored.First),
+            new GroupMembership(setup.Membership, Self, () => stored.First),
             new Random(setup.Random.Next()),
             setup.Observer?.OnReplica(group),
             table => Volatile.Write(ref moved, table));
-        stewardship.Consensus = actors.Consensus;
+        reconciler.Consensus = actors.Consensus;
         var replica = new SpaceReplica(statistics.Store, actors.Store, checkpoints) { Requests = statistics.Gateway };
         var route = new SpaceRoute(host.Gateway, views, replica);
         Context.Parent.Tell(new ReplicaLoaded(route, stored.IsComplete, () => Volatile.Read(ref moved)));
@@ -162,16 +162,16 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         if (!teardown.HasStarted)
         {
             var node = setup.Identity.Self;
-            var space = stewardship.Space;
+            var space = reconciler.Space;
             var consensus = host.Actors!.Consensus;
             var asker = Sender;
-            Context.ActorOf(ActorProps.Of(() => new InspectionActor(node, space, consensus, checkpoints, asker)));
+            Context.ActorOf(ActorProps.Create(() => new InspectionActor(node, space, consensus, checkpoints, asker)));
         }
     }
 
     private void OnSpace(SpaceChanged message)
     {
-        stewardship.OnSpace(message);
+        reconciler.OnSpace(message);
         ServeOtherNodes();
     }
 
@@ -179,7 +179,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (hasConsensusStarted && isConfirmed && !teardown.HasStarted)
         {
-            responder.Tell(new ServedReplica(group, Self, host.Gateway, views, statistics.Store, isComplete, stewardship.IsWanted));
+            responder.Tell(new ServedReplica(group, Self, host.Gateway, views, statistics.Store, isComplete, reconciler.IsWanted));
         }
     }
 
@@ -190,9 +190,9 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         {
             var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout);
             var node = setup.Identity.Self;
-            var replica = new GroupReplica(serving, host.Actors!.Store, checkpoints, setup.Clock);
+            var replica = new ReplicaSnapshots(serving, host.Actors!.Store, checkpoints, setup.Clock);
             var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);
-            var props = ActorProps.Of(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));
+            var props = ActorProps.Create(() => new SpaceSnapshotsActor(node, replica.OpenAsync, setup.Now, firstNumber));
             snapshots = Context.ActorOf(props, "backups");
         }
 
@@ -200,7 +200,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     }
 
     private IActorRef StartWatches() =>
-        Context.ActorOf(ActorProps.Of(() => new WatchPagesActor(host.Gateway, MaxBytesOfPage, setup.Now)), "watches");
+        Context.ActorOf(ActorProps.Create(() => new WatchPagesActor(host.Gateway, MaxPageBytes, setup.Now)), "watches");
 
     private void OnPrepareToStop(PrepareToStop message)
     {
@@ -226,15 +226,15 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         }
     }
 
-    private void OnLook()
+    private void OnCheckSpace()
     {
-        if (stewardship.MayLeave)
+        if (reconciler.MayLeave)
         {
             teardown.Start();
         }
         else if (!teardown.HasStarted && host.Actors is not null)
         {
-            stewardship.Look(Volatile.Read(ref moved));
+            reconciler.Tick(Volatile.Read(ref moved));
         }
     }
 

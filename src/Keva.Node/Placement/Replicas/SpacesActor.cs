@@ -16,34 +16,34 @@ namespace Keva.Node.Placement.Replicas;
 
 /// <summary>
 /// The parent of this node's actors for all spaces and parts. It passes each message to <see cref="HostedSpaces"/> or to the forwarding,
-/// and writes what the <see cref="TableKeeper"/> decides.
+/// and writes what the <see cref="SpaceTableReconciler"/> decides.
 /// </summary>
 internal sealed class SpacesActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly SpaceReplicaSetup setup;
-    private readonly SpaceJudge judge;
+    private readonly SpaceHealthMonitor health;
     private readonly HostedSpaces hosted;
-    private readonly TableKeeper keeper;
+    private readonly SpaceTableReconciler reconciler;
     private readonly TableConfirmation confirmation;
-    private readonly RequestToAll handovers = new(LeadershipHandedOver.Instance);
-    private readonly RequestToAll drains = new(GatewayDrained.Instance);
+    private readonly BroadcastRequest handovers = new(LeadershipHandedOver.Instance);
+    private readonly BroadcastRequest drains = new(GatewayDrained.Instance);
     private SpaceTable table = SpaceTable.Empty;
     private IActorRef? mover;
     private IActorRef? merges;
     private bool isWriting;
 
-    public SpacesActor(SpaceReplicaSetup setup, SpaceJudge judge, ForwardingSetup forwardingSetup, InboundPeers inbound)
+    public SpacesActor(SpaceReplicaSetup setup, SpaceHealthMonitor health, ForwardingSetup forwardingSetup, InboundPeers inbound)
     {
         this.setup = setup;
-        this.judge = judge;
+        this.health = health;
         var forwarding = new ForwardingActors(Context, forwardingSetup, inbound);
-        hosted = new HostedSpaces(Context, setup, judge, forwarding);
-        keeper = new TableKeeper(setup, judge);
+        hosted = new HostedSpaces(Context, setup, health, forwarding);
+        reconciler = new SpaceTableReconciler(setup, health);
         confirmation = new TableConfirmation(setup, hosted.Confirm);
         Receive<SpacesChanged>(OnSpaces);
-        Receive<LookAtSpace>(_ => OnLook());
+        Receive<CheckSpace>(_ => OnTick());
         Receive<ReadOutcome>(outcome => confirmation.OnRead(outcome, Timers));
         Receive<ConfirmTable>(_ => confirmation.SendRead());
         Receive<WriteOutcome>(OnWritten);
@@ -60,7 +60,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
 
     private IActorRef StartMerges() => Context.ActorOf(
-        ActorProps.Of(() => new WatchMergeActor(setup.Groups, setup.Directory, setup.Cluster, setup.Gateway.LeaderWait)), "merges");
+        ActorProps.Create(() => new WatchMergeActor(setup.Groups, setup.Directory, setup.Cluster, setup.Gateway.LeaderWait)), "merges");
 
     private void ReceiveFromReplicas()
     {
@@ -86,7 +86,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<AskMember>(message => ForwarderActor.GatewayOf(forwarding.Forwarder, GroupId.Zero).Forward(message));
         Receive<ClientRead>(OnBarrier);
         Receive<CountWatches>(message => Sender.Tell(new WatchCount(setup.Directory.Watches.CountAbove(message.Prefix))));
-        Receive<AskKeyUse>(_ => Sender.Tell(new KeyUseReport((long)(setup.Now() - started).TotalSeconds, setup.Directory.Use.All)));
+        Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(setup.Now() - started).TotalSeconds, setup.Directory.Usage.All)));
     }
 
     private void ReceiveStop()
@@ -118,36 +118,36 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         var isOnlyLayout = hasMoves && message.Table.HasSameGroups(table);
         ReportReplacements(message.Table);
         table = message.Table;
-        mover ??= hasMoves ? Context.ActorOf(ActorProps.Of(() => new MoverActor(setup, judge)), "mover") : null;
+        mover ??= hasMoves ? Context.ActorOf(ActorProps.Create(() => new MoverActor(setup, health)), "mover") : null;
         if (isOnlyLayout)
         {
             return;
         }
 
         confirmation.OnTable(table);
-        hosted.Follow(table);
+        hosted.Reconcile(table);
         if (table.IsEmpty && table.Leaving.IsEmpty)
         {
-            Timers.Cancel(LookAtSpace.Instance);
+            Timers.Cancel(CheckSpace.Instance);
         }
-        else if (!Timers.IsTimerActive(LookAtSpace.Instance))
+        else if (!Timers.IsTimerActive(CheckSpace.Instance))
         {
-            Timers.StartPeriodicTimer(LookAtSpace.Instance, LookAtSpace.Instance, BetweenLooks, BetweenLooks);
+            Timers.StartPeriodicTimer(CheckSpace.Instance, CheckSpace.Instance, TickInterval, TickInterval);
         }
     }
 
     // A node that starts replays old changes, which are no news.
     private void ReportReplacements(SpaceTable next)
     {
-        foreach (var sentence in setup.Views.WasReady ? SpaceNews.Replacements(table, next) : [])
+        foreach (var sentence in setup.Views.WasReady ? SpaceEvents.Replacements(table, next) : [])
         {
             setup.Cluster.Tell(new ReportEvent(ClusterEventKind.SpaceReplaced, sentence));
         }
     }
 
-    private void OnLook()
+    private void OnTick()
     {
-        hosted.Look();
+        hosted.Tick();
         WriteNextChange();
     }
 
@@ -169,7 +169,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void WriteNextChange()
     {
-        if (!isWriting && keeper.NextChange(table, hosted.Filled) is { } change)
+        if (!isWriting && reconciler.NextChange(table, hosted.Filled) is { } change)
         {
             isWriting = true;
             setup.Cluster.Tell(new ClientWrite(change, WriteRouting.Forward));

@@ -17,7 +17,7 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
 {
     // How long this node waits before it founds a new Akka cluster. The delay gives the reachable members of the former Akka cluster time
     // to learn that their cluster is being replaced.
-    private static readonly TimeSpan HearingTime = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FoundingDelay = TimeSpan.FromSeconds(3);
 
     private SurroundingsChanged surroundings = new(ActorCluster.None, [], HasLeader: false);
     private IReadOnlyList<ActorClusterMember> members = [];
@@ -44,7 +44,7 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
 
     // How long this node's actors may run without contact with a majority. This is two thirds of downAfter, so that this node's actors have
     // stopped before the other nodes replace them.
-    private TimeSpan TimeLimit => downAfter * 2 / 3;
+    private TimeSpan IsolationTimeout => downAfter * 2 / 3;
 
     public void OnSurroundings(SurroundingsChanged now)
     {
@@ -61,22 +61,22 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
         }
 
         surroundings = now;
-        Act();
+        Reconcile();
     }
 
     public void OnMembers(IReadOnlyList<ActorClusterMember> now)
     {
         members = now;
-        Act();
+        Reconcile();
     }
 
     /// <summary>Call this about once a second if the node is embedded in an application.</summary>
     /// <returns>Why the node's actors must end; null if they may continue.</returns>
-    public string? OnBeat(TimeSpan now)
+    public string? OnTick(TimeSpan now)
     {
-        if (founding == Founding.Waiting && now >= (joinsItselfAt ??= now + HearingTime))
+        if (founding == Founding.Waiting && now >= (joinsItselfAt ??= now + FoundingDelay))
         {
-            Found();
+            FoundCluster();
         }
 
         if (surroundings.Decided.Downed.Contains(cluster.Self)
@@ -92,9 +92,10 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
 
         // Check this before updating lastContact. After the process has been suspended, this node may wrongly believe that it still has a
         // leader. Updating lastContact first would then hide the time without contact.
-        if (IsMember && now - lastContact >= TimeLimit)
+        if (IsMember && now - lastContact >= IsolationTimeout)
         {
-            return $"this node had no contact to a majority for {TimeLimit.TotalSeconds:0.#} s, and other nodes will replace its actors";
+            return $"this node had no contact to a majority for {IsolationTimeout.TotalSeconds:0.#} s, "
+                + "and other nodes will replace its actors";
         }
 
         if (surroundings.HasLeader || !IsMember)
@@ -105,7 +106,7 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
         return null;
     }
 
-    private void Act()
+    private void Reconcile()
     {
         if (!IsMember)
         {
@@ -146,7 +147,7 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
         }
     }
 
-    private void Found()
+    private void FoundCluster()
     {
         founding = Founding.Done;
         cluster.JoinItself();
@@ -167,7 +168,7 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
             asked = (seed, "");
             if (!cluster.HasApplication || earlierSeed.IsNone)
             {
-                Found();
+                FoundCluster();
             }
 
             return;

@@ -32,7 +32,7 @@ internal sealed class AkkaCluster : IActorCluster
     public bool HasApplication { get; }
 
     public void Watch(Action<IReadOnlyList<ActorClusterMember>> changed) =>
-        system.ActorOf(ActorProps.Of(() => new Watcher(cluster, changed)), "akka-cluster-watcher");
+        system.ActorOf(ActorProps.Create(() => new Watcher(cluster, changed)), "akka-cluster-watcher");
 
     public void JoinItself() => cluster.Join(cluster.SelfAddress);
 
@@ -40,7 +40,7 @@ internal sealed class AkkaCluster : IActorCluster
 
     public void RepeatJoin(IReadOnlyList<(string Name, NodeId Node)> members)
     {
-        joinRepeater ??= system.ActorOf(ActorProps.Of(() => new JoinRepeater(cluster)), "akka-join-repeater");
+        joinRepeater ??= system.ActorOf(ActorProps.Create(() => new JoinRepeater(cluster)), "akka-join-repeater");
         joinRepeater.Tell(new JoinRepeater.Ask([.. members.Select(AddressOf)]));
     }
 

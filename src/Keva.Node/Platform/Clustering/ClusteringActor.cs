@@ -8,10 +8,10 @@ namespace Keva.Node.Clustering;
 /// </summary>
 public sealed class ClusteringActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly IActorCluster cluster;
-    private readonly ActorClusterMembership part;
+    private readonly ActorClusterMembership state;
     private readonly IActorRef membership;
 
     /// <param name="cluster">The Akka cluster.</param>
@@ -25,24 +25,24 @@ public sealed class ClusteringActor : ReceiveActor, IWithTimers
     {
         this.cluster = cluster;
         this.membership = membership;
-        part = new ActorClusterMembership(cluster, downAfter);
+        state = new ActorClusterMembership(cluster, downAfter);
         Receive<SurroundingsChanged>(message =>
         {
-            var seed = part.View.Seed;
-            part.OnSurroundings(message);
-            if (part.View.Seed != seed)
+            var seed = state.View.Seed;
+            state.OnSurroundings(message);
+            if (state.View.Seed != seed)
             {
-                Tell();
+                PublishView();
             }
         });
         Receive<MembersChanged>(message =>
         {
-            part.OnMembers(message.Members);
-            Tell();
+            state.OnMembers(message.Members);
+            PublishView();
         });
-        Receive<BeatDue>(_ =>
+        Receive<ClusteringTick>(_ =>
         {
-            if (part.OnBeat(now()) is { } reason)
+            if (state.OnTick(now()) is { } reason)
             {
                 throw new ActorsGivenUpException(reason);
             }
@@ -57,18 +57,18 @@ public sealed class ClusteringActor : ReceiveActor, IWithTimers
         cluster.Watch(members => self.Tell(new MembersChanged(members), ActorRefs.NoSender));
         if (cluster.HasApplication)
         {
-            Timers.StartPeriodicTimer(BeatDue.Instance, BeatDue.Instance, Beat);
+            Timers.StartPeriodicTimer(ClusteringTick.Instance, ClusteringTick.Instance, TickInterval);
         }
 
-        Tell();
+        PublishView();
     }
 
-    private void Tell() => membership.Tell(new ActorClusterSeen(part.View));
+    private void PublishView() => membership.Tell(new ActorClusterSeen(state.View));
 
     private sealed record MembersChanged(IReadOnlyList<ActorClusterMember> Members);
 
-    private sealed record BeatDue
+    private sealed record ClusteringTick
     {
-        public static readonly BeatDue Instance = new();
+        public static readonly ClusteringTick Instance = new();
     }
 }

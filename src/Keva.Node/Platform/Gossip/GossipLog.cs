@@ -14,7 +14,7 @@ internal sealed class GossipLog(ILogger logger, string ownName)
     // The claimant repeats its claim until the dispute is settled. One line in the log is enough.
     private readonly HashSet<(string Name, string Claimant)> conflicts = [];
 
-    public static string WhyNameLost(string name, NameConflictLost lost) =>
+    public static string DescribeNameLost(string name, NameConflictLost lost) =>
         $"another gossip node is also called '{name}', and "
         + (lost.Answers == 0 ? "no node knows this one: " : $"{lost.Answers - lost.InFavour} of {lost.Answers} nodes know the other one: ")
         + "give this node another identity, or stop the other node";
@@ -26,15 +26,15 @@ internal sealed class GossipLog(ILogger logger, string ownName)
             case MemberChanged { Member: var member } change when !string.Equals(member.Name, ownName, StringComparison.Ordinal):
                 Report(change.Kind, member);
                 break;
-            case NameConflict conflict when IsNews(conflict):
-                NodeLog.GossipNameConflict(logger, OneLine.Of(conflict.Name), conflict.Known.ToString(), conflict.Claimant.ToString());
+            case NameConflict conflict when IsNew(conflict):
+                NodeLog.GossipNameConflict(logger, OneLine.Format(conflict.Name), conflict.Known.ToString(), conflict.Claimant.ToString());
                 break;
         }
     }
 
-    public void SeedsJoined(GossipJoinOutcome outcome, bool isNews)
+    public void SeedsJoined(GossipJoinOutcome outcome, bool isNew)
     {
-        if (outcome.Contacted == 0 && isNews)
+        if (outcome.Contacted == 0 && isNew)
         {
             var first = outcome.Failures[0];
             NodeLog.GossipSeedsSilent(logger, outcome.Failures.Count, first.Address, first.Reason);
@@ -49,7 +49,7 @@ internal sealed class GossipLog(ILogger logger, string ownName)
         }
     }
 
-    private bool IsNews(NameConflict conflict)
+    private bool IsNew(NameConflict conflict)
     {
         if (conflicts.Count == MaxRememberedConflicts)
         {
@@ -62,7 +62,7 @@ internal sealed class GossipLog(ILogger logger, string ownName)
     private void Report(MemberEventKind kind, Member member)
     {
         conflicts.Remove((member.Name, member.Address.ToString()));
-        var name = OneLine.Of(member.Name);
+        var name = OneLine.Format(member.Name);
         var address = member.Address.ToString();
         switch (kind)
         {

@@ -46,11 +46,11 @@ internal sealed record RoundTripEstimate(TimeSpan? Time);
 
 /// <summary>
 /// Answered with <see cref="GossipDone"/>. From then on, all membership changes, user events and queries are written to
-/// <paramref name="News"/>.
+/// <paramref name="Events"/>.
 /// </summary>
-internal sealed record StartWatching(ChannelWriter<GossipNews> News);
+internal sealed record StartWatching(ChannelWriter<GossipNews> Events);
 
-internal sealed record StopWatching(ChannelWriter<GossipNews> News);
+internal sealed record StopWatching(ChannelWriter<GossipNews> Events);
 
 internal sealed record GossipDone
 {

@@ -12,7 +12,7 @@ namespace Keva.Node.Platform.Gossip;
 /// <param name="timeout">How long the actor may take to answer.</param>
 internal sealed class GossipService(IReadOnlyActorRegistry actors, TimeSpan timeout) : IGossipService
 {
-    private const int MaxUnreadNews = 1_024;
+    private const int MaxUnreadEvents = 1_024;
 
     /// <summary>
     /// The timeout for requests that other nodes must answer. The gossip protocol has timeouts of its own for these requests.
@@ -81,12 +81,12 @@ internal sealed class GossipService(IReadOnlyActorRegistry actors, TimeSpan time
 
     public async Task<GossipWatch> StartWatchingAsync(CancellationToken cancellation = default)
     {
-        var news = Channel.CreateBounded<GossipNews>(new BoundedChannelOptions(MaxUnreadNews) { SingleReader = true });
+        var events = Channel.CreateBounded<GossipNews>(new BoundedChannelOptions(MaxUnreadEvents) { SingleReader = true });
         var actor = FindActor();
-        var watch = new GossipWatch(news.Reader, () => actor.Tell(new StopWatching(news.Writer), ActorRefs.NoSender));
+        var watch = new GossipWatch(events.Reader, () => actor.Tell(new StopWatching(events.Writer), ActorRefs.NoSender));
         try
         {
-            await AskAsync<GossipDone>(new StartWatching(news.Writer), timeout, cancellation);
+            await AskAsync<GossipDone>(new StartWatching(events.Writer), timeout, cancellation);
             return watch;
         }
         catch

@@ -13,34 +13,34 @@ internal sealed class GossipWatchers
     private const int MaxCount = 64;
     private readonly List<Watcher> watchers = [];
 
-    public bool TryAdd(ChannelWriter<GossipNews> news)
+    public bool TryAdd(ChannelWriter<GossipNews> events)
     {
         if (watchers.Count >= MaxCount)
         {
             return false;
         }
 
-        watchers.Add(new Watcher(news));
+        watchers.Add(new Watcher(events));
         return true;
     }
 
-    public void Remove(ChannelWriter<GossipNews> news) => watchers.RemoveAll(watcher => watcher.News == news);
+    public void Remove(ChannelWriter<GossipNews> events) => watchers.RemoveAll(watcher => watcher.Events == events);
 
     public void Report(SerfOutput output)
     {
-        if (watchers.Count > 0 && NewsOf(output) is { } news)
+        if (watchers.Count > 0 && ToEvent(output) is { } events)
         {
-            watchers.ForEach(watcher => watcher.Report(news));
+            watchers.ForEach(watcher => watcher.Report(events));
         }
     }
 
     public void Complete()
     {
-        watchers.ForEach(watcher => watcher.News.TryComplete());
+        watchers.ForEach(watcher => watcher.Events.TryComplete());
         watchers.Clear();
     }
 
-    private static GossipNews? NewsOf(SerfOutput output) => output switch
+    private static GossipNews? ToEvent(SerfOutput output) => output switch
     {
         MemberChanged changed => new MemberNews(changed.Kind, changed.Member),
         UserEventReceived received => new UserEventNews(received.LamportTime, received.Name, received.Payload, received.Coalesce),
@@ -48,20 +48,20 @@ internal sealed class GossipWatchers
         _ => null,
     };
 
-    private sealed class Watcher(ChannelWriter<GossipNews> news)
+    private sealed class Watcher(ChannelWriter<GossipNews> events)
     {
         private long lost;
 
-        public ChannelWriter<GossipNews> News => news;
+        public ChannelWriter<GossipNews> Events => events;
 
         public void Report(GossipNews item)
         {
-            if (lost > 0 && news.TryWrite(new NewsLost(lost)))
+            if (lost > 0 && events.TryWrite(new NewsLost(lost)))
             {
                 lost = 0;
             }
 
-            if (lost > 0 || !news.TryWrite(item))
+            if (lost > 0 || !events.TryWrite(item))
             {
                 lost++;
             }

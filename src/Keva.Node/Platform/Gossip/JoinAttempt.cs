@@ -20,12 +20,12 @@ internal sealed class JoinAttempt(IReadOnlyList<string> addresses, bool ignoreOl
     public bool IgnoreOldEvents => ignoreOldEvents;
 
     /// <summary>Whether the attempt skips nodes that this node already knows.</summary>
-    public bool IsForStrangers { get; init; }
+    public bool SkipsKnownNodes { get; init; }
 
     public IReadOnlyCollection<IPEndPoint> EndPoints => [.. found.Select(entry => entry.EndPoint).Except(known)];
 
     /// <summary>Skips these endpoints. They count as if they had answered.</summary>
-    public void LeaveOut(IEnumerable<IPEndPoint> endPoints) => known.UnionWith(endPoints);
+    public void Skip(IEnumerable<IPEndPoint> endPoints) => known.UnionWith(endPoints);
 
     /// <summary>Returns true if all addresses are resolved now.</summary>
     public bool OnResolved(string address, IReadOnlyList<IPEndPoint> endPoints, string? problem)

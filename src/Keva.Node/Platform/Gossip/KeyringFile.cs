@@ -37,13 +37,13 @@ public sealed class KeyringFile : IGossipKeys
     public static KeyringFile Open(string directory, ReadOnlyMemory<byte> key)
     {
         var file = Path.Combine(directory, FileName);
-        var ring = File.Exists(file) switch
+        var keyring = File.Exists(file) switch
         {
             true => Read(file),
             _ when key.IsEmpty => Keyring.Empty,
             _ => Keyring.Of(key.ToArray()),
         };
-        return new KeyringFile(file, ring);
+        return new KeyringFile(file, keyring);
     }
 
     public void Save(Keyring keyring, Action<string?> saved)

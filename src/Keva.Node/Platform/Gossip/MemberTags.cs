@@ -21,26 +21,27 @@ namespace Keva.Node.Platform.Gossip;
 internal static class MemberTags
 {
     private const string Role = "role";
-    private const string RoleOfNodes = "keva";
+    private const string NodeRole = "keva";
     private const string Cluster = "cluster";
     private const string Id = "id";
-    private const string AddressOfPeer = "keva";
-    private const string AddressOfHttp = "http";
+    private const string PeerAddressTag = "keva";
+    private const string HttpAddressTag = "http";
     private const string Version = "vsn";
     private const string Zone = "zone";
     private const string Etcd = "etcd";
     private const string Status = "status";
     private const string Joining = "joining";
     private const string ActorSeed = "akka";
-    private const int MaxText = 300;
+    private const int MaxTextLength = 300;
 
     // Gossip limits the total size of a node's tags. If the tags exceed the limit, this short version number replaces the full one in the
     // tag 'vsn'. People can still look up the full version elsewhere. A longer text here would refuse host names that fit today.
     private static readonly string ShortVersion = $"{NodeVersion.Text.Split('.')[0]}.x.x";
 
-    public static SortedDictionary<string, string> Of(SerfActorSetup setup, ClusterId cluster, bool isJoining, NodeRun actorSeed = default)
+    public static SortedDictionary<string, string> Create(
+        SerfActorSetup setup, ClusterId cluster, bool isJoining, NodeRun actorSeed = default)
     {
-        var tags = Of(
+        var tags = Create(
             setup.ClusterName,
             cluster,
             setup.Node,
@@ -69,11 +70,11 @@ internal static class MemberTags
     }
 
     /// <summary>By how many bytes this node's tags will exceed gossip's size limit once the node is a member; 0 if they fit.</summary>
-    public static int ExcessOf(string clusterName, HostAndPort peerEndpoint, HostAndPort httpEndpoint, string zone, string etcdUrl)
+    public static int ExcessBytes(string clusterName, HostAndPort peerEndpoint, HostAndPort httpEndpoint, string zone, string etcdUrl)
     {
         // Any id will do, because all ids have the same length.
         var node = new NodeId(1);
-        return SerfNode.ExcessOf(Of(
+        return SerfNode.ExcessOf(Create(
             clusterName,
             new ClusterId(1),
             node,
@@ -84,13 +85,13 @@ internal static class MemberTags
     }
 
     /// <summary>Whether these are the tags of a Keva node, and not of a Serf agent.</summary>
-    public static bool IsNode(IReadOnlyDictionary<string, string> tags) => Tag(tags, Role) == RoleOfNodes;
+    public static bool IsNode(IReadOnlyDictionary<string, string> tags) => Tag(tags, Role) == NodeRole;
 
     /// <summary>
     /// Whether a member with these tags may be in the same gossip pool as this node. A member that belongs to no Keva cluster, such as a
     /// Serf agent, is allowed. Otherwise its cluster must have the same name and, if both clusters have an id, the same id.
     /// </summary>
-    public static bool IsOfCluster(string clusterName, ClusterId cluster, IReadOnlyDictionary<string, string> tags) =>
+    public static bool MatchesCluster(string clusterName, ClusterId cluster, IReadOnlyDictionary<string, string> tags) =>
         !IsNode(tags)
         || (TryReadCluster(Tag(tags, Cluster), out var name, out var id)
             && string.Equals(name, clusterName, StringComparison.Ordinal)
@@ -108,12 +109,12 @@ internal static class MemberTags
     {
         var tags = member.Tags;
         if (!IsNode(tags)
-            || NodeName.ProblemWith(member.Name) is not null
+            || NodeName.Validate(member.Name) is not null
             || !TryReadCluster(Tag(tags, Cluster), out var name, out var cluster)
             || !TryReadId(Tag(tags, Id), out var id)
             || id == 0
-            || !IsAddress(Tag(tags, AddressOfPeer))
-            || !IsAddress(Tag(tags, AddressOfHttp))
+            || !IsAddress(Tag(tags, PeerAddressTag))
+            || !IsAddress(Tag(tags, HttpAddressTag))
             || !IsText(Tag(tags, Version))
             || !TryReadRun(Tag(tags, ActorSeed), out var actorSeed))
         {
@@ -125,8 +126,8 @@ internal static class MemberTags
             member.Name,
             name,
             cluster,
-            Tag(tags, AddressOfPeer),
-            Tag(tags, AddressOfHttp),
+            Tag(tags, PeerAddressTag),
+            Tag(tags, HttpAddressTag),
             Tag(tags, Version),
             Tag(tags, Status) == Joining,
             member.Status)
@@ -137,7 +138,7 @@ internal static class MemberTags
         };
     }
 
-    private static SortedDictionary<string, string> Of(
+    private static SortedDictionary<string, string> Create(
         string clusterName,
         ClusterId cluster,
         NodeId node,
@@ -148,11 +149,11 @@ internal static class MemberTags
     {
         var tags = new SortedDictionary<string, string>(StringComparer.Ordinal)
         {
-            [Role] = RoleOfNodes,
+            [Role] = NodeRole,
             [Cluster] = cluster.IsNone ? clusterName : $"{clusterName}/{cluster}",
             [Id] = node.ToString(),
-            [AddressOfPeer] = addresses.Peer,
-            [AddressOfHttp] = addresses.Http,
+            [PeerAddressTag] = addresses.Peer,
+            [HttpAddressTag] = addresses.Http,
             [Version] = version,
         };
         if (zone.Length > 0)
@@ -180,7 +181,7 @@ internal static class MemberTags
         var slash = text.IndexOf('/', StringComparison.Ordinal);
         name = slash < 0 ? text : text[..slash];
         ulong id = 0;
-        var isGood = NodeName.ProblemWith(name) is null && (slash < 0 || (TryReadId(text.AsSpan(slash + 1), out id) && id != 0));
+        var isGood = NodeName.Validate(name) is null && (slash < 0 || (TryReadId(text.AsSpan(slash + 1), out id) && id != 0));
         cluster = new ClusterId(id);
         return isGood;
     }
@@ -198,7 +199,7 @@ internal static class MemberTags
         var slash = text.IndexOf('/', StringComparison.Ordinal);
         var isGood = slash == text.Length - 9
             && TryReadId(text.AsSpan(0, slash), out node) && node != 0
-            && NumberText.TryParse(text.AsSpan(slash + 1), NumberStyles.AllowHexSpecifier, out number);
+            && NumberParser.TryParse(text.AsSpan(slash + 1), NumberStyles.AllowHexSpecifier, out number);
         run = isGood ? new NodeRun(new NodeId(node), number) : NodeRun.None;
         return isGood;
     }
@@ -206,11 +207,11 @@ internal static class MemberTags
     private static bool TryReadId(ReadOnlySpan<char> text, out ulong id)
     {
         id = 0;
-        return text.Length == 16 && NumberText.TryParse(text, NumberStyles.AllowHexSpecifier, out id);
+        return text.Length == 16 && NumberParser.TryParse(text, NumberStyles.AllowHexSpecifier, out id);
     }
 
     // Checks only the syntax of the address, so a host name is accepted even if this machine cannot resolve it.
     private static bool IsAddress(string text) => IsText(text) && PeerAddress.TryParse(text, out _, out _);
 
-    private static bool IsText(string text) => text.Length is > 0 and <= MaxText && !text.Any(char.IsControl);
+    private static bool IsText(string text) => text.Length is > 0 and <= MaxTextLength && !text.Any(char.IsControl);
 }

@@ -20,19 +20,19 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private readonly IActorRef membership;
     private readonly SerfNode serf;
     private readonly GossipInbox inbox;
-    private readonly SeedJoining seeds;
+    private readonly SeedJoinPolicy seeds;
     private readonly GossipLog log;
     private readonly GossipWatchers watchers = new();
-    private readonly OpenQueries queries = new();
+    private readonly PendingQueries queries = new();
     private readonly Dictionary<QueryId, IActorRef> keyOperations = [];
     private readonly Dictionary<long, JoinAttempt> joins = [];
     private readonly SortedDictionary<long, StreamLink> streams = [];
-    private readonly List<IActorRef> awaitingFarewell = [];
+    private readonly List<IActorRef> leaveRequesters = [];
     private SerfActorSetup setup;
     private ClusterId cluster;
     private ImmutableArray<GossipPeer> peers = [];
     private ImmutableArray<string> otherClusters = [];
-    private bool areOtherClustersNews;
+    private bool otherClustersChanged;
     private int malformedPeers;
     private int openSeedAttempts;
     private bool isJoining;
@@ -48,11 +48,11 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         this.membership = membership;
         cluster = setup.Cluster;
         serf = new SerfNode(
-            SerfOptionsFrom.Setup(setup, tags => MemberTags.IsOfCluster(this.setup.ClusterName, cluster, tags)),
+            SerfOptionsFactory.Create(setup, tags => MemberTags.MatchesCluster(this.setup.ClusterName, cluster, tags)),
             setup.Random,
             setup.Keys.Nonces);
         inbox = new GossipInbox(Self);
-        seeds = new SeedJoining(setup.PeerAddress, new Random(setup.Random.Next()));
+        seeds = new SeedJoinPolicy(setup.PeerAddress, new Random(setup.Random.Next()));
         log = new GossipLog(setup.Logger, setup.Name);
         ReceiveFromNode();
         ReceiveFromNetwork();
@@ -65,7 +65,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     {
         serf.Start(Now());
         setup.Network.Open(inbox);
-        Carry();
+        ProcessOutputs();
     }
 
     protected override void PostStop()
@@ -83,7 +83,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     {
         Receive<JoinGossip>(message =>
         {
-            seeds.Use(message.Addresses);
+            seeds.SetSeeds(message.Addresses);
             JoinSeeds();
         });
         Receive<JoinSeedsDue>(_ => JoinSeeds());
@@ -98,12 +98,12 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             setup = setup with { ClusterName = message.Name };
             OnOwnTagsChanged(new OwnTagsChanged(cluster, IsJoining: false));
         });
-        Receive<PeerConnectionLost>(message => Do(() => serf.ProbeSoon(Now(), message.Name)));
+        Receive<PeerConnectionLost>(message => Step(() => serf.ProbeSoon(Now(), message.Name)));
         Receive<LeaveGossip>(_ => OnLeave());
         Receive<SerfDue>(_ =>
         {
             armedFor = null;
-            Do(() => serf.OnTimer(Now()));
+            Step(() => serf.OnTimer(Now()));
         });
     }
 
@@ -112,9 +112,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         Receive<DatagramArrived>(message =>
         {
             inbox.OnHandled(message.Datagram.Length);
-            Do(() => serf.OnDatagram(Now(), message.From, message.Datagram.Span));
+            Step(() => serf.OnDatagram(Now(), message.From, message.Datagram.Span));
         });
-        Receive<StreamArrived>(message => Do(() =>
+        Receive<StreamArrived>(message => Step(() =>
         {
             message.Link.Number = serf.AcceptStream(Now());
             streams.Add(message.Link.Number, message.Link);
@@ -122,14 +122,14 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         Receive<StreamBytesArrived>(message =>
         {
             inbox.OnHandled(message.Bytes.Length);
-            Do(() => serf.OnStreamData(Now(), message.Link.Number, message.Bytes.Span));
+            Step(() => serf.OnStreamData(Now(), message.Link.Number, message.Bytes.Span));
         });
-        Receive<StreamEnded>(message => Do(() => serf.OnStreamClosed(Now(), message.Link.Number)));
+        Receive<StreamEnded>(message => Step(() => serf.OnStreamClosed(Now(), message.Link.Number)));
         Receive<AddressResolved>(OnAddressResolved);
         Receive<KeyringSaved>(message =>
         {
             log.KeyringNotSaved(message.Problem);
-            Do(() => serf.OnKeyringSaved(Now(), message.Query, message.Problem));
+            Step(() => serf.OnKeyringSaved(Now(), message.Query, message.Problem));
         });
     }
 
@@ -143,15 +143,15 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         }));
         Receive<StartQuery>(message => Answer(() =>
         {
-            Require(queries.HasRoom, "too many queries are open on this node; try again when some have ended");
+            Require(queries.HasCapacity, "too many queries are open on this node; try again when some have ended");
             queries.Add(serf.Query(Now(), message.Name, message.Payload.ToArray(), message.Parameters), message.Progress);
             return GossipDone.Instance;
         }));
         Receive<ForceLeaveMember>(message => Answer(() => serf.ForceLeave(Now(), message.Member, message.Prune)));
         Receive<JoinAddresses>(message => Answer(() =>
         {
-            var asker = Sender;
-            Join(new JoinAttempt(message.Addresses, message.IgnoreOldEvents, outcome => asker.Tell(outcome)));
+            var requester = Sender;
+            Join(new JoinAttempt(message.Addresses, message.IgnoreOldEvents, outcome => requester.Tell(outcome)));
             return null;
         }));
         Receive<ChangeKeys>(message => Answer(() =>
@@ -162,18 +162,18 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         Receive<EstimateRoundTrip>(message => Answer(() => new RoundTripEstimate(serf.EstimateRoundTrip(message.From, message.To))));
         Receive<StartWatching>(message => Answer(() =>
         {
-            Require(watchers.TryAdd(message.News), "too many clients watch this node; stop some of them");
+            Require(watchers.TryAdd(message.Events), "too many clients watch this node; stop some of them");
             return GossipDone.Instance;
         }));
-        Receive<StopWatching>(message => watchers.Remove(message.News));
+        Receive<StopWatching>(message => watchers.Remove(message.Events));
     }
 
     private TimeSpan Now() => setup.Clock.GetElapsedTime(0);
 
-    private void Do(Action input)
+    private void Step(Action input)
     {
         input();
-        Carry();
+        ProcessOutputs();
     }
 
     /// <summary>Handles a request and answers it. If <paramref name="act"/> returns null, the request is answered later.</summary>
@@ -193,14 +193,14 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         }
         catch (ArgumentException exception)
         {
-            Sender.Tell(new Status.Failure(new GossipException(SentenceOf(exception)) { IsBadRequest = true }));
+            Sender.Tell(new Status.Failure(new GossipException(MessageOf(exception)) { IsBadRequest = true }));
         }
 
-        Carry();
+        ProcessOutputs();
     }
 
     /// <summary>The exception's message without the parameter name that .NET appends, which means nothing to an operator.</summary>
-    private static string SentenceOf(ArgumentException exception) =>
+    private static string MessageOf(ArgumentException exception) =>
         exception.Message.Split(" (Parameter '", 2, StringSplitOptions.None)[0];
 
     private static void Require(bool condition, string otherwise)
@@ -213,10 +213,10 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
 
     private void OnOwnTagsChanged(OwnTagsChanged message)
     {
-        Do(() =>
+        Step(() =>
         {
             cluster = message.Cluster;
-            serf.SetTags(Now(), MemberTags.Of(setup, cluster, message.IsJoining, message.ActorSeed));
+            serf.SetTags(Now(), MemberTags.Create(setup, cluster, message.IsJoining, message.ActorSeed));
             serf.ExpelStrangers(Now());
         });
         var hasBegun = message.IsJoining && !isJoining;
@@ -236,20 +236,20 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         }
 
         Timers.Cancel(JoinSeedsDue.Instance);
-        awaitingFarewell.Add(Sender);
-        Do(() => serf.Leave(Now()));
+        leaveRequesters.Add(Sender);
+        Step(() => serf.Leave(Now()));
     }
 
     private void JoinSeeds()
     {
-        if (serf.IsStopped || awaitingFarewell.Count > 0)
+        if (serf.IsStopped || leaveRequesters.Count > 0)
         {
             return;
         }
 
         var next = seeds.Next(serf.HasOthersAlive, isJoining, peers);
-        var isNews = seeds.IsFirstAttempt;
-        Timers.StartSingleTimer(JoinSeedsDue.Instance, JoinSeedsDue.Instance, seeds.Pause());
+        var isNew = seeds.IsFirstAttempt;
+        Timers.StartSingleTimer(JoinSeedsDue.Instance, JoinSeedsDue.Instance, seeds.NextBackoff());
         if (next.Count > 0)
         {
             if (openSeedAttempts++ == 0 && cluster.IsNone)
@@ -262,14 +262,14 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             // reconnecting to the other half of a split cluster, so it accepts the events that it has missed.
             Join(new JoinAttempt(next, ignoreOldEvents: !serf.HasOthersAlive, Finished)
             {
-                IsForStrangers = serf.HasOthersAlive && !isJoining,
+                SkipsKnownNodes = serf.HasOthersAlive && !isJoining,
             });
         }
 
         void Finished(GossipJoinOutcome outcome)
         {
             openSeedAttempts--;
-            log.SeedsJoined(outcome, isNews);
+            log.SeedsJoined(outcome, isNew);
         }
     }
 
@@ -292,14 +292,14 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (attempt.IsForStrangers)
+        if (attempt.SkipsKnownNodes)
         {
             // Skip the nodes that are already known. Compare resolved IP addresses, because a seed may be one DNS name for all nodes, and
             // no node announces that name as its own address.
-            attempt.LeaveOut(serf.Members.Where(member => member.Status == MemberStatus.Alive).Select(member => member.Address));
+            attempt.Skip(serf.Members.Where(member => member.Status == MemberStatus.Alive).Select(member => member.Address));
         }
 
-        Do(() => joins.Add(serf.Join(Now(), attempt.EndPoints, attempt.IgnoreOldEvents), attempt));
+        Step(() => joins.Add(serf.Join(Now(), attempt.EndPoints, attempt.IgnoreOldEvents), attempt));
     }
 
     private QueryId Start(ChangeKeys message) => message.Change switch
@@ -324,7 +324,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     /// Carries out the actions that the <see cref="SerfNode"/> has queued, such as sending a datagram. An action may cause further actions.
     /// Those are carried out either in the same loop, or after the actor has handled a later message.
     /// </summary>
-    private void Carry()
+    private void ProcessOutputs()
     {
         foreach (var output in serf.Drain())
         {
@@ -350,7 +350,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             }
         }
 
-        setup.Statistics.Show(serf, setup.Network.Dropped + inbox.Dropped);
+        setup.Statistics.Publish(serf, setup.Network.Dropped + inbox.Dropped);
         ReportPeers();
         ArmTimer();
     }
@@ -374,31 +374,31 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
                 queries.Report(finished.Query, new QueryEnded(finished.Acknowledgements, finished.Answers));
                 break;
             case JoinFinished finished when joins.Remove(finished.Join, out var attempt):
-                NoteOtherClusters(finished.Failures);
-                NoteRivals(finished.Failures);
+                RecordOtherClusters(finished.Failures);
+                RecordForeignSeeds(finished.Failures);
                 attempt.OnFinished(finished with { Failures = [.. finished.Failures.Select(Explain)] });
                 break;
-            case KeyOperationFinished finished when keyOperations.Remove(finished.Query, out var asker):
-                asker.Tell(finished.Result);
+            case KeyOperationFinished finished when keyOperations.Remove(finished.Query, out var requester):
+                requester.Tell(finished.Result);
                 break;
             case KeyringChanged changed:
                 var self = Self;
                 setup.Keys.Save(changed.Keyring, problem => self.Tell(new KeyringSaved(changed.Query, problem), ActorRefs.NoSender));
                 break;
             case NameConflictLost lost:
-                membership.Tell(new OwnNameLost(GossipLog.WhyNameLost(setup.Name, lost)));
+                membership.Tell(new OwnNameLost(GossipLog.DescribeNameLost(setup.Name, lost)));
                 break;
             case LeaveFinished:
                 queries.Complete();
-                awaitingFarewell.ForEach(asker => asker.Tell(GossipLeft.Instance));
-                awaitingFarewell.Clear();
+                leaveRequesters.ForEach(requester => requester.Tell(GossipLeft.Instance));
+                leaveRequesters.Clear();
                 break;
         }
     }
 
     private static string? OtherClusterOf(JoinFailure failure) => failure.StrangerTags is { } tags ? MemberTags.ClusterNameOf(tags) : null;
 
-    private void NoteOtherClusters(IEnumerable<JoinFailure> failures)
+    private void RecordOtherClusters(IEnumerable<JoinFailure> failures)
     {
         ImmutableArray<string> names = cluster.IsNone
             ? [.. failures.Select(OtherClusterOf)
@@ -410,12 +410,12 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         if (!names.AsSpan().SequenceEqual(otherClusters.AsSpan()))
         {
             otherClusters = names;
-            areOtherClustersNews = true;
+            otherClustersChanged = true;
         }
     }
 
     // A seed that has the right name refuses this node only if the ids of the clusters differ.
-    private void NoteRivals(IEnumerable<JoinFailure> failures) => setup.Statistics.Rivals.Note(
+    private void RecordForeignSeeds(IEnumerable<JoinFailure> failures) => setup.Statistics.ForeignSeeds.Record(
         [.. failures.Where(failure => OtherClusterOf(failure) == setup.ClusterName).Select(failure => failure.Address.ToString())], Now());
 
     private JoinFailure Explain(JoinFailure failure) => OtherClusterOf(failure) is { } other && other != setup.ClusterName
@@ -425,21 +425,21 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private void ReportPeers()
     {
         var waitsForSeeds = cluster.IsNone && openSeedAttempts > 0 && !isSeedWaitOver;
-        if ((serf.MembersRevision == seenRevision && !areOtherClustersNews) || waitsForSeeds)
+        if ((serf.MembersRevision == seenRevision && !otherClustersChanged) || waitsForSeeds)
         {
             return;
         }
 
         seenRevision = serf.MembersRevision;
         var members = serf.Members;
-        setup.Statistics.Show(members);
+        setup.Statistics.Publish(members);
         var nodes = members.Where(member => MemberTags.IsNode(member.Tags)).Select(MemberTags.Read).ToList();
         malformedPeers = nodes.Count(peer => peer is null);
         var now = nodes.OfType<GossipPeer>().ToImmutableArray();
-        if (areOtherClustersNews || !now.AsSpan().SequenceEqual(peers.AsSpan()))
+        if (otherClustersChanged || !now.AsSpan().SequenceEqual(peers.AsSpan()))
         {
             peers = now;
-            areOtherClustersNews = false;
+            otherClustersChanged = false;
             membership.Tell(new GossipPeersChanged(now) { OtherClusters = otherClusters });
         }
     }

@@ -69,14 +69,14 @@ public sealed class JournalActor : UntypedActor
     private void OnPersist(PersistWrite message)
     {
         var log = LogOf(message.Write.Group);
-        if (!log.IsUserConsensus && stall is not null)
+        if (!log.IsOwnedByConsensus && stall is not null)
         {
             // The journal reports a stall only once, and another group's write may have caused that report.
             Sender.Tell(stall);
         }
 
-        log.User = Sender;
-        log.IsUserConsensus = true;
+        log.Owner = Sender;
+        log.IsOwnedByConsensus = true;
         Write(log, log.Ledger.Write(message.Write));
     }
 
@@ -85,10 +85,10 @@ public sealed class JournalActor : UntypedActor
         var log = LogOf(JournalPlugin.GroupOf(message.Persistent.PersistenceId));
         if (log.Ledger.OnPersisted(message.Persistent.SequenceNr) is { } last)
         {
-            log.User.Tell(new WritesPersisted(log.Group, last));
+            log.Owner.Tell(new WritesPersisted(log.Group, last));
         }
 
-        DeleteSuperfluous(log);
+        DeleteObsolete(log);
     }
 
     private void OnTrim(TrimJournal message)
@@ -103,8 +103,8 @@ public sealed class JournalActor : UntypedActor
     private void OnForget(ForgetLog message)
     {
         var log = LogOf(message.Group);
-        log.User = Sender;
-        log.IsUserConsensus = false;
+        log.Owner = Sender;
+        log.IsOwnedByConsensus = false;
         Write(log, log.Ledger.Forget(ForgetLog.Sequence));
     }
 
@@ -112,14 +112,14 @@ public sealed class JournalActor : UntypedActor
     {
         if (logs.TryGetValue(message.Group, out var known))
         {
-            known.User = Sender;
-            known.User.Tell(new JournalRecovered(message.Group, known.Ledger.RecoverForgotten()));
+            known.Owner = Sender;
+            known.Owner.Tell(new JournalRecovered(message.Group, known.Ledger.RecoverForgotten()));
             return;
         }
 
         var log = new Log(message.Group, JournalPlugin.PersistenceIdOf(node, message.Group), new GroupLedger(message.Group, plugin.Name))
         {
-            User = Sender,
+            Owner = Sender,
         };
         logs.Add(message.Group, log);
         recovering.Enqueue(message.Group);
@@ -130,29 +130,29 @@ public sealed class JournalActor : UntypedActor
     {
         var group = recovering.Dequeue();
         var log = logs[group];
-        log.User.Tell(new JournalRecovered(group, log.Ledger.FinishReplay()));
-        DeleteSuperfluous(log);
+        log.Owner.Tell(new JournalRecovered(group, log.Ledger.FinishReplay()));
+        DeleteObsolete(log);
     }
 
     private void OnStalled(JournalStalled message)
     {
         NodeLog.JournalStalled(logger, message.Problem.Message);
         stall = message;
-        TellGroups(message);
+        NotifyGroups(message);
     }
 
     private void OnResumed(JournalResumed message)
     {
         NodeLog.JournalResumed(logger);
         stall = null;
-        TellGroups(message);
+        NotifyGroups(message);
     }
 
-    private void TellGroups(object message)
+    private void NotifyGroups(object message)
     {
-        foreach (var log in logs.Values.Where(log => log.IsUserConsensus))
+        foreach (var log in logs.Values.Where(log => log.IsOwnedByConsensus))
         {
-            log.User.Tell(message);
+            log.Owner.Tell(message);
         }
     }
 
@@ -164,11 +164,11 @@ public sealed class JournalActor : UntypedActor
 
     private void Write(Log log, IReadOnlyList<LogEvent> events)
     {
-        var write = events is [var only] ? new AtomicWrite(log.Represent(only)) : new AtomicWrite([.. events.Select(log.Represent)]);
+        var write = events is [var only] ? new AtomicWrite(log.ToPersistent(only)) : new AtomicWrite([.. events.Select(log.ToPersistent)]);
         journal.Tell(new WriteMessages([write], Self, Instance));
     }
 
-    private void DeleteSuperfluous(Log log)
+    private void DeleteObsolete(Log log)
     {
         if (log.Ledger.TakeSuperfluous() is { } through)
         {
@@ -181,11 +181,11 @@ public sealed class JournalActor : UntypedActor
     private sealed record Log(GroupId Group, string PersistenceId, GroupLedger Ledger)
     {
         /// <summary>The actor that most recently read or wrote this log.</summary>
-        public required IActorRef User { get; set; }
+        public required IActorRef Owner { get; set; }
 
-        /// <summary>Whether <see cref="User"/> is the group's consensus actor. Another actor loads the log, and deletes it.</summary>
-        public bool IsUserConsensus { get; set; }
+        /// <summary>Whether <see cref="Owner"/> is the group's consensus actor. Another actor loads the log, and deletes it.</summary>
+        public bool IsOwnedByConsensus { get; set; }
 
-        public IPersistentRepresentation Represent(LogEvent next) => new Persistent(next, next.Sequence, PersistenceId);
+        public IPersistentRepresentation ToPersistent(LogEvent next) => new Persistent(next, next.Sequence, PersistenceId);
     }
 }

@@ -11,7 +11,7 @@ public sealed class JournalCounters(Action<TimeSpan>? committed = null)
     private JournalStatistics current;
 
     // When the current request to the database began; zero while there is none.
-    private long began;
+    private long startedAt;
 
     public JournalStatistics Current
     {
@@ -19,32 +19,32 @@ public sealed class JournalCounters(Action<TimeSpan>? committed = null)
         {
             lock (gate)
             {
-                return current with { BusyFor = began == 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(began) };
+                return current with { BusyFor = startedAt == 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(startedAt) };
             }
         }
     }
 
-    internal void Began()
+    internal void RequestStarted()
     {
         lock (gate)
         {
-            began = Stopwatch.GetTimestamp();
+            startedAt = Stopwatch.GetTimestamp();
         }
     }
 
-    internal void Ended()
+    internal void RequestEnded()
     {
         lock (gate)
         {
-            began = 0;
+            startedAt = 0;
         }
     }
 
-    internal void Handed() => Change(now => now with { QueueDepth = now.QueueDepth + 1 });
+    internal void Enqueued() => Update(now => now with { QueueDepth = now.QueueDepth + 1 });
 
     internal void Committed(JournalCommit commit)
     {
-        Change(now => now with
+        Update(now => now with
         {
             QueueDepth = now.QueueDepth - commit.Writes,
             Commits = now.Commits + 1,
@@ -56,11 +56,11 @@ public sealed class JournalCounters(Action<TimeSpan>? committed = null)
         committed?.Invoke(commit.Duration);
     }
 
-    internal void Deleted(long rows) => Change(now => now with { RowsDeleted = now.RowsDeleted + rows });
+    internal void Deleted(long rows) => Update(now => now with { RowsDeleted = now.RowsDeleted + rows });
 
-    internal void Stalled(bool isStalled) => Change(now => now with { IsStalled = isStalled });
+    internal void Stalled(bool isStalled) => Update(now => now with { IsStalled = isStalled });
 
-    private void Change(Func<JournalStatistics, JournalStatistics> change)
+    private void Update(Func<JournalStatistics, JournalStatistics> change)
     {
         lock (gate)
         {

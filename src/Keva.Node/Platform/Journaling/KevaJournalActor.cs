@@ -47,7 +47,7 @@ public sealed class KevaJournalActor : UntypedActor
     /// Opens the journal, which sends its reports to the given <see cref="IJournalEvents"/>. The owner of the journal must close it after
     /// the actors have stopped.
     /// </param>
-    public static Props PropsOver(Func<IJournalEvents, IJournal> open) => ActorProps.Of(() => new KevaJournalActor(open));
+    public static Props PropsOver(Func<IJournalEvents, IJournal> open) => ActorProps.Create(() => new KevaJournalActor(open));
 
     private void OnWrite(WriteMessages message)
     {

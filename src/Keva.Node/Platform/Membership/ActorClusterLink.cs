@@ -46,17 +46,17 @@ internal sealed class ActorClusterLink(NodeId node, IActorRef clustering, PeerCo
         }
     }
 
-    /// <summary>Remembers the log's decisions about the Akka cluster, for the next <see cref="TellClustering"/>.</summary>
+    /// <summary>Remembers the log's decisions about the Akka cluster, for the next <see cref="NotifyClustering"/>.</summary>
     public void OnConfiguration(ConfigurationInForce message) => decided = message.IsCommitted ? message.Configuration.Actors : decided;
 
     public void OnLeadership(LeadershipChanged message)
     {
         leader = message.Leadership.Leader;
-        TellClustering();
+        NotifyClustering();
     }
 
     /// <summary>
     /// Tells the actor that manages Akka.Cluster what the log has decided, which peers are known, and whether there is a leader.
     /// </summary>
-    public void TellClustering() => clustering.Tell(new SurroundingsChanged(decided, connections.Gossiped, HasLeader));
+    public void NotifyClustering() => clustering.Tell(new SurroundingsChanged(decided, connections.GossipPeers, HasLeader));
 }

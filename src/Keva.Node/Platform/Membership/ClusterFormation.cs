@@ -27,7 +27,7 @@ public sealed class ClusterFormation
     private readonly PeerHello self;
     private readonly IReadOnlyList<string> listed;
     private readonly bool decides;
-    private readonly SortedDictionary<string, PeerHello> met = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, PeerHello> handshakes = new(StringComparer.Ordinal);
 
     /// <param name="self">This node's greeting.</param>
     /// <param name="listed">The names of all founders, including this node.</param>
@@ -39,7 +39,7 @@ public sealed class ClusterFormation
         this.self = self;
         this.listed = listed;
         this.decides = decides;
-        met[self.Name] = self;
+        handshakes[self.Name] = self;
         Settle();
     }
 
@@ -56,7 +56,7 @@ public sealed class ClusterFormation
     public string? Obstacle { get; private set; }
 
     /// <summary>The founders that this node has not met yet, in the given order.</summary>
-    public IReadOnlyList<string> Missing => listed.Where(name => !met.ContainsKey(name)).ToArray();
+    public IReadOnlyList<string> Missing => listed.Where(name => !handshakes.ContainsKey(name)).ToArray();
 
     /// <summary>Another node has introduced itself. Returns true if that greeting decides to which cluster this node belongs.</summary>
     public bool OnMet(PeerHello remote)
@@ -68,7 +68,7 @@ public sealed class ClusterFormation
 
         if (!remote.Cluster.IsNone)
         {
-            return OnMetMember(remote);
+            return OnMemberHandshake(remote);
         }
 
         if (!listed.Contains(remote.Name, StringComparer.Ordinal) || string.Equals(remote.Name, self.Name, StringComparison.Ordinal))
@@ -80,11 +80,11 @@ public sealed class ClusterFormation
         {
             // The other node has chosen a different set of founders. Through gossip, it will learn of the same nodes that this node knows,
             // and will then introduce itself again.
-            met.Remove(remote.Name);
+            handshakes.Remove(remote.Name);
             return false;
         }
 
-        met[remote.Name] = remote;
+        handshakes[remote.Name] = remote;
         Settle();
         return Formed is not null;
     }
@@ -97,7 +97,7 @@ public sealed class ClusterFormation
     {
         if (!string.Equals(remote.Name, self.Name, StringComparison.Ordinal))
         {
-            met.Remove(remote.Name);
+            handshakes.Remove(remote.Name);
         }
     }
 
@@ -126,7 +126,7 @@ public sealed class ClusterFormation
     private static int VersionWantedBy(PeerHello founder) =>
         founder.WantedCommandVersion ?? Math.Min(CommandVersions.MinOfNewCluster, founder.CommandVersion);
 
-    private bool OnMetMember(PeerHello remote)
+    private bool OnMemberHandshake(PeerHello remote)
     {
         // Start as a founder only if the greeting carries the cluster's first configuration, and that configuration contains this node.
         // Otherwise join as a new member. Members that joined later do not know the first configuration, and the cluster may have only such
@@ -151,7 +151,7 @@ public sealed class ClusterFormation
             return;
         }
 
-        var copies = met.Values.GroupBy(hello => hello.Node).FirstOrDefault(group => group.Skip(1).Any());
+        var copies = handshakes.Values.GroupBy(hello => hello.Node).FirstOrDefault(group => group.Skip(1).Any());
         if (copies is not null)
         {
             Obstacle = $"the nodes {string.Join(" and ", copies.Select(hello => hello.Name))} have the same identity {copies.Key}: "
@@ -161,8 +161,8 @@ public sealed class ClusterFormation
         {
             Obstacle = null;
             var configuration = ClusterConfiguration.OfVoters(
-                met.Values.Select(hello => new RaftMember(hello.Node, hello.Name, hello.PeerAddress, hello.HttpAddress)),
-                met.Values.Min(VersionWantedBy));
+                handshakes.Values.Select(hello => new RaftMember(hello.Node, hello.Name, hello.PeerAddress, hello.HttpAddress)),
+                handshakes.Values.Min(VersionWantedBy));
             Formed = new FormedCluster(IdOf(self.ClusterName, configuration), configuration);
         }
     }

@@ -18,10 +18,10 @@ namespace Keva.Node.Membership;
 /// </param>
 public sealed class ClusterSearch(string clusterName, string self, int expected, bool adoptsName = false)
 {
-    private const string NobodyFound = "no other node was found yet; check that a node to join is running, and that this node can reach it";
+    private const string NoNodeFound = "no other node was found yet; check that a node to join is running, and that this node can reach it";
 
     /// <summary>The number of nodes in this node's seed list.</summary>
-    internal int Seeds { get; init; }
+    internal int SeedCount { get; init; }
 
     /// <summary>The cluster to join; none until it is found.</summary>
     public ClusterId Found { get; private set; }
@@ -38,7 +38,7 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
     public IReadOnlyList<GossipPeer> Founders { get; private set; } = [];
 
     /// <summary>What the node is waiting for, as a text for operators.</summary>
-    public string Obstacle { get; private set; } = NobodyFound;
+    public string Obstacle { get; private set; } = NoNodeFound;
 
     /// <param name="peers">All nodes known through gossip, including this node, ordered by name.</param>
     /// <param name="otherClusters">The names of other clusters to which the seeds belong.</param>
@@ -94,7 +94,7 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
     private void Wait(GossipPeer[] known, IReadOnlyList<string> otherClusters)
     {
         var founders = known.Take(expected).ToArray();
-        var mayForm = expected > Seeds / 2;
+        var mayForm = expected > SeedCount / 2;
         if (mayForm && founders.Length == expected && founders.Any(founder => founder.Name == self))
         {
             Founders = founders;
@@ -118,7 +118,7 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
         else if (expected > 0 && !mayForm)
         {
             Obstacle = $"no node that was found is in a cluster, and this node forms none: membership.bootstrap-expect ({expected}) must "
-                + $"be more than half of the {Seeds} nodes to join; otherwise these nodes could form two clusters";
+                + $"be more than half of the {SeedCount} nodes to join; otherwise these nodes could form two clusters";
         }
         else if (expected > 0 && founders.Length == expected)
         {
@@ -134,7 +134,7 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
             // This text for operators must never advise starting a node without --join. If the cluster already exists, that node would
             // found a second cluster.
             Obstacle = others == 0
-                ? NobodyFound
+                ? NoNodeFound
                 : $"no node that was found is in a cluster ({others} others); start a member of the cluster, or, to begin a new cluster, "
                     + "start all nodes with --expect and their number (the setting membership.bootstrap-expect)";
         }

@@ -39,7 +39,7 @@ internal sealed class ConsensusStart(
         {
             // The election timeout is shorter than before the restart. Save the new timeout only when this timer fires: by then, no leader
             // relies on the former timeout.
-            timing.Timers.StartSingleTimer("lease", FormerLeaseOver.Instance, former * 2);
+            timing.Timers.StartSingleTimer("lease", FormerLeaseExpired.Instance, former * 2);
         }
     }
 
@@ -53,14 +53,14 @@ internal sealed class ConsensusStart(
         }
     }
 
-    public void OnFormerLeaseOver() => Save();
+    public void OnFormerLeaseExpired() => Save();
 
     private void Save() =>
         identities.SetElectionTimeout(electionTimeout, problem => self.Tell(new ElectionTimeoutSaved(problem), ActorRefs.NoSender));
 }
 
 /// <summary>The membership actor tells itself: no leader relies on the former, longer election timeout any more.</summary>
-internal sealed record FormerLeaseOver
+internal sealed record FormerLeaseExpired
 {
-    public static readonly FormerLeaseOver Instance = new();
+    public static readonly FormerLeaseExpired Instance = new();
 }

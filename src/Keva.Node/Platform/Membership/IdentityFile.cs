@@ -24,11 +24,11 @@ internal sealed class IdentityFile(WorkingDirectory directory) : IIdentityStore
     {
         lock (gate)
         {
-            last = last.ContinueWith(_ => completed(ProblemOf(write)), TaskScheduler.Default);
+            last = last.ContinueWith(_ => completed(TryWrite(write)), TaskScheduler.Default);
         }
     }
 
-    private static string? ProblemOf(Action write)
+    private static string? TryWrite(Action write)
     {
         try
         {

@@ -14,7 +14,7 @@ namespace Keva.Node.Membership;
 /// <summary>
 /// Receives every report about other nodes and about this node's own membership, and passes the report to the classes that need it.
 /// <see cref="NodeBootstrap"/> finds or forms the cluster. <see cref="PeerConnections"/> connects to the other nodes.
-/// <see cref="MembershipInLog"/> tracks which nodes are members.
+/// <see cref="RaftMembership"/> tracks which nodes are members.
 /// </summary>
 /// <remarks>
 /// These classes share one mailbox, because several of them must handle the same report, and in a fixed order. For example, the consensus
@@ -27,7 +27,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly PeerConnections connections;
     private readonly NodeBootstrap bootstrap;
     private readonly ConsensusStart start;
-    private readonly MembershipInLog members;
+    private readonly RaftMembership members;
     private readonly LeaveRequests leaving;
     private readonly ActorClusterLink actorCluster;
     private IActorRef? consensus;
@@ -44,7 +44,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         bootstrap = new NodeBootstrap(setup, connections, serf, Self, this);
         start = new ConsensusStart(setup.Options.ElectionTimeout, setup.Identities, Context.Parent, Self, this);
         leaving = new LeaveRequests(identity.Node, serf, setup.Logger);
-        members = new MembershipInLog(setup, identity.Node, leaving, Self, this);
+        members = new RaftMembership(setup, identity.Node, leaving, Self, this);
         actorCluster = new ActorClusterLink(identity.Node, clustering, connections);
         ReceiveMessages();
     }
@@ -72,12 +72,12 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<ReportDue>(_ => bootstrap.Report());
         Receive<IdentitySaved>(OnIdentitySaved);
         Receive<ElectionTimeoutSaved>(start.OnSaved);
-        Receive<FormerLeaseOver>(_ => start.OnFormerLeaseOver());
+        Receive<FormerLeaseExpired>(_ => start.OnFormerLeaseExpired());
         Receive<ConsensusStarted>(OnConsensusStarted);
 
         Receive<GossipPeersChanged>(OnGossip);
         Receive<OwnNameLost>(message => throw new NodeStartException(message.Reason));
-        Receive<GreetingReceived>(OnGreeting);
+        Receive<GreetingReceived>(OnInboundHandshake);
         Receive<PeerUp>(OnPeerUp);
         Receive<PeerDown>(OnPeerDown);
         Receive<PeerUnreachable>(bootstrap.OnUnreachable);
@@ -88,7 +88,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<AdmissionSaved>(message => message.Require());
         Receive<RemovalDue>(_ => OnRemovalDue());
         Receive<MembershipHasEnded>(_ => OnMembershipEnded());
-        Receive<LeaveCluster>(_ => leaving.Add(Sender, members.IsNamed ? consensus : null));
+        Receive<LeaveCluster>(_ => leaving.Add(Sender, members.IsInConfiguration ? consensus : null));
         Receive<ConfigurationChangeEnded>(leaving.OnRemovalEnded);
         Receive<GossipLeft>(_ => leaving.OnLeft());
 
@@ -101,7 +101,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         message.Require();
         bootstrap.OnSaved();
         EnterCluster(hasRunBefore: false);
-        connections.GreetAgain();
+        connections.RepeatHandshakes();
     }
 
     private void EnterCluster(bool hasRunBefore)
@@ -127,18 +127,18 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         foreach (var remote in connections.Connected.Where(remote => remote.Cluster == Cluster))
         {
-            connections.OnMet(remote);
+            connections.OnHandshake(remote);
         }
 
         FollowGossip();
         actorCluster.OnConsensusStarted(Sender);
-        TellOwnTags();
+        PublishTags();
         connections.JoinGossip();
     }
 
     private void OnGossip(GossipPeersChanged message)
     {
-        connections.Gossiped = message.Peers;
+        connections.GossipPeers = message.Peers;
         if (IsInCluster)
         {
             FollowGossip();
@@ -151,28 +151,28 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
 
     private void FollowGossip()
     {
-        var ours = connections.Gossiped.Where(peer => peer.Cluster == Cluster && peer.ClusterName == bootstrap.ClusterName).ToArray();
-        connections.OnGossip(ours);
-        consensus?.Tell(new CandidatesChanged(ours));
-        KeepToCluster();
+        var peers = connections.GossipPeers.Where(peer => peer.Cluster == Cluster && peer.ClusterName == bootstrap.ClusterName).ToArray();
+        connections.OnGossip(peers);
+        consensus?.Tell(new CandidatesChanged(peers));
+        ConnectToCluster();
     }
 
-    private void OnGreeting(GreetingReceived message)
+    private void OnInboundHandshake(GreetingReceived message)
     {
-        OnMet(message.Remote);
+        OnHandshake(message.Remote);
         connections.OnSeen(message.Remote);
     }
 
-    private void OnMet(PeerHello remote)
+    private void OnHandshake(PeerHello remote)
     {
         if (!IsInCluster)
         {
-            bootstrap.OnMet(remote);
+            bootstrap.OnHandshake(remote);
         }
         else if (remote.Cluster == Cluster)
         {
-            connections.OnMet(remote);
-            KeepToCluster();
+            connections.OnHandshake(remote);
+            ConnectToCluster();
         }
     }
 
@@ -184,12 +184,12 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         }
 
         bootstrap.OnReachable(message.Address);
-        OnMet(message.Remote);
+        OnHandshake(message.Remote);
         if (IsInCluster)
         {
             // Do not wait for the main consensus actor, because the actors of spaces may have started before it. Also report nodes whose
             // greeting names no cluster: such a node may be a founder that does not know yet that the cluster has been formed.
-            connections.TellConnected(message.Remote);
+            connections.NotifyConnected(message.Remote);
         }
     }
 
@@ -203,7 +203,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         bootstrap.OnLost(message.Remote);
         if (IsInCluster)
         {
-            KeepToCluster();
+            ConnectToCluster();
         }
     }
 
@@ -212,37 +212,37 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         members.OnConfiguration(message);
         connections.OnConfiguration(message.Configuration);
         actorCluster.OnConfiguration(message);
-        TellOwnTags();
-        KeepToCluster();
+        PublishTags();
+        ConnectToCluster();
     }
 
     private void OnRemovalDue()
     {
         members.OnRemovalDue();
-        TellOwnTags();
+        PublishTags();
     }
 
     private void OnMembershipEnded()
     {
         members.OnMembershipEnded();
-        TellOwnTags();
+        PublishTags();
     }
 
     private void OnActorCluster(ActorClusterSeen message)
     {
         if (actorCluster.OnSeen(message) && IsInCluster)
         {
-            TellOwnTags();
+            PublishTags();
         }
     }
 
-    private void KeepToCluster()
+    private void ConnectToCluster()
     {
-        actorCluster.TellClustering();
-        connections.KeepToCluster();
+        actorCluster.NotifyClustering();
+        connections.ConnectToCluster();
     }
 
     // Until a committed configuration contains this node, the node's gossip tags say that it wants to be a member.
-    private void TellOwnTags() =>
+    private void PublishTags() =>
         serf.Tell(new OwnTagsChanged(Cluster, IsJoining: IsInCluster && !members.IsAdmitted) { ActorSeed = actorCluster.Seed });
 }

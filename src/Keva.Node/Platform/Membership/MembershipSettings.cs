@@ -37,6 +37,6 @@ public sealed record MembershipSettings
         BootstrapExpect = (int)section.Count("bootstrap-expect", 0, 9),
         DeadServerCleanup = section.Duration("dead-server-cleanup", "0s", "365d"),
         FixedAddresses = section.Switch("fixed-addresses"),
-        Zone = section.NameOrNothing("zone"),
+        Zone = section.OptionalName("zone"),
     };
 }

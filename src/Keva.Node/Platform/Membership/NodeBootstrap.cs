@@ -13,8 +13,8 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Platform.Membership;
 
 /// <summary>
-/// Forms or joins a cluster if this node does not belong to one yet. <see cref="ClusterEntry"/> chooses the cluster; this class connects to
-/// the other founders, saves the decision, and tells operators what the node is waiting for.
+/// Forms or joins a cluster if this node does not belong to one yet. <see cref="ClusterSelection"/> chooses the cluster; this class
+/// connects to the other founders, saves the decision, and tells operators what the node is waiting for.
 /// </summary>
 /// <param name="setup">The settings and dependencies of the membership actor.</param>
 /// <param name="connections">The connections to other nodes.</param>
@@ -29,7 +29,7 @@ internal sealed class NodeBootstrap(
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
 
     private MembershipOptions options = setup.Options;
-    private ClusterEntry entry = new(setup.Options);
+    private ClusterSelection selection = new(setup.Options);
     private bool isSaving;
 
     /// <summary>The identity of this node. The node belongs to a cluster only once its choice of that cluster is on disk.</summary>
@@ -39,19 +39,19 @@ internal sealed class NodeBootstrap(
     public string ClusterName => options.ClusterName;
 
     /// <summary>Whether this node has just founded the cluster, and should become a candidate without waiting.</summary>
-    public bool StandsFirst => entry.Decision is { StandsFirst: true };
+    public bool StandsFirst => selection.Decision is { StandsFirst: true };
 
     /// <summary>Lets other nodes connect to this one. If the node belongs to no cluster, looks for one.</summary>
     public void Begin()
     {
-        var greeting = NodeGreeting.Of(options, Identity);
+        var handshake = PeerHelloFactory.Create(options, Identity);
         if (Identity.IsFormed)
         {
-            connections.Introduce(greeting);
+            connections.SetHandshake(handshake);
             return;
         }
 
-        connections.Introduce(entry.Begin(greeting));
+        connections.SetHandshake(selection.Begin(handshake));
         timing.Timers.StartPeriodicTimer("report", ReportDue.Instance, ReportInterval, ReportInterval);
         Continue();
     }
@@ -63,19 +63,19 @@ internal sealed class NodeBootstrap(
     {
         timing.Timers.Cancel("report");
         Identity = setup.Identities.Current;
-        if (entry.Decision is { Joins: false })
+        if (selection.Decision is { Joins: false })
         {
             NodeLog.ClusterFormed(setup.Logger, ClusterName, new ClusterId(Identity.Cluster).ToString());
         }
 
-        connections.Introduce(NodeGreeting.Of(options, Identity));
+        connections.SetHandshake(PeerHelloFactory.Create(options, Identity));
     }
 
     /// <summary>The set of nodes known through gossip has changed.</summary>
     public void OnGossip(GossipPeersChanged message)
     {
-        entry.OnGossip(message.Peers, connections.Connected, message.OtherClusters);
-        if (entry.AdoptedName is { } name)
+        selection.OnGossip(message.Peers, connections.Connected, message.OtherClusters);
+        if (selection.AdoptedName is { } name)
         {
             AdoptClusterName(name);
         }
@@ -84,25 +84,25 @@ internal sealed class NodeBootstrap(
     }
 
     /// <summary>Another node has introduced itself.</summary>
-    public void OnMet(PeerHello remote)
+    public void OnHandshake(PeerHello remote)
     {
-        entry.OnMet(remote);
+        selection.OnHandshake(remote);
         Continue();
     }
 
     /// <summary>There is a connection to this address.</summary>
-    public void OnReachable(string address) => entry.OnReachable(address);
+    public void OnReachable(string address) => selection.OnReachable(address);
 
     /// <summary>There is no connection to the node any more.</summary>
-    public void OnLost(PeerHello remote) => entry.OnLost(remote);
+    public void OnLost(PeerHello remote) => selection.OnLost(remote);
 
     /// <summary>There is no connection to the address. Logs each reason once.</summary>
     public void OnUnreachable(PeerUnreachable message)
     {
-        if (entry.OnUnreachable(message.Address, message.Reason))
+        if (selection.OnUnreachable(message.Address, message.Reason))
         {
             NodeLog.PeerUnreachable(setup.Logger, message.Address, message.Reason);
-            TellUsersWhyNotReady();
+            PublishNotReadyReason();
         }
     }
 
@@ -112,21 +112,21 @@ internal sealed class NodeBootstrap(
     /// </summary>
     public void Report()
     {
-        if (entry.MustAskAgain(connections.Connected))
+        if (selection.NeedsNewHandshakes(connections.Connected))
         {
-            connections.GreetAgain();
+            connections.RepeatHandshakes();
         }
 
-        if (entry.IsForming)
+        if (selection.IsForming)
         {
-            NodeLog.WaitingToForm(setup.Logger, entry.Obstacle);
+            NodeLog.WaitingToForm(setup.Logger, selection.Obstacle);
         }
         else
         {
-            NodeLog.WaitingToJoin(setup.Logger, entry.Obstacle);
+            NodeLog.WaitingToJoin(setup.Logger, selection.Obstacle);
         }
 
-        TellUsersWhyNotReady();
+        PublishNotReadyReason();
     }
 
     private void Continue()
@@ -136,21 +136,21 @@ internal sealed class NodeBootstrap(
             return;
         }
 
-        if (entry.Greeting != connections.Greeting)
+        if (selection.Handshake != connections.Handshake)
         {
-            connections.Introduce(entry.Greeting);
-            connections.GreetAgain();
+            connections.SetHandshake(selection.Handshake);
+            connections.RepeatHandshakes();
         }
 
-        connections.KeepToFounders(entry.OtherFounders);
-        if (entry.Decision is { } decision)
+        connections.ConnectToFounders(selection.OtherFounders);
+        if (selection.Decision is { } decision)
         {
             isSaving = true;
             Save(decision);
         }
     }
 
-    private void Save(EntryDecision decision)
+    private void Save(ClusterDecision decision)
     {
         if (decision.Joins)
         {
@@ -166,7 +166,7 @@ internal sealed class NodeBootstrap(
 
     private void AdoptClusterName(string name)
     {
-        var excess = MemberTags.ExcessOf(name, options.PeerEndpoint, options.HttpEndpoint, options.Rules.Zone, options.EtcdUrl);
+        var excess = MemberTags.ExcessBytes(name, options.PeerEndpoint, options.HttpEndpoint, options.Rules.Zone, options.EtcdUrl);
         if (excess > 0)
         {
             throw new NodeStartException(
@@ -176,17 +176,17 @@ internal sealed class NodeBootstrap(
 
         NodeLog.ClusterNameAdopted(setup.Logger, name);
         options = options with { ClusterName = name, AdoptsClusterName = false };
-        entry = new ClusterEntry(options);
-        entry.Begin(NodeGreeting.Of(options, Identity));
+        selection = new ClusterSelection(options);
+        selection.Begin(PeerHelloFactory.Create(options, Identity));
         serf.Tell(new ClusterNameAdopted(name));
-        connections.ForgetGossipSeeds();
+        connections.ResetGossipSeeds();
     }
 
-    private void TellUsersWhyNotReady()
+    private void PublishNotReadyReason()
     {
         if (!Identity.IsFormed)
         {
-            var view = setup.Views.Current with { ClusterName = ClusterName, NotReadyReason = entry.Obstacle };
+            var view = setup.Views.Current with { ClusterName = ClusterName, NotReadyReason = selection.Obstacle };
             setup.Gateway.Tell(new ViewPublished(view, LeaderContact: null));
         }
     }

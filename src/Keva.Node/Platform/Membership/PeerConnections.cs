@@ -45,39 +45,39 @@ internal sealed class PeerConnections
     public IReadOnlyCollection<PeerHello> Connected => peers.Connected;
 
     /// <summary>All nodes known through gossip, including this node and nodes of other clusters.</summary>
-    public IReadOnlyList<GossipPeer> Gossiped { get; set; } = [];
+    public IReadOnlyList<GossipPeer> GossipPeers { get; set; } = [];
 
     /// <summary>How this node introduces itself on each new connection.</summary>
-    public PeerHello Greeting { get; private set; } = null!;
+    public PeerHello Handshake { get; private set; } = null!;
 
     /// <summary>
     /// Sets the greeting with which this node introduces itself on new connections. Nodes that are already connected do not see the new
-    /// greeting until <see cref="GreetAgain"/> is called.
+    /// greeting until <see cref="RepeatHandshakes"/> is called.
     /// </summary>
-    public void Introduce(PeerHello greeting)
+    public void SetHandshake(PeerHello handshake)
     {
-        Greeting = greeting;
-        setup.Inbound.Open(greeting, context.Self);
+        Handshake = handshake;
+        setup.Inbound.Open(handshake, context.Self);
     }
 
     /// <summary>Opens all connections again, so that each node hears this node's greeting and answers with its own greeting.</summary>
-    public void GreetAgain() => peers.Tell(new GreetingChanged(Greeting));
+    public void RepeatHandshakes() => peers.Tell(new GreetingChanged(Handshake));
 
     /// <summary>Connects only to the given founders: the nodes with which this node is to form a cluster.</summary>
-    public void KeepToFounders(IReadOnlyList<PeerTarget> founders)
+    public void ConnectToFounders(IReadOnlyList<PeerTarget> founders)
     {
-        peers.Keep(founders, Greeting);
+        peers.Reconcile(founders, Handshake);
         JoinGossip();
     }
 
     /// <summary>Connects to all nodes of the cluster, as far as they are known, and to no others.</summary>
-    public void KeepToCluster()
+    public void ConnectToCluster()
     {
-        TellInbound();
-        if (peers.Keep(directory.Targets(), Greeting))
+        NotifyInbound();
+        if (peers.Reconcile(directory.Targets(), Handshake))
         {
             JoinGossip();
-            TellWatchers(WhoIsThere());
+            NotifyWatchers(CurrentPeers());
         }
     }
 
@@ -102,7 +102,7 @@ internal sealed class PeerConnections
     }
 
     /// <summary>Makes the next <see cref="JoinGossip"/> try all addresses again, because this node now looks for another cluster.</summary>
-    public void ForgetGossipSeeds() => gossipSeeds = [];
+    public void ResetGossipSeeds() => gossipSeeds = [];
 
     /// <summary>Called with the nodes of the cluster known through gossip.</summary>
     public void OnGossip(IReadOnlyList<GossipPeer> peersOfCluster) => directory.SetGossip(peersOfCluster);
@@ -111,7 +111,7 @@ internal sealed class PeerConnections
     public void OnConfiguration(ClusterConfiguration configuration) => directory.SetConfiguration(configuration);
 
     /// <summary>A node of the cluster has introduced itself.</summary>
-    public void OnMet(PeerHello remote) => directory.OnMet(remote);
+    public void OnHandshake(PeerHello remote) => directory.OnHandshake(remote);
 
     /// <summary>A node has opened a connection to this one, so this node can probably reach it.</summary>
     public void OnSeen(PeerHello remote) => peers.Tell(remote.Name, PeerSeen.Instance);
@@ -148,7 +148,7 @@ internal sealed class PeerConnections
             directory.OnLost(message.Remote.Node);
         }
 
-        TellWatchers(new PeerDisconnected(message.Remote.Node));
+        NotifyWatchers(new PeerDisconnected(message.Remote.Node));
         return true;
     }
 
@@ -161,30 +161,30 @@ internal sealed class PeerConnections
             context.Watch(watcher);
         }
 
-        watcher.Tell(WhoIsThere());
+        watcher.Tell(CurrentPeers());
         foreach (var remote in peers.Connected)
         {
             watcher.Tell(ConnectedTo(remote));
         }
 
-        TellInbound();
+        NotifyInbound();
     }
 
     /// <summary>Removes a watcher that has stopped.</summary>
     public void RemoveWatcher(IActorRef watcher)
     {
         watchers.Remove(watcher);
-        setup.Inbound.Forget(watcher);
+        setup.Inbound.Unregister(watcher);
     }
 
     /// <summary>
     /// Tells the watchers that the given peer is connected. The watchers must already know the local actor that sends messages to this
     /// peer.
     /// </summary>
-    public void TellConnected(PeerHello remote)
+    public void NotifyConnected(PeerHello remote)
     {
-        TellWatchers(ConnectedTo(remote));
-        TellInbound();
+        NotifyWatchers(ConnectedTo(remote));
+        NotifyInbound();
     }
 
     private static Dictionary<string, MemberAddresses> ListedAddresses(MembershipOptions options) => options.InitialMembers.ToDictionary(
@@ -198,11 +198,11 @@ internal sealed class PeerConnections
         Abilities = remote.Abilities,
     };
 
-    private PeersChanged WhoIsThere() => new(
+    private PeersChanged CurrentPeers() => new(
         peers.ByNode,
         directory.Configuration.Members.ToDictionary(member => member.Id, directory.AddressesOf));
 
-    private void TellWatchers(object message) => watchers.ForEach(watcher => watcher.Tell(message));
+    private void NotifyWatchers(object message) => watchers.ForEach(watcher => watcher.Tell(message));
 
-    private void TellInbound() => setup.Inbound.Know(directory.Configuration, peers.Connected);
+    private void NotifyInbound() => setup.Inbound.Know(directory.Configuration, peers.Connected);
 }

@@ -8,15 +8,15 @@ namespace Keva.Node.Platform.Memory;
 internal sealed record EvictableBytes(long UsedBytes, ImmutableArray<(int Lifetime, long Bytes)> Classes)
 {
     /// <summary>The class of keys without a time to live, which is the last one.</summary>
-    public const int Endless = 160;
+    public const int NoExpiry = 160;
 
     // The lifetimes in one class differ by at most a fifth.
     private const int ClassesPerDoubling = 4;
 
-    public static int ClassOf(double seconds) => Math.Min(Endless - 1, (int)(ClassesPerDoubling * Math.Log2(1 + Math.Max(0, seconds))));
+    public static int ClassOf(double seconds) => Math.Min(NoExpiry - 1, (int)(ClassesPerDoubling * Math.Log2(1 + Math.Max(0, seconds))));
 
     /// <summary>Estimates the classes for a later use. The keys that have left had the least time, and new keys have the most.</summary>
-    public IEnumerable<(int Lifetime, long Bytes)> At(long usedBytes)
+    public IEnumerable<(int Lifetime, long Bytes)> EstimateAt(long usedBytes)
     {
         var gone = Math.Max(0, UsedBytes - usedBytes);
         foreach (var (lifetime, bytes) in Classes)

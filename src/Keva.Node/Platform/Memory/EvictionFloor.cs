@@ -10,16 +10,16 @@ namespace Keva.Node.Platform.Memory;
 internal static class EvictionFloor
 {
     /// <summary>Eviction begins above this share of the limit.</summary>
-    public const double BeginsAt = 0.9;
+    public const double HighWatermark = 0.9;
 
     /// <summary>
     /// A round frees a little more than necessary, so that not every write causes a round. A cache must still use 85 % of the limit after
     /// one step too much, and after each group has rounded its share up to whole keys.
     /// </summary>
-    public const double EndsAt = 0.89;
+    public const double LowWatermark = 0.89;
 
     /// <summary>The floor of a group that must evict nothing, because other groups are first in line.</summary>
-    public const long Spared = 1L << 56;
+    public const long NoEviction = 1L << 56;
 
     // A follower may not have applied what a leader has evicted already, and then asks its other groups for the same bytes. So the floors
     // descend in steps of this share of the limit, and the groups evict at most one step too much.
@@ -28,7 +28,7 @@ internal static class EvictionFloor
     /// <param name="own">The replica whose floor is wanted.</param>
     /// <param name="others">The node's other replicas that are able to evict.</param>
     /// <param name="node">The use and the limit of the node.</param>
-    public static long Of(ReplicaUse own, IReadOnlyList<ReplicaUse> others, NodeCapacity node)
+    public static long Compute(ReplicaUsage own, IReadOnlyList<ReplicaUsage> others, NodeCapacity node)
     {
         if (others.Count == 0)
         {
@@ -37,25 +37,25 @@ internal static class EvictionFloor
 
         if (others.Append(own).Any(replica => replica is { UsedBytes: > 0, Evictable: null }))
         {
-            return Spared;
+            return NoEviction;
         }
 
-        var ofNode = SumByLifetime(others.Append(own));
-        var ofOwn = SumByLifetime([own]);
+        var nodeBytes = SumByLifetime(others.Append(own));
+        var ownBytes = SumByLifetime([own]);
 
         // A node that returns may be far above its limit. There, even two larger steps evict nothing too much.
         var step = (long)(MaxStep * node.MaxBytes) + (Math.Max(0, node.BytesAbove(1)) / 2);
 
         // Below the limit, the floors divide the room that is left among the groups that are next in line.
-        var excess = Math.Min(node.BytesAbove(EndsAt), step);
-        var wanted = Math.Max(excess, (long)((BeginsAt - EndsAt) * node.MaxBytes));
+        var excess = Math.Min(node.BytesAbove(LowWatermark), step);
+        var wanted = Math.Max(excess, (long)((HighWatermark - LowWatermark) * node.MaxBytes));
         var taken = 0L;
         var takenFromOwn = 0.0;
-        for (var lifetime = 0; lifetime < ofNode.Length && taken < wanted; lifetime++)
+        for (var lifetime = 0; lifetime < nodeBytes.Length && taken < wanted; lifetime++)
         {
-            var bytes = Math.Min(ofNode[lifetime], wanted - taken);
+            var bytes = Math.Min(nodeBytes[lifetime], wanted - taken);
             taken += bytes;
-            takenFromOwn += bytes == 0 ? 0 : (double)bytes * ofOwn[lifetime] / ofNode[lifetime];
+            takenFromOwn += bytes == 0 ? 0 : (double)bytes * ownBytes[lifetime] / nodeBytes[lifetime];
         }
 
         if (taken == 0)
@@ -67,16 +67,16 @@ internal static class EvictionFloor
         // If the last count found no keys, the group's share is only a guess about its new keys. They may be long-lived.
         if (takenFromOwn == 0 || own.Evictable is { Classes.IsEmpty: true })
         {
-            return Spared;
+            return NoEviction;
         }
 
-        return Math.Clamp(own.UsedBytes - (long)Math.Ceiling(excess * takenFromOwn / taken), 0, Spared);
+        return Math.Clamp(own.UsedBytes - (long)Math.Ceiling(excess * takenFromOwn / taken), 0, NoEviction);
     }
 
-    private static long[] SumByLifetime(IEnumerable<ReplicaUse> replicas)
+    private static long[] SumByLifetime(IEnumerable<ReplicaUsage> replicas)
     {
-        var sums = new long[EvictableBytes.Endless + 1];
-        foreach (var (lifetime, bytes) in replicas.SelectMany(replica => replica.Evictable?.At(replica.UsedBytes) ?? []))
+        var sums = new long[EvictableBytes.NoExpiry + 1];
+        foreach (var (lifetime, bytes) in replicas.SelectMany(replica => replica.Evictable?.EstimateAt(replica.UsedBytes) ?? []))
         {
             sums[lifetime] += bytes;
         }
@@ -86,4 +86,4 @@ internal static class EvictionFloor
 }
 
 /// <param name="Evictable">Null until the replica has counted its keys.</param>
-internal readonly record struct ReplicaUse(long UsedBytes, EvictableBytes? Evictable);
+internal readonly record struct ReplicaUsage(long UsedBytes, EvictableBytes? Evictable);

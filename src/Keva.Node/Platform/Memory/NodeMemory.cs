@@ -69,7 +69,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         public GroupId Group => group;
 
         /// <summary>Asks the group's store for a checkpoint. Any thread may call it.</summary>
-        public Action AskForCheckpoint { get; set; } = static () => { };
+        public Action RequestCheckpoint { get; set; } = static () => { };
 
         public long UsedBytes
         {
@@ -107,16 +107,16 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             set => cannotEvict = value;
         }
 
-        private ReplicaUse Use => new(UsedBytes, Evictable);
+        private ReplicaUsage Usage => new(UsedBytes, Evictable);
 
         /// <summary>An account for a group that runs by itself, without limits.</summary>
-        public static Account Alone() => new NodeMemory(MemoryBudgets.Unlimited).Open(GroupId.Zero);
+        public static Account Standalone() => new NodeMemory(MemoryBudgets.Unlimited).Open(GroupId.Zero);
 
         /// <summary>Returns the group's <see cref="EvictionFloor"/> on this node.</summary>
         public long FindEvictionFloor() => node.Budgets.EvictPrefixes.IsEmpty
             ? 0
-            : EvictionFloor.Of(
-                Use, [.. node.accounts.Where(other => other != this && !other.CannotEvict).Select(other => other.Use)], node.Capacity);
+            : EvictionFloor.Compute(
+                Usage, [.. node.accounts.Where(other => other != this && !other.CannotEvict).Select(other => other.Usage)], node.Capacity);
 
         /// <inheritdoc cref="Victims"/>
         public void CountVictim(bool isNew) => Interlocked.Increment(ref isNew ? ref node.newVictims : ref node.oldVictims);
@@ -127,14 +127,14 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         /// <param name="waiting">The log that waits for the next checkpoint.</param>
         /// <param name="beingWritten">The log that the running checkpoint will cover.</param>
         /// <param name="isFailing">Whether the last checkpoint could not be written.</param>
-        public void ShowLog(long waiting, long beingWritten, bool isFailing)
+        public void ReportLog(long waiting, long beingWritten, bool isFailing)
         {
             isCheckpointFailing = isFailing;
             Replace(ref logBytes, ref node.logBytes, waiting + beingWritten);
             Replace(ref waitingLogBytes, ref node.waitingLogBytes, isFailing ? 0 : waiting);
             if (Volatile.Read(ref node.waitingLogBytes) >= node.MaxLogBytes / 2)
             {
-                node.accounts.MaxBy(account => Volatile.Read(ref account.waitingLogBytes))?.AskForCheckpoint();
+                node.accounts.MaxBy(account => Volatile.Read(ref account.waitingLogBytes))?.RequestCheckpoint();
             }
         }
 
@@ -143,7 +143,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
         /// </summary>
         /// <param name="held">The size of this group's history now.</param>
         /// <param name="budget">The limit for all groups together.</param>
-        public long ShareOfHistory(long held, long budget)
+        public long HistoryShare(long held, long budget)
         {
             Volatile.Write(ref historyBytes, held);
             var all = node.accounts;
@@ -171,7 +171,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             UsedBytes = 0;
             ReservedBytes = 0;
             WantedLogBytes = 0;
-            ShowLog(0, 0, isFailing: false);
+            ReportLog(0, 0, isFailing: false);
         }
 
         private static void Replace(ref long own, ref long total, long value)

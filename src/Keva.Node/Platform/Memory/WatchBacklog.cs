@@ -13,7 +13,7 @@ namespace Keva.Node.Platform.Memory;
 internal sealed class WatchBacklog(long maxBytes)
 {
     // A watcher's references to one batch of changes.
-    private const int BytesPerPlace = 32;
+    private const int BytesPerSlot = 32;
 
     // A batch without its records, and each change in the batch.
     private const int BytesPerBatch = 128;
@@ -41,7 +41,7 @@ internal sealed class WatchBacklog(long maxBytes)
 
     private void Hold(KeyChanges batch)
     {
-        listBytes += BytesPerPlace;
+        listBytes += BytesPerSlot;
         if (CollectionsMarshal.GetValueRefOrAddDefault(readers, batch, out _)++ == 0)
         {
             listBytes += BytesPerBatch + ((long)BytesPerChange * batch.Changes.Count);
@@ -55,7 +55,7 @@ internal sealed class WatchBacklog(long maxBytes)
 
     private void Release(KeyChanges batch)
     {
-        listBytes -= BytesPerPlace;
+        listBytes -= BytesPerSlot;
         if (--readers[batch] == 0)
         {
             readers.Remove(batch);
@@ -69,7 +69,7 @@ internal sealed class WatchBacklog(long maxBytes)
     }
 
     /// <summary>Call this before a batch is added. So a batch of any size reaches the watchers that have read everything before.</summary>
-    private void MakeRoom(KeyChanges next)
+    private void EnforceLimit(KeyChanges next)
     {
         if (Bytes <= maxBytes || readers.ContainsKey(next))
         {
@@ -96,7 +96,7 @@ internal sealed class WatchBacklog(long maxBytes)
         private long? writtenThrough;
         private bool isReadingFirst;
         private bool isEnded;
-        private bool isOfClient;
+        private bool isClientWatch;
 
         public Queue(WatchBacklog backlog, int maxBatches)
         {
@@ -132,8 +132,8 @@ internal sealed class WatchBacklog(long maxBytes)
         {
             lock (backlog.gate)
             {
-                isOfClient = !isEnded;
-                backlog.clients += isOfClient ? 1 : 0;
+                isClientWatch = !isEnded;
+                backlog.clients += isClientWatch ? 1 : 0;
             }
         }
 
@@ -159,7 +159,7 @@ internal sealed class WatchBacklog(long maxBytes)
 
         private void End()
         {
-            backlog.clients -= isOfClient && !isEnded ? 1 : 0;
+            backlog.clients -= isClientWatch && !isEnded ? 1 : 0;
             isEnded = true;
             unread.Writer.TryComplete();
             while (unread.Reader.TryRead(out _))
@@ -207,7 +207,7 @@ internal sealed class WatchBacklog(long maxBytes)
                     queue.writtenThrough = missed.Revision;
                     if (missed.Changes.Count > 0 && !queue.isEnded)
                     {
-                        queue.backlog.MakeRoom(missed);
+                        queue.backlog.EnforceLimit(missed);
                         queue.Hold(missed);
                         queue.isReadingFirst = true;
                     }
@@ -226,7 +226,7 @@ internal sealed class WatchBacklog(long maxBytes)
             {
                 lock (queue.backlog.gate)
                 {
-                    queue.backlog.MakeRoom(item);
+                    queue.backlog.EnforceLimit(item);
                     var isWritten = queue.unread.Writer.TryWrite(item);
                     if (isWritten)
                     {

@@ -22,11 +22,11 @@ public static class HelloPolicy
     /// <param name="remote">The other node's greeting.</param>
     public static string? WhyRefused(
         PeerHello own, ClusterConfiguration? configuration, Func<NodeId, string?> connectedAt, PeerHello remote) =>
-        WhyNotSameCluster(own, remote)
-        ?? WhyNotItself(own, remote)
-        ?? WhyIdTaken(connectedAt, remote)
+        ValidateSameCluster(own, remote)
+        ?? ValidateNotSelf(own, remote)
+        ?? ValidateUniqueId(connectedAt, remote)
         ?? (configuration is null ? null : WhyTooOld(configuration, remote))
-        ?? (configuration is null ? null : WhyNameTaken(configuration, connectedAt, remote));
+        ?? (configuration is null ? null : ValidateUniqueName(configuration, connectedAt, remote));
 
     /// <summary>
     /// Returns null if the other node's release can read the cluster's log. Otherwise returns the reason why that node must not get the
@@ -38,7 +38,7 @@ public static class HelloPolicy
                 + $"start '{remote.Name}' with the release that the other nodes run"
             : null;
 
-    private static string? WhyNotSameCluster(PeerHello own, PeerHello remote)
+    private static string? ValidateSameCluster(PeerHello own, PeerHello remote)
     {
         if (!string.Equals(own.ClusterName, remote.ClusterName, StringComparison.Ordinal))
         {
@@ -51,7 +51,7 @@ public static class HelloPolicy
             : null;
     }
 
-    private static string? WhyNotItself(PeerHello own, PeerHello remote)
+    private static string? ValidateNotSelf(PeerHello own, PeerHello remote)
     {
         if (remote.Node.IsNone)
         {
@@ -75,14 +75,14 @@ public static class HelloPolicy
     // Refuses a node whose id is already connected at another address. The node may be running on a copy of another node's working
     // directory, and accepting the copy would cut off the original. If the node has really moved, the connection to its old address ends
     // within seconds, and the node is accepted then.
-    private static string? WhyIdTaken(Func<NodeId, string?> connectedAt, PeerHello remote) =>
+    private static string? ValidateUniqueId(Func<NodeId, string?> connectedAt, PeerHello remote) =>
         connectedAt(remote.Node) is { } address && !string.Equals(address, remote.PeerAddress, StringComparison.Ordinal)
             ? $"node id {remote.Node} is in use at {address} and at {remote.PeerAddress}: was a working directory copied?"
             : null;
 
     // If a node has lost its data, it joins as a new node and replaces the member of the same name. The new node is refused while that
     // member still answers.
-    private static string? WhyNameTaken(ClusterConfiguration configuration, Func<NodeId, string?> connectedAt, PeerHello remote)
+    private static string? ValidateUniqueName(ClusterConfiguration configuration, Func<NodeId, string?> connectedAt, PeerHello remote)
     {
         foreach (var member in configuration.Members)
         {

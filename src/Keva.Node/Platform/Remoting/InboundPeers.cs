@@ -21,8 +21,8 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     private readonly RejectionLog rejections = new(logger, clock);
     private long rejected;
-    private volatile PeerHello? greeting;
-    private volatile Known known = new(Configuration: null, FrozenDictionary<NodeId, string>.Empty);
+    private volatile PeerHello? handshake;
+    private volatile KnownPeers known = new(Configuration: null, FrozenDictionary<NodeId, string>.Empty);
     private volatile IActorRef membership = ActorRefs.Nobody;
     private volatile IActorRef requests = ActorRefs.Nobody;
     private volatile IActorRef answers = ActorRefs.Nobody;
@@ -41,7 +41,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     public void Open(PeerHello own, IActorRef membershipActor)
     {
         membership = membershipActor;
-        greeting = own;
+        handshake = own;
     }
 
     /// <summary>
@@ -49,7 +49,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     /// connected.
     /// </summary>
     public void Know(ClusterConfiguration? configuration, IEnumerable<PeerHello> connected) =>
-        known = new Known(configuration, connected.ToFrozenDictionary(peer => peer.Node, peer => peer.PeerAddress));
+        known = new KnownPeers(configuration, connected.ToFrozenDictionary(peer => peer.Node, peer => peer.PeerAddress));
 
     /// <summary>
     /// If the peer's release is too old to read the cluster's log, returns the reason why this node must send it nothing. Otherwise returns
@@ -63,7 +63,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         groups = groups.Where(served => served.Key != group).Append(KeyValuePair.Create(group, consensus)).ToFrozenDictionary();
 
     /// <summary>Drops the messages for a consensus actor that has stopped. Only the membership actor calls this.</summary>
-    internal void Forget(IActorRef consensus) => groups = groups.Where(served => !served.Value.Equals(consensus)).ToFrozenDictionary();
+    internal void Unregister(IActorRef consensus) => groups = groups.Where(served => !served.Value.Equals(consensus)).ToFrozenDictionary();
 
     /// <summary>From now on, forwarded requests and their answers go to these actors. Raft never sees them.</summary>
     internal void Route(IActorRef requestsTo, IActorRef answersTo)
@@ -78,7 +78,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     public string? Accept(PeerHello remote, out PeerHello answer)
     {
-        if (greeting is not { } own)
+        if (handshake is not { } own)
         {
             answer = remote;
             return StillLoading;
@@ -99,7 +99,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     {
         if (ReadingOf(message) is > 0 and var reading)
         {
-            Revisions?.Meet(reading);
+            Revisions?.AdvanceTo(reading);
         }
 
         if (message is ClientRequest request)
@@ -137,5 +137,5 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         _ => 0,
     };
 
-    private sealed record Known(ClusterConfiguration? Configuration, FrozenDictionary<NodeId, string> Connected);
+    private sealed record KnownPeers(ClusterConfiguration? Configuration, FrozenDictionary<NodeId, string> Connected);
 }

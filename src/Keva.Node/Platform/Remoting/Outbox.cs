@@ -6,7 +6,7 @@ namespace Keva.Node.Platform.Remoting;
 
 /// <summary>Asks a <see cref="PeerActor"/> to send forwarded requests or answers, as soon as its connection has room.</summary>
 /// <param name="Backlog">Counts each message until the message is sent or dropped.</param>
-internal sealed record SendWhenThereIsRoom(IReadOnlyList<SendToPeer> Messages, SendBacklog Backlog);
+internal sealed record EnqueueInOutbox(IReadOnlyList<SendToPeer> Messages, SendBacklog Backlog);
 
 /// <summary>How much one sender has waiting for one peer. The sender must limit this. Any thread may use this class.</summary>
 internal sealed class SendBacklog
@@ -33,7 +33,7 @@ internal sealed class Outbox
 
     public bool IsEmpty => waiting.Count == 0;
 
-    public void Add(SendWhenThereIsRoom batch)
+    public void Add(EnqueueInOutbox batch)
     {
         foreach (var message in batch.Messages)
         {

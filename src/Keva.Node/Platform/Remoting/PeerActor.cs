@@ -13,15 +13,15 @@ public sealed class PeerActor : UntypedActor, IWithTimers
 {
     // While the peer is disconnected, the actor keeps the unsent answers to that peer's forwarded client requests for this long. This is
     // longer than clients usually wait for an answer.
-    private static readonly TimeSpan AnswersKeptFor = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AnswerRetention = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan BetweenLooksForRoom = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan OutboxRetryInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly string address;
     private readonly IPeerNetwork network;
     private readonly TransportSettings settings;
     private readonly Random random;
-    private readonly Func<PeerHello, string?> whyNot;
+    private readonly Func<PeerHello, string?> refusal;
     private readonly IActorRef node;
     private readonly Lane control = new(PeerLane.Control);
     private readonly Lane bulk = new(PeerLane.Bulk);
@@ -51,7 +51,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         Func<PeerHello, string?> whyNot,
         IActorRef node)
     {
-        this.whyNot = whyNot;
+        this.refusal = whyNot;
         this.address = address;
         this.expected = expected;
         this.greeting = greeting;
@@ -68,11 +68,11 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         switch (received)
         {
             case SendToPeer message: OnSend(message); break;
-            case SendWhenThereIsRoom message:
+            case EnqueueInOutbox message:
                 outbox.Add(message);
                 SendOutbox();
                 break;
-            case LookForRoom:
+            case RetryOutbox:
                 SendOutbox();
                 break;
             case DropAnswers:
@@ -81,7 +81,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
             case Dial message: ConnectIfWaiting(LaneOf(message.Lane)); break;
             case Connected message: OnConnected(message); break;
             case Closed message: OnClosed(message); break;
-            case GreetingChanged message: OnGreetingChanged(message); break;
+            case GreetingChanged message: OnHandshakeChanged(message); break;
             case PeerExpected message: OnExpected(message); break;
             case PeerSeen: OnSeen(); break;
             default: Unhandled(received); break;
@@ -128,7 +128,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
             outbox.SendTo(up.Node, bulk.Connection!);
         }
 
-        var (timer, delay) = up is null ? ((object)DropAnswers.Instance, AnswersKeptFor) : (LookForRoom.Instance, BetweenLooksForRoom);
+        var (timer, delay) = up is null ? ((object)DropAnswers.Instance, AnswerRetention) : (RetryOutbox.Instance, OutboxRetryInterval);
         if (!outbox.IsEmpty && !Timers.IsTimerActive(timer))
         {
             Timers.StartSingleTimer(timer, timer, delay);
@@ -166,7 +166,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (WhyRefused(message.Remote) is { } reason)
+        if (ValidatePeer(message.Remote) is { } reason)
         {
             Refuse(lane, reason);
             return;
@@ -194,15 +194,15 @@ public sealed class PeerActor : UntypedActor, IWithTimers
     // messages for its old id.
     private bool IsUnexpected(PeerHello remote) => !expected.IsNone && remote.Node != expected;
 
-    private string? WhyRefused(PeerHello remote) => IsUnexpected(remote)
+    private string? ValidatePeer(PeerHello remote) => IsUnexpected(remote)
         ? $"'{remote.Name}' answers there as {remote.Node}, not as {expected}; it was wiped or replaced"
-        : whyNot(remote);
+        : refusal(remote);
 
     private void Refuse(Lane lane, string reason)
     {
         var connection = lane.Connection;
         lane.Attempt = ++attempts;
-        GoDown(reason, wanted: false);
+        Disconnect(reason, wanted: false);
         DialLater(lane);
         connection?.Close();
     }
@@ -224,11 +224,11 @@ public sealed class PeerActor : UntypedActor, IWithTimers
             return;
         }
 
-        GoDown(message.Reason, wanted: false);
+        Disconnect(message.Reason, wanted: false);
         DialLater(lane);
     }
 
-    private void OnGreetingChanged(GreetingChanged message)
+    private void OnHandshakeChanged(GreetingChanged message)
     {
         greeting = message.Greeting;
         Redial("this node's greeting changed");
@@ -236,7 +236,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
 
     private void Redial(string reason)
     {
-        GoDown(reason, wanted: true);
+        Disconnect(reason, wanted: true);
         foreach (var lane in new[] { control, bulk })
         {
             Timers.Cancel(lane.Name);
@@ -246,7 +246,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         }
     }
 
-    private void GoDown(string reason, bool wanted)
+    private void Disconnect(string reason, bool wanted)
     {
         if (up is { } remote)
         {
@@ -267,17 +267,17 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         lane.Failures++;
         var ceiling = settings.ReconnectBackoffMin * Math.Pow(2, Math.Min(lane.Failures - 1, 16));
         ceiling = ceiling < settings.ReconnectBackoffMax ? ceiling : settings.ReconnectBackoffMax;
-        var pause = ceiling * (0.5 + random.NextDouble() / 2);
-        Timers.StartSingleTimer(lane.Name, new Dial(lane.Name), pause);
+        var backoff = ceiling * (0.5 + random.NextDouble() / 2);
+        Timers.StartSingleTimer(lane.Name, new Dial(lane.Name), backoff);
     }
 
     private Lane LaneOf(PeerLane name) => name == PeerLane.Control ? control : bulk;
 
     private sealed record Dial(PeerLane Lane);
 
-    private sealed record LookForRoom
+    private sealed record RetryOutbox
     {
-        public static readonly LookForRoom Instance = new();
+        public static readonly RetryOutbox Instance = new();
     }
 
     private sealed record DropAnswers

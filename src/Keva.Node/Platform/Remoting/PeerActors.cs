@@ -8,7 +8,7 @@ namespace Keva.Node.Platform.Remoting;
 
 /// <summary>Keeps a <see cref="PeerActor"/> for each node to which this node connects, and knows which of these nodes answer.</summary>
 internal sealed class PeerActors(
-    IActorContext context, IPeerNetwork network, TransportSettings settings, Random random, Func<PeerHello, string?> whyNot)
+    IActorContext context, IPeerNetwork network, TransportSettings settings, Random random, Func<PeerHello, string?> validate)
 {
     private readonly SortedDictionary<string, (PeerTarget Target, IActorRef Actor)> actors = new(StringComparer.Ordinal);
     private readonly SortedDictionary<NodeId, PeerHello> connected = [];
@@ -16,7 +16,7 @@ internal sealed class PeerActors(
     // For each node, the actor that is connected to it. If a node moves, the actor for the new address may connect before the actor for the
     // old address reports that its connection has ended.
     private readonly Dictionary<NodeId, IActorRef> reachedBy = [];
-    private int made;
+    private int createdCount;
 
     /// <summary>The nodes to which this node is connected.</summary>
     public IReadOnlyCollection<PeerHello> Connected => connected.Values;
@@ -26,7 +26,7 @@ internal sealed class PeerActors(
         actors.Values.Where(entry => !entry.Target.Node.IsNone).ToDictionary(entry => entry.Target.Node, entry => entry.Actor);
 
     /// <summary>Connects to these nodes, and disconnects from all others. Returns true if this changes anything.</summary>
-    public bool Keep(IReadOnlyList<PeerTarget> targets, PeerHello greeting)
+    public bool Reconcile(IReadOnlyList<PeerTarget> targets, PeerHello handshake)
     {
         var hasChanged = false;
         foreach (var gone in actors.Keys.Except(targets.Select(target => target.Name), StringComparer.Ordinal).ToArray())
@@ -38,7 +38,7 @@ internal sealed class PeerActors(
 
         foreach (var target in targets)
         {
-            hasChanged |= Keep(target, greeting);
+            hasChanged |= Reconcile(target, handshake);
         }
 
         return hasChanged;
@@ -87,7 +87,7 @@ internal sealed class PeerActors(
         }
     }
 
-    private bool Keep(PeerTarget target, PeerHello greeting)
+    private bool Reconcile(PeerTarget target, PeerHello handshake)
     {
         if (actors.TryGetValue(target.Name, out var entry))
         {
@@ -108,11 +108,11 @@ internal sealed class PeerActors(
 
         var address = target.Addresses.PeerAddress;
         var expected = target.Node;
-        var dice = new Random(random.Next());
+        var peerRandom = new Random(random.Next());
         var node = context.Self;
         var actor = context.ActorOf(
-            ActorProps.Of(() => new PeerActor(address, expected, greeting, network, settings, dice, whyNot, node)),
-            string.Create(CultureInfo.InvariantCulture, $"peer-{target.Name}-{++made}"));
+            ActorProps.Create(() => new PeerActor(address, expected, handshake, network, settings, peerRandom, validate, node)),
+            string.Create(CultureInfo.InvariantCulture, $"peer-{target.Name}-{++createdCount}"));
         actors[target.Name] = (target, actor);
         return true;
     }

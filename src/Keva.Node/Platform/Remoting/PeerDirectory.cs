@@ -34,7 +34,7 @@ internal sealed class PeerDirectory(
     // long as that node seems to exist. No cluster has this many nodes that are about to join.
     private const int MaxOthers = 100;
 
-    private readonly SortedDictionary<NodeId, MemberAddresses> told = [];
+    private readonly SortedDictionary<NodeId, MemberAddresses> advertised = [];
     private readonly SortedDictionary<NodeId, MemberAddresses> gossiped = [];
     private readonly SortedDictionary<NodeId, string> callers = [];
     private IReadOnlyList<GossipPeer> alive = [];
@@ -47,22 +47,22 @@ internal sealed class PeerDirectory(
     /// <summary>Takes the nodes of this cluster known through gossip. Nodes that gossip does not report as alive are ignored.</summary>
     public void SetGossip(IEnumerable<GossipPeer> peers)
     {
-        alive = [.. peers.Where(peer => peer.Status == GossipStatus.Alive && peer.Node != self && NodeName.ProblemWith(peer.Name) is null)];
+        alive = [.. peers.Where(peer => peer.Status == GossipStatus.Alive && peer.Node != self && NodeName.Validate(peer.Name) is null)];
         foreach (var peer in alive)
         {
             var addresses = new MemberAddresses(peer.PeerAddress, peer.HttpAddress);
             if (!addresses.Equals(gossiped.GetValueOrDefault(peer.Node)))
             {
                 gossiped[peer.Node] = addresses;
-                told[peer.Node] = addresses;
+                advertised[peer.Node] = addresses;
             }
         }
     }
 
     /// <summary>A node of this cluster has connected to this node, or has answered this node's greeting.</summary>
-    public void OnMet(PeerHello remote)
+    public void OnHandshake(PeerHello remote)
     {
-        told[remote.Node] = new MemberAddresses(remote.PeerAddress, remote.HttpAddress);
+        advertised[remote.Node] = new MemberAddresses(remote.PeerAddress, remote.HttpAddress);
 
         // If a node has lost its data, it now has a new id. Forget the old id here, because nobody else reports that it is gone.
         foreach (var former in callers
@@ -80,8 +80,8 @@ internal sealed class PeerDirectory(
     public void OnLost(NodeId node) => callers.Remove(node);
 
     public MemberAddresses AddressesOf(RaftMember member) =>
-        Fixed(member.Name)
-        ?? told.GetValueOrDefault(member.Id)
+        FixedAddresses(member.Name)
+        ?? advertised.GetValueOrDefault(member.Id)
         ?? listed.GetValueOrDefault(member.Name)
         ?? new MemberAddresses(member.PeerAddress, member.HttpAddress);
 
@@ -105,7 +105,7 @@ internal sealed class PeerDirectory(
             var isKnown = targets.ContainsKey(name);
             if ((isKnown || targets.Count < configuration.Members.Length + MaxOthers) && (names.TryAdd(node, name) || names[node] == name))
             {
-                targets[name] = new PeerTarget(name, node, Fixed(name) ?? told[node]);
+                targets[name] = new PeerTarget(name, node, FixedAddresses(name) ?? advertised[node]);
             }
         }
 
@@ -113,5 +113,5 @@ internal sealed class PeerDirectory(
         return [.. targets.Values];
     }
 
-    private MemberAddresses? Fixed(string name) => areListedFixed ? listed.GetValueOrDefault(name) : null;
+    private MemberAddresses? FixedAddresses(string name) => areListedFixed ? listed.GetValueOrDefault(name) : null;
 }

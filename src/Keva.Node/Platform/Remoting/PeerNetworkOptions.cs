@@ -7,21 +7,21 @@ namespace Keva.Node.Platform.Remoting;
 /// <param name="Settings">The section <c>transport</c> of the node's settings.</param>
 internal sealed record PeerNetworkOptions(TransportSettings Settings)
 {
-    private const int MaxStrangers = 64;
-    private const int FewestStrangers = 4;
-    private const int FilesForAStranger = 64;
+    private const int MaxDefaultPending = 64;
+    private const int MinDefaultPending = 4;
+    private const int FilesPerPending = 64;
 
     /// <summary>The largest body of a frame from a peer that has not sent its greeting yet.</summary>
-    public int MaxGreetingBytes { get; init; } = 64 * 1024;
+    public int MaxHandshakeBytes { get; init; } = 64 * 1024;
 
     /// <summary>
     /// How many incoming connections may be waiting for the other side's greeting. Beyond this limit, the node closes the one that has
     /// waited longest, so that idle connections from unknown programs cannot keep peers out. If the process has few file descriptors, the
     /// limit is lower, because the node needs its descriptors for other work.
     /// </summary>
-    public int MaxPendingConnections { get; init; } = OpenFiles.Limit is { } files
-        ? Math.Clamp(files / FilesForAStranger, FewestStrangers, MaxStrangers)
-        : MaxStrangers;
+    public int MaxPendingConnections { get; init; } = FileDescriptors.Limit is { } files
+        ? Math.Clamp(files / FilesPerPending, MinDefaultPending, MaxDefaultPending)
+        : MaxDefaultPending;
 
     /// <summary>How many incoming connections that have completed the greeting may be open at a time.</summary>
     public int MaxConnections { get; init; } = 1024;

@@ -25,7 +25,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     private readonly PeerNetworkOptions options;
     private readonly PeerTls? tls;
     private readonly Dictionary<PeerLane, AssociationLane> lanes;
-    private readonly NodePlaces places;
+    private readonly PeerAddressCache addressCache;
     private readonly Lock gate = new();
     private readonly Dictionary<OutboundConnection, Task> outbound = [];
     private InboundListener? listener;
@@ -41,13 +41,13 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     {
         this.tls = tls;
         this.options = options;
-        places = new NodePlaces(options, tls);
+        addressCache = new PeerAddressCache(options, tls);
         var host = AkkaAddress.HostOf(name, node);
         lanes = new Dictionary<PeerLane, AssociationLane>
         {
             [PeerLane.Control] = Lane("raft"),
             [PeerLane.Bulk] = Lane("bulk"),
-            [PeerLane.Actors] = new("tcp", host, MaxActorMessageBytes, Traffic, remote => places.DialAsync(remote, PeerLane.Actors)),
+            [PeerLane.Actors] = new("tcp", host, MaxActorMessageBytes, Traffic, remote => addressCache.DialAsync(remote, PeerLane.Actors)),
         };
         Setup = new RemotingSetup(lanes.Values.ToDictionary(lane => lane.Scheme, StringComparer.Ordinal));
 
@@ -91,7 +91,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     /// From now on, this actor system sends and receives the messages. It must have been created with <see cref="Setup"/>. Call this after
     /// <see cref="Listen"/>, and before the first connection.
     /// </summary>
-    public void Use(ActorSystem system)
+    public void Attach(ActorSystem system)
     {
         actors = system;
         if (receiving is not null)
@@ -117,10 +117,11 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     }
 
     /// <inheritdoc/>
-    public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
+    public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
     {
         var connection = new OutboundConnection(
-            address, lane, lanes[lane], greeting, options, tls, Traffic, places, node => PeerMessageReceiver.At(actors!, node), events);
+            address, lane, lanes[lane], handshake, options, tls, Traffic, addressCache, node =>
+                PeerMessageReceiver.Resolve(actors!, node), events);
         lock (gate)
         {
             if (isDisposed)

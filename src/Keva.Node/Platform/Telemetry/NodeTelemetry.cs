@@ -38,14 +38,14 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>The name of the meter of the .NET runtime.</summary>
     public const string RuntimeMeterName = "System.Runtime";
 
-    private const int LooksBetweenDiskQuestions = 5;
+    private const int ChecksPerDiskQuery = 5;
 
     private static readonly TimeSpan ProbeBudget = TimeSpan.FromMilliseconds(100);
 
     private readonly Meter meter;
     private readonly MetricAggregator aggregator;
-    private readonly WarningBoard board;
-    private readonly WarningWatch watch;
+    private readonly WarningRegistry registry;
+    private readonly WarningMonitor monitor;
     private readonly DiskInstruments disk;
     private readonly JournalSpans journalSpans;
     private readonly PeerSpans peerSpans;
@@ -59,13 +59,13 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     private volatile Func<JournalStatistics>? journal;
     private volatile IActorRef? actors;
     private volatile DeadLetterCount? deadLetters;
-    private volatile SecurityWatch? security;
-    private volatile Func<AnonymousSigns>? anonymous;
-    private volatile Func<IReadOnlyList<SpaceSigns>> spaces = static () => [];
+    private volatile SecurityMonitor? security;
+    private volatile Func<AnonymousMeasurements>? anonymous;
+    private volatile Func<IReadOnlyList<SpaceMeasurements>> spaces = static () => [];
     private volatile Func<Layout?> layout = static () => null;
     private volatile NodeMemory? memory;
     private long largestWrite;
-    private int looksUntilDiskQuestion;
+    private int checksUntilDiskQuery;
 
     /// <param name="setup">The name of the node, and the settings for its telemetry.</param>
     /// <param name="directory">The node's working directory.</param>
@@ -93,17 +93,17 @@ internal sealed class NodeTelemetry : IAsyncDisposable
 
         // Select this node's meter by reference, because other nodes in this process have meters with the same name.
         aggregator = new MetricAggregator(other => ReferenceEquals(other, meter) || other.Name == RuntimeMeterName);
-        diskGauge = new DiskGauge(() => DiskUsage.Of(directory.DirectoryPath, directory.JournalPath, directory.CheckpointPath), clock);
-        board = new WarningBoard(logger);
-        var clockRule = new ClockRule();
+        diskGauge = new DiskGauge(() => DiskUsage.Query(directory.DirectoryPath, directory.JournalPath, directory.CheckpointPath), clock);
+        registry = new WarningRegistry(logger);
+        var clockRule = new ClockJumpRule();
         var pauseRule = new PauseRule();
-        watch = new WarningWatch(Look, [.. Rules(setup.Warnings), clockRule, pauseRule], board, logger);
+        monitor = new WarningMonitor(TakeMeasurements, [.. CreateRules(setup.Warnings), clockRule, pauseRule], registry, logger);
         journalSpans = new JournalSpans(Statistics.TracedWrites);
         peerSpans = new PeerSpans(Statistics.TracedWrites);
         Requests = new RequestMetrics(meter);
         disk = new DiskInstruments(meter, clock);
         disk.Add(meter, () => journal?.Invoke(), Statistics.Store, diskGauge);
-        var groups = new AllGroups(Statistics, views, () => spaces());
+        var groups = new GroupTotals(Statistics, views, () => spaces());
         ServerInstruments.Add(meter, views, Statistics.Gateway, groups);
         StoreInstruments.Add(meter, Statistics.Store, groups);
         SpaceInstruments.AddLags(meter, () => spaces());
@@ -113,8 +113,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         GossipInstruments.Add(meter, Statistics.Gossip);
         var startedAt = clock.GetTimestamp();
         ProcessInstruments.Add(meter, () => actors, () => deadLetters?.Value ?? 0, () => clock.GetElapsedTime(startedAt));
-        SecurityInstruments.Add(meter, () => security?.Signs, () => anonymous?.Invoke());
-        WarningInstruments.Add(meter, board, clockRule, pauseRule);
+        SecurityInstruments.Add(meter, () => security?.Measurements, () => anonymous?.Invoke());
+        WarningInstruments.Add(meter, registry, clockRule, pauseRule);
         export = OtlpExport.Start(setup, logger);
     }
 
@@ -134,41 +134,41 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     public JournalStatistics? Journal => journal?.Invoke();
 
     /// <summary>The node's warnings for operators.</summary>
-    public IReadOnlyList<Warning> Warnings => board.Current;
+    public IReadOnlyList<Warning> Warnings => registry.Current;
 
     public string NodeName => name;
 
     public MetricAggregator Metrics => aggregator;
 
-    public WarningBoard WarningBoard => board;
+    public WarningRegistry WarningRegistry => registry;
 
     /// <summary>Adds warnings and metrics about the node's memory.</summary>
     /// <param name="largestWriteBytes">The size of the longest key together with the longest value.</param>
-    public void Watch(NodeMemory watched, WatchBacklog backlog, long largestWriteBytes)
+    public void Observe(NodeMemory source, WatchBacklog backlog, long largestWriteBytes)
     {
         largestWrite = largestWriteBytes;
-        memory = watched;
-        StoreInstruments.Add(meter, watched, backlog);
+        memory = source;
+        StoreInstruments.Add(meter, source, backlog);
     }
 
     /// <summary>Adds warnings and metrics about TLS.</summary>
-    public void Watch(SecurityWatch watched) => security = watched;
+    public void Observe(SecurityMonitor source) => security = source;
 
     /// <summary>Adds metrics about the spaces of which the node has a replica, and about the layout.</summary>
-    public void Watch(Func<IReadOnlyList<SpaceSigns>> replicas, Func<Layout?> latest)
+    public void Observe(Func<IReadOnlyList<SpaceMeasurements>> replicas, Func<Layout?> latest)
     {
         spaces = replicas;
         layout = latest;
     }
 
     /// <summary>Adds warnings and metrics about requests without a token.</summary>
-    public void Watch(Func<AnonymousSigns> watched) => anonymous = watched;
+    public void Observe(Func<AnonymousMeasurements> source) => anonymous = source;
 
     /// <summary>Measures the journal's transactions.</summary>
-    public IJournalEvents Watching(IJournalEvents events) => new MeasuredJournalEvents(events, disk.Journal, journalSpans);
+    public IJournalEvents Instrument(IJournalEvents events) => new MeasuredJournalEvents(events, disk.Journal, journalSpans);
 
     /// <summary>Traces writes to the journal. From now on, telemetry shows the statistics of this journal.</summary>
-    public IJournal Watching(IJournal opened)
+    public IJournal Instrument(IJournal opened)
     {
         journal = () => opened.Statistics;
         return new TracedJournal(opened, journalSpans);
@@ -177,31 +177,31 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>
     /// Creates the counters for a journal that is implemented as an actor. From now on, telemetry shows the statistics of this journal.
     /// </summary>
-    public JournalCounters WatchingJournal()
+    public JournalCounters InstrumentJournal()
     {
-        var counters = new JournalCounters(disk.Journal.Note);
+        var counters = new JournalCounters(disk.Journal.Record);
         journal = () => counters.Current;
         return counters;
     }
 
     /// <summary>Traces messages to other nodes.</summary>
-    public IPeerNetwork Watching(IPeerNetwork network) => new TracedPeerNetwork(network, peerSpans);
+    public IPeerNetwork Instrument(IPeerNetwork network) => new TracedPeerNetwork(network, peerSpans);
 
     /// <summary>Traces the answers of other nodes.</summary>
-    public IInboundPeers Watching(IInboundPeers peers) => new TracedInboundPeers(peers, peerSpans);
+    public IInboundPeers Instrument(IInboundPeers peers) => new TracedInboundPeers(peers, peerSpans);
 
     /// <summary>Measures the work of the checkpoint store.</summary>
-    public ICheckpointStore Watching(ICheckpointStore checkpoints) =>
+    public ICheckpointStore Instrument(ICheckpointStore checkpoints) =>
         new MeasuredCheckpointStore(checkpoints, disk.Checkpoints, disk.Snapshots);
 
     /// <summary>Counts no snapshots, because a backup reads one of every space, which would look like many followers that lag.</summary>
-    public ICheckpointStore WatchingSpace(ICheckpointStore checkpoints) =>
+    public ICheckpointStore InstrumentSpace(ICheckpointStore checkpoints) =>
         new MeasuredCheckpointStore(checkpoints, disk.Checkpoints, new SnapshotCounts());
 
     /// <summary>Adds metrics and warnings about the node's actors.</summary>
     /// <param name="system">The actor system of the node.</param>
     /// <param name="root">The parent of the node's actors.</param>
-    public void Watch(ActorSystem system, IActorRef root)
+    public void Observe(ActorSystem system, IActorRef root)
     {
         deadLetters = new DeadLetterCount(system);
         actors = root;
@@ -210,7 +210,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>Starts to check for warnings, and measures the speed of the disk.</summary>
     public void Start()
     {
-        watch.Start(clock);
+        monitor.Start(clock);
 
         // Do not wait for the measurement. If the disk hangs, the node must still be able to warn about the disk.
         _ = Task.Run(() => disk.ProbeMedian = SyncProbe.MedianOf(directory.DirectoryPath, ProbeBudget) ?? TimeSpan.Zero);
@@ -218,7 +218,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        watch.Dispose();
+        monitor.Dispose();
         diskGauge.Dispose();
         if (export is not null)
         {
@@ -229,7 +229,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         meter.Dispose();
     }
 
-    private static IEnumerable<IWarningRule> Rules(WarningSettings settings) =>
+    private static IEnumerable<IWarningRule> CreateRules(WarningSettings settings) =>
     [
         new SlowDiskRule(settings.SlowSync),
         new FullDiskRule(),
@@ -250,24 +250,24 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new PartsRule(),
         new ZoneRule(),
         new LeaderRule(),
-        new ClockDifferenceRule(),
+        new ClockSkewRule(),
         new IsolationRule(),
         new OtherClusterRule(),
         new OpenNodeRule(),
         new AnonymousRightsRule(),
-        new CertificateEndRule(),
+        new CertificateExpiryRule(),
         new CertificateFileRule(),
     ];
 
-    private VitalSigns Look()
+    private NodeMeasurements TakeMeasurements()
     {
-        if (--looksUntilDiskQuestion <= 0)
+        if (--checksUntilDiskQuery <= 0)
         {
-            looksUntilDiskQuestion = LooksBetweenDiskQuestions;
+            checksUntilDiskQuery = ChecksPerDiskQuery;
             diskGauge.Refresh();
         }
 
-        return new VitalSigns(
+        return new NodeMeasurements(
             clock.GetElapsedTime(0),
             clock.GetUtcNow(),
             views.Current,
@@ -275,18 +275,18 @@ internal sealed class NodeTelemetry : IAsyncDisposable
             journal?.Invoke(),
             disk.Journal.TakeWorst(),
             disk.ProbeMedian,
-            disk.Checkpoints.FailuresInRow,
+            disk.Checkpoints.ConsecutiveFailures,
             disk.Checkpoints.Damage,
             diskGauge.Latest,
-            diskGauge.Silence,
-            [.. MailboxDepths.Of(actors)])
+            diskGauge.PendingFor,
+            [.. MailboxDepths.Collect(actors)])
         {
-            Isolation = views.Isolation,
-            RivalSeeds = Statistics.Gossip.Rivals.At(clock.GetElapsedTime(0)),
+            IsolationReason = views.Isolation,
+            ForeignSeeds = Statistics.Gossip.ForeignSeeds.SeedsAt(clock.GetElapsedTime(0)),
             LogTime = views.LogTimeAt(clock.GetElapsedTime(0)),
-            Security = security?.Signs,
+            Security = security?.Measurements,
             Anonymous = anonymous?.Invoke(),
-            Spaces = views.Current.JudgeSpaces(),
+            Spaces = views.Current.EvaluateSpaces(),
             Replicas = spaces(),
             Layout = layout(),
             Capacity = memory?.Capacity,

@@ -15,24 +15,24 @@ internal static class AnswerCodec
     // not empty, because a non-empty key in the answer means "found".
     private static readonly ReadOnlyMemory<byte> Found = new byte[1];
 
-    public static KevaFailure? ToFailure(Wire.Answer wire) => wire.Failure is { } failure
+    public static KevaFailure? DecodeFailure(Wire.Answer wire) => wire.Failure is { } failure
         ? new KevaFailure((KevaError)failure.Error, failure.Message, failure.HasLimit ? failure.Limit : null)
         {
             Revision = failure.HasRevision ? failure.Revision : null,
             Used = failure.HasUsed ? failure.Used : null,
-            IsElsewhere = failure.IsElsewhere,
+            IsWrongGroup = failure.IsElsewhere,
         }
         : null;
 
-    public static WriteOutcome ToWrite(Wire.Answer wire) => new(ToFailure(wire), wire.Revision, wire.Held, wire.Previous.Memory)
+    public static WriteOutcome DecodeWrite(Wire.Answer wire) => new(DecodeFailure(wire), wire.Revision, wire.Held, wire.Previous.Memory)
     {
-        Transaction = wire.IsTransaction ? ToTransaction(wire) : null,
+        Transaction = wire.IsTransaction ? DecodeTransaction(wire) : null,
         SpaceLeader = new NodeId(wire.Leader),
     };
 
-    public static ReadOutcome ToRead(ClientRead read, Wire.Answer wire, DateTimeOffset now)
+    public static ReadOutcome DecodeRead(ClientRead read, Wire.Answer wire, DateTimeOffset now)
     {
-        var missing = new ReadOutcome(ToFailure(wire), false, default, 0, wire.Revision, read.Consistency, AgeIn(wire))
+        var missing = new ReadOutcome(DecodeFailure(wire), false, default, 0, wire.Revision, read.Consistency, AgeIn(wire))
         {
             SpaceLeader = new NodeId(wire.Leader),
         };
@@ -41,31 +41,32 @@ internal static class AnswerCodec
             : missing;
     }
 
-    public static Wire.Answer OfSeveral(SeveralOutcome read) =>
-        new() { Failure = OfFailure(read.Error), Revision = read.StoreRevision, Records = { read.Records.Select(OfRecord) } };
+    public static Wire.Answer EncodeSeveral(SeveralOutcome read) =>
+        new() { Failure = EncodeFailure(read.Error), Revision = read.StoreRevision, Records = { read.Records.Select(EncodeRecord) } };
 
-    public static SeveralOutcome? ToSeveral(ClientReadSeveral read, Wire.Answer wire) =>
+    public static SeveralOutcome? DecodeSeveral(ClientReadSeveral read, Wire.Answer wire) =>
         wire.Failure is not null || wire.Records.Count == read.Keys.Count
-            ? new SeveralOutcome(ToFailure(wire), [.. wire.Records.Select(ToRecord)], wire.Revision)
+            ? new SeveralOutcome(DecodeFailure(wire), [.. wire.Records.Select(DecodeRecord)], wire.Revision)
             : null;
 
-    public static SpaceStatus? ToStatus(Wire.Answer wire)
+    public static SpaceStatus? DecodeStatus(Wire.Answer wire)
     {
-        if (ToFailure(wire) is { } failure)
+        if (DecodeFailure(wire) is { } failure)
         {
             return SpaceStatus.Unknown(failure);
         }
 
         return wire.Status is { BrokenLinks.Count: var ends, LastIndex: >= 0, LastTerm: >= 0 } status && ends % 2 == 0
-            ? ToStatus(status)
+            ? DecodeStatus(status)
             : null;
     }
 
     private static TimeSpan? AgeIn(Wire.Answer wire) => wire.HasAge ? TimeSpan.FromMicroseconds(wire.Age) : null;
 
-    public static Wire.Answer OfRead(ReadOutcome read, DateTimeOffset now)
+    public static Wire.Answer EncodeRead(ReadOutcome read, DateTimeOffset now)
     {
-        var answer = new Wire.Answer { Failure = OfFailure(read.Error), Revision = read.StoreRevision, Leader = read.SpaceLeader.Value };
+        var answer =
+            new Wire.Answer { Failure = EncodeFailure(read.Error), Revision = read.StoreRevision, Leader = read.SpaceLeader.Value };
         if (read.Found)
         {
             answer.Records.Add(new Wire.Record
@@ -73,7 +74,7 @@ internal static class AnswerCodec
                 Key = Bytes(Found),
                 Value = Bytes(read.Value),
                 Changed = read.ModRevision,
-                TimeLeft = LeftUntil(read.EndsAt, now),
+                TimeLeft = MillisecondsUntil(read.EndsAt, now),
             });
         }
 
@@ -89,11 +90,11 @@ internal static class AnswerCodec
         }
     }
 
-    public static Wire.Answer OfWrite(WriteOutcome write)
+    public static Wire.Answer EncodeWrite(WriteOutcome write)
     {
         var answer = new Wire.Answer
         {
-            Failure = OfFailure(write.Error),
+            Failure = EncodeFailure(write.Error),
             Revision = write.Revision,
             Held = write.Existed,
             Previous = Bytes(write.Previous),
@@ -105,20 +106,20 @@ internal static class AnswerCodec
             answer.Held = transaction.Succeeded;
             answer.Deleted = transaction.Deleted;
             answer.LacksValues = transaction.LacksValues;
-            answer.Records.AddRange(transaction.Steps.Select(OfRecord));
+            answer.Records.AddRange(transaction.Steps.Select(EncodeRecord));
         }
 
         return answer;
     }
 
-    private static TransactionResult ToTransaction(Wire.Answer wire) =>
-        new(wire.Held, [.. wire.Records.Select(ToRecord)], wire.Deleted) { LacksValues = wire.LacksValues };
+    private static TransactionResult DecodeTransaction(Wire.Answer wire) =>
+        new(wire.Held, [.. wire.Records.Select(DecodeRecord)], wire.Deleted) { LacksValues = wire.LacksValues };
 
-    public static Wire.Answer OfList(ListOutcome list, DateTimeOffset now)
+    public static Wire.Answer EncodeList(ListOutcome list, DateTimeOffset now)
     {
         var answer = new Wire.Answer
         {
-            Failure = OfFailure(list.Error),
+            Failure = EncodeFailure(list.Error),
             Revision = list.StoreRevision,
             Prefixes = { list.Prefixes.Select(Bytes) },
             Records =
@@ -131,7 +132,7 @@ internal static class AnswerCodec
                     Changed = key.ModRevision,
                     Created = key.CreateRevision,
                     Version = key.Version,
-                    TimeLeft = LeftUntil(key.EndsAt, now),
+                    TimeLeft = MillisecondsUntil(key.EndsAt, now),
                 }),
             },
         };
@@ -149,10 +150,10 @@ internal static class AnswerCodec
         return answer;
     }
 
-    public static ListOutcome ToList(ClientListing listing, Wire.Answer wire, DateTimeOffset now) =>
+    public static ListOutcome DecodeList(ClientListing listing, Wire.Answer wire, DateTimeOffset now) =>
         new()
         {
-            Error = ToFailure(wire) ?? WhyIgnored(listing.Range, wire),
+            Error = DecodeFailure(wire) ?? ValidateListOptions(listing.Range, wire),
             Count = wire.HasCount ? wire.Count : null,
             StoreRevision = wire.Revision,
             Served = listing.Consistency,
@@ -174,15 +175,15 @@ internal static class AnswerCodec
             ],
         };
 
-    public static Wire.Answer OfStatus(SpaceStatus status) =>
-        status.Error is { } error ? new Wire.Answer { Failure = OfFailure(error) } : new Wire.Answer
+    public static Wire.Answer EncodeStatus(SpaceStatus status) =>
+        status.Error is { } error ? new Wire.Answer { Failure = EncodeFailure(error) } : new Wire.Answer
         {
             Status = new Wire.Status
             {
                 Leader = status.Leader ?? "",
                 Keys = status.Keys,
                 Bytes = status.Bytes,
-                Judge = status.Health.Judge.Value,
+                Judge = status.Health.EvaluatedBy.Value,
                 LastIndex = status.LastEntry?.Index.Value ?? 0,
                 LastTerm = status.LastEntry?.Term.Value ?? 0,
                 VotesFromIndex = status.VotesFrom.Index.Value,
@@ -205,12 +206,13 @@ internal static class AnswerCodec
             },
         };
 
-    private static SpaceStatus ToStatus(Wire.Status wire)
+    private static SpaceStatus DecodeStatus(Wire.Status wire)
     {
         var members = wire.Members.Select(member => new MemberHealth(
             new NodeId(member.Id), member.Name, member.Address, (VotingPart)member.Part, (MemberStanding)member.Standing));
         var links = wire.BrokenLinks.Chunk(2).Select(ends => BrokenLink.Between(new NodeId(ends[0]), new NodeId(ends[1])));
-        var health = new ClusterHealth([.. members], [.. links], hasLeader: wire.Leader.Length > 0) { Judge = new NodeId(wire.Judge) };
+        var health =
+            new ClusterHealth([.. members], [.. links], hasLeader: wire.Leader.Length > 0) { EvaluatedBy = new NodeId(wire.Judge) };
         return new SpaceStatus(null, wire.Leader.Length > 0 ? wire.Leader : null, wire.Keys, wire.Bytes, health)
         {
             LastEntry = wire.LastIndex > 0 ? new EntryId(new LogIndex(wire.LastIndex), new Term(wire.LastTerm)) : null,
@@ -222,14 +224,14 @@ internal static class AnswerCodec
         };
     }
 
-    public static Wire.Failure? OfFailure(KevaFailure? failure)
+    public static Wire.Failure? EncodeFailure(KevaFailure? failure)
     {
         if (failure is null)
         {
             return null;
         }
 
-        var wire = new Wire.Failure { Error = (uint)failure.Error, Message = failure.Message, IsElsewhere = failure.IsElsewhere };
+        var wire = new Wire.Failure { Error = (uint)failure.Error, Message = failure.Message, IsElsewhere = failure.IsWrongGroup };
         if (failure.Limit is { } limit)
         {
             wire.Limit = limit;
@@ -248,7 +250,7 @@ internal static class AnswerCodec
         return wire;
     }
 
-    private static Wire.Record OfRecord(KeyValueRecord record) => record.IsNone
+    private static Wire.Record EncodeRecord(KeyValueRecord record) => record.IsNone
         ? new Wire.Record()
         : new Wire.Record
         {
@@ -259,13 +261,13 @@ internal static class AnswerCodec
             Version = record.KeptVersion,
         };
 
-    private static KeyValueRecord ToRecord(Wire.Record wire)
+    private static KeyValueRecord DecodeRecord(Wire.Record wire)
     {
         var view = new RecordView(wire.Key.Span, wire.Value.Span, wire.Created, wire.Changed, wire.Version);
         return view.IsWellFormed ? KeyValueRecord.Create(view) : default;
     }
 
-    private static long LeftUntil(DateTimeOffset? end, DateTimeOffset now) =>
+    private static long MillisecondsUntil(DateTimeOffset? end, DateTimeOffset now) =>
         end is { } date ? Math.Max(1, (long)(date - now).TotalMilliseconds) : 0;
 
     private static DateTimeOffset? DateAfter(long milliseconds, DateTimeOffset now) =>
@@ -274,7 +276,7 @@ internal static class AnswerCodec
     // No copy: nobody changes the bytes of a request or of a record.
     public static ByteString Bytes(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
-    private static KevaFailure? WhyIgnored(KeyRange range, Wire.Answer wire) =>
+    private static KevaFailure? ValidateListOptions(KeyRange range, Wire.Answer wire) =>
         (range.WithCount && !wire.HasCount) || (range.Revision > 0 && range.Revision != wire.Revision)
             ? new KevaFailure(KevaError.UpgradeNeeded, "A member of the space runs an older release, which has no 'count' and 'revision'.")
             : null;

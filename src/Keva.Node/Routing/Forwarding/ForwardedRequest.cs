@@ -5,8 +5,8 @@ using Keva.Raft;
 namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>A request that the <see cref="Forwarder"/> has not answered yet.</summary>
-/// <param name="only">The only node that can answer; none if every member can.</param>
-internal sealed class ForwardedRequest(long number, RemoteGroup group, object request, NodeId only, IActorRef asker)
+/// <param name="onlyMember">The only node that can answer; none if every member can.</param>
+internal sealed class ForwardedRequest(long number, RemoteGroup group, object request, NodeId onlyMember, IActorRef asker)
 {
     private List<NodeId>? tried;
 
@@ -16,7 +16,7 @@ internal sealed class ForwardedRequest(long number, RemoteGroup group, object re
 
     public object Request => request;
 
-    public NodeId Only => only;
+    public NodeId OnlyMember => onlyMember;
 
     public IActorRef Asker => asker;
 
@@ -35,10 +35,10 @@ internal sealed class ForwardedRequest(long number, RemoteGroup group, object re
     public TimeSpan SentAt { get; private set; }
 
     /// <summary>Why no member has served the request so far; null if none has said why.</summary>
-    public KevaFailure? Obstacle { get; set; }
+    public KevaFailure? LastFailure { get; set; }
 
     /// <summary>The status according to a member without a leader. It is the answer only if no member knows better.</summary>
-    public SpaceStatus? Guess { get; set; }
+    public SpaceStatus? FallbackStatus { get; set; }
 
     public bool WasSentTo(NodeId member) => member == SentTo || tried?.Contains(member) == true;
 

@@ -20,7 +20,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     private const int BytesPerWrite = 512;
 
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
-    private static readonly byte[] WhoLeads = SpaceRequests.Encode(AskSpaceStatus.Instance);
+    private static readonly byte[] LeaderProbe = SpaceRequests.Encode(AskSpaceStatus.Instance);
 
     private static readonly KevaFailure NobodyAnswers =
         new(KevaError.NotReady, "No node with a replica of the space answers; nothing was done.");
@@ -28,10 +28,11 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     private static readonly KevaFailure LostWrite =
         new(KevaError.OutcomeUnknown, "the connection to the node with the space was lost: the write may or may not have happened");
 
-    private static readonly KevaFailure LateWrite =
+    private static readonly KevaFailure WriteTimedOut =
         new(KevaError.OutcomeUnknown, "no answer came in time: the write may or may not have happened");
 
-    private static readonly KevaFailure LateRead = new(KevaError.NotReady, "the nodes with the space did not answer in time; try again");
+    private static readonly KevaFailure ReadTimedOut =
+        new(KevaError.NotReady, "the nodes with the space did not answer in time; try again");
     private static readonly KevaFailure LostMember = new(KevaError.NotReady, "the connection to the member was lost");
     private static readonly KevaFailure NoLeader = new(KevaError.NoLeader, "no leader was found in time; nothing was written");
     private static readonly KevaFailure NotLeader = new(KevaError.NotLeader, "this node is not the leader");
@@ -98,7 +99,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             return;
         }
 
-        if (groups.TryGetValue(received.Group, out var group) && group.Hear(received.From, wire, now) && group.SearchedAt is not null)
+        if (groups.TryGetValue(received.Group, out var group) && group.OnAnswer(received.From, wire, now) && group.SearchedAt is not null)
         {
             group.SearchedAt = null;
             InOrder(waiting => waiting.Group == group && waiting.SentTo.IsNone).ForEach(waiting => Send(waiting, now));
@@ -140,10 +141,10 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             {
                 // The member may hang. Its connection then stays open, so the timeout is the only sign of trouble.
                 request.Group.AskLast(request.SentTo);
-                var late = request.IsWrite ? LateWrite : LateRead;
-                Fail(request, request.SentTo.IsNone ? ObstacleOf(request) : late);
+                var late = request.IsWrite ? WriteTimedOut : ReadTimedOut;
+                Fail(request, request.SentTo.IsNone ? FailureOf(request) : late);
             }
-            else if (request.SentTo.IsNone || request.Guess is not null || !NextMember(request, now).IsNone)
+            else if (request.SentTo.IsNone || request.FallbackStatus is not null || !NextMember(request, now).IsNone)
             {
                 Send(request, now);
             }
@@ -156,30 +157,30 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     /// <summary>Whether nothing was done, and another member or a later attempt may succeed.</summary>
     private static bool MayRetry(ForwardedRequest request, KevaFailure failure) => failure.Error switch
     {
-        _ when failure.IsElsewhere || !request.Only.IsNone => false,
+        _ when failure.IsWrongGroup || !request.OnlyMember.IsNone => false,
         KevaError.Busy => request.Kind.Delivery == Delivery.Read,
         var error => error is KevaError.Stopping or KevaError.Joining or KevaError.NotReady or KevaError.NoLeader or KevaError.NotLeader,
     };
 
     private bool HasTimedOut(ForwardedRequest request, TimeSpan now) => now - request.Arrived >=
-        (request.SentTo.IsNone && request.Obstacle?.Error != KevaError.Busy
+        (request.SentTo.IsNone && request.LastFailure?.Error != KevaError.Busy
             ? setup.Gateway.LeaderWait
             : setup.Gateway.RequestTimeout + ((request.Request as ReadWatch)?.MaxWait ?? TimeSpan.Zero));
 
     private void OnAnswer(ForwardedRequest request, NodeId from, Wire.Answer wire, TimeSpan now)
     {
-        if (AnswerCodec.ToFailure(wire) is { } failure && MayRetry(request, failure))
+        if (AnswerCodec.DecodeFailure(wire) is { } failure && MayRetry(request, failure))
         {
-            request.Obstacle = failure.Error == KevaError.NotLeader ? NoLeader : failure;
+            request.LastFailure = failure.Error == KevaError.NotLeader ? NoLeader : failure;
         }
         else if (request.Kind.DecodeAnswer(request.Request, wire, setup.Clock.GetUtcNow()) is not { } answer)
         {
             return;
         }
-        else if (request.Request is AskSpaceStatus && answer is SpaceStatus { Error: null, Health.Judge.IsNone: true } guess)
+        else if (request.Request is AskSpaceStatus && answer is SpaceStatus { Error: null, Health.EvaluatedBy.IsNone: true } guess)
         {
             // This member has not heard from a leader. It may be the only one that is cut off.
-            request.Guess ??= guess;
+            request.FallbackStatus ??= guess;
         }
         else
         {
@@ -214,7 +215,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         }
         else if (request.Kind.Delivery == Delivery.Survey)
         {
-            Finish(request, request.Guess ?? request.Kind.Fail(request.Request, ObstacleOf(request)));
+            Finish(request, request.FallbackStatus ?? request.Kind.Fail(request.Request, FailureOf(request)));
         }
         else
         {
@@ -222,25 +223,25 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             if (request.IsWrite && leader.IsNone && !(now - group.SearchedAt < TickInterval / 2))
             {
                 group.SearchedAt = now;
-                SendToAll(group, WhoLeads);
+                SendToAll(group, LeaderProbe);
             }
         }
     }
 
     private NodeId NextMember(ForwardedRequest request, TimeSpan now)
     {
-        var first = request.Only.IsNone ? request.Group.LeaderAt(now) : request.Only;
+        var first = request.OnlyMember.IsNone ? request.Group.LeaderAt(now) : request.OnlyMember;
         if (CanTake(first, request))
         {
             return first;
         }
 
         // A leader of release 332313e refuses writes while its replica moves away. Then the other members must take them.
-        var takesAny = request.Only.IsNone && (!request.IsWrite || (!first.IsNone && request.Group.Term is null));
-        return takesAny ? FirstThatCanTake(request) : NodeId.None;
+        var takesAny = request.OnlyMember.IsNone && (!request.IsWrite || (!first.IsNone && request.Group.Term is null));
+        return takesAny ? FirstAvailable(request) : NodeId.None;
     }
 
-    private NodeId FirstThatCanTake(ForwardedRequest request) => request.Group.Members.FirstOrDefault(member => CanTake(member, request));
+    private NodeId FirstAvailable(ForwardedRequest request) => request.Group.Members.FirstOrDefault(member => CanTake(member, request));
 
     private bool CanTake(NodeId member, ForwardedRequest request)
     {
@@ -249,25 +250,25 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             return false;
         }
 
-        var hasRoom = HasRoom(member);
-        request.Obstacle = hasRoom ? request.Obstacle : Busy;
-        return hasRoom;
+        var hasCapacity = HasCapacity(member);
+        request.LastFailure = hasCapacity ? request.LastFailure : Busy;
+        return hasCapacity;
     }
 
-    private bool HasRoom(NodeId member) => peers.BacklogOf(member) < setup.MaxBacklogBytes;
+    private bool HasCapacity(NodeId member) => peers.BacklogOf(member) < setup.MaxBacklogBytes;
 
     private void SendToAll(RemoteGroup group, byte[] request)
     {
-        foreach (var member in group.Members.Where(member => peers.IsConnected(member) && HasRoom(member)))
+        foreach (var member in group.Members.Where(member => peers.IsConnected(member) && HasCapacity(member)))
         {
             peers.Send(member, group.Id, new ClientRequest(++lastNumber, request));
         }
     }
 
-    private KevaFailure ObstacleOf(ForwardedRequest request) => request switch
+    private KevaFailure FailureOf(ForwardedRequest request) => request switch
     {
-        { Obstacle: { } known } => known,
-        { Only.IsNone: false } => LostMember,
+        { LastFailure: { } known } => known,
+        { OnlyMember.IsNone: false } => LostMember,
         { IsWrite: true } when request.Group.Members.Any(peers.IsConnected) => NoLeader,
         _ => NobodyAnswers,
     };

@@ -61,7 +61,7 @@ internal sealed class ForwarderActor : UntypedActor, IWithTimers
             case GroupDropped message:
                 OnDropped(message.Group);
                 break;
-            case var report when !peers.TryTake(report):
+            case var report when !peers.TryHandle(report):
                 Unhandled(received);
                 break;
             case PeerDisconnected message:
@@ -94,7 +94,7 @@ internal sealed class ForwarderActor : UntypedActor, IWithTimers
             // The session changes each time the process starts, so watch numbers do not repeat after a restart.
             var members = GatewayOf(Self, message.Group);
             var firstNumber = setup.Gateway.Session;
-            var props = ActorProps.Of(() => new RemoteWatchesActor(members, firstNumber));
+            var props = ActorProps.Create(() => new RemoteWatchesActor(members, firstNumber));
             watches.Add(message.Group, actor = Context.ActorOf(props, $"watches-{message.Group}"));
         }
 

@@ -20,17 +20,17 @@ internal sealed class ForwardingActors(IActorContext parent, ForwardingSetup set
 
     public IActorRef Responder => (actors ?? Start()).Responder;
 
-    public void OnPeers(PeersChanged message) => Tell(peers = message);
+    public void OnPeers(PeersChanged message) => Notify(peers = message);
 
-    public void OnConnected(PeerConnected message) => Tell(connected[message.Peer] = message);
+    public void OnConnected(PeerConnected message) => Notify(connected[message.Peer] = message);
 
     public void OnDisconnected(PeerDisconnected message)
     {
         connected.Remove(message.Peer);
-        Tell(message);
+        Notify(message);
     }
 
-    private void Tell(object report)
+    private void Notify(object report)
     {
         actors?.Forwarder.Tell(report);
         actors?.Responder.Tell(report);
@@ -39,11 +39,11 @@ internal sealed class ForwardingActors(IActorContext parent, ForwardingSetup set
     private (IActorRef Forwarder, IActorRef Responder) Start()
     {
         actors = (
-            parent.ActorOf(ActorProps.Of(() => new ForwarderActor(setup)), "forwarder"),
-            parent.ActorOf(ActorProps.Of(() => new ResponderActor(setup)), "responder"));
+            parent.ActorOf(ActorProps.Create(() => new ForwarderActor(setup)), "forwarder"),
+            parent.ActorOf(ActorProps.Create(() => new ResponderActor(setup)), "responder"));
         foreach (var report in connected.Values.Prepend<object?>(peers).OfType<object>())
         {
-            Tell(report);
+            Notify(report);
         }
 
         inbound.Route(Responder, Forwarder);

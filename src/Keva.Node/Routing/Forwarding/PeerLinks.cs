@@ -14,19 +14,19 @@ namespace Keva.Node.Routing.Forwarding;
 /// </summary>
 internal sealed class PeerLinks(NodeId self, IInboundPeers inbound)
 {
-    private readonly Dictionary<NodeId, NodeAbilities> connected = new() { [self] = OwnAbilities.All };
+    private readonly Dictionary<NodeId, NodeAbilities> connected = new() { [self] = LocalCapabilities.All };
     private readonly List<Link> unflushed = [];
     private Dictionary<NodeId, Link> links = [];
 
     public bool IsConnected(NodeId node) => connected.ContainsKey(node) && (node == self || links.ContainsKey(node));
 
-    public NodeAbilities AbilitiesOf(NodeId node) => connected.GetValueOrDefault(node);
+    public NodeAbilities CapabilitiesOf(NodeId node) => connected.GetValueOrDefault(node);
 
     /// <summary>How many bytes of this actor's messages wait for the node's connection.</summary>
     public long BacklogOf(NodeId node) => links.GetValueOrDefault(node)?.Backlog.Bytes ?? 0;
 
     /// <summary>Handles a report about the peers. Returns false for any other message.</summary>
-    public bool TryTake(object report)
+    public bool TryHandle(object report)
     {
         switch (report)
         {
@@ -68,7 +68,7 @@ internal sealed class PeerLinks(NodeId self, IInboundPeers inbound)
     {
         foreach (var link in unflushed)
         {
-            link.Actor.Tell(new SendWhenThereIsRoom([.. link.Batch], link.Backlog));
+            link.Actor.Tell(new EnqueueInOutbox([.. link.Batch], link.Backlog));
             link.Batch.Clear();
         }
 

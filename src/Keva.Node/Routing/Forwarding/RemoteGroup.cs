@@ -38,7 +38,7 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
     }
 
     /// <summary>Notes what an answer says about its sender. Returns whether a leader was found by it.</summary>
-    public bool Hear(NodeId from, Wire.Answer answer, TimeSpan now)
+    public bool OnAnswer(NodeId from, Wire.Answer answer, TimeSpan now)
     {
         var named = new NodeId(answer.HasTerm || answer.Leader != 0 ? answer.Leader : answer.Status?.Judge ?? 0);
         if (named != from || (answer.HasTerm && answer.Term < highestTerm))
@@ -57,12 +57,12 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
             return false;
         }
 
-        var isNews = LeaderAt(now) != from;
+        var isNewLeader = LeaderAt(now) != from;
         leader = from;
         heardAt = now;
         highestTerm = Math.Max(highestTerm, answer.Term);
         Term = answer.HasTerm ? new Term(answer.Term) : null;
-        return isNews;
+        return isNewLeader;
     }
 
     public void AskFirst(NodeId member)

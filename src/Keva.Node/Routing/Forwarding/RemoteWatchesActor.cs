@@ -25,7 +25,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     // Changes of other groups wait for this answer, so a member that hangs must be noticed sooner.
     private static readonly TimeSpan TimeoutForRevision = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly IActorRef members;
     private readonly Dictionary<ChannelWriter<KeyChanges>, Watch> watches = [];
@@ -42,7 +42,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         Receive<UnwatchKeys>(OnUnwatch);
         Receive<AwaitRevision>(OnAwait);
         Receive<PageRead>(OnPage);
-        Receive<TryAgain>(_ => OnTryAgain());
+        Receive<Retry>(_ => OnRetry());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -62,7 +62,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         {
             Position = new WatchPosition(message.Since, 0),
             Asker = Sender,
-            IsOfKey = message.IsOfKey,
+            IsOfKey = message.IsSingleKey,
             FollowsAllGroups = message.FollowsAllGroups,
         };
         watches.Add(message.Watcher, watch);
@@ -121,7 +121,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         if (page.Error is null)
         {
             watch.Position = watch.Position.After(page);
-            Pass(watch, new KeyChanges(page.Changes, page.Revision));
+            Deliver(watch, new KeyChanges(page.Changes, page.Revision));
         }
         else
         {
@@ -132,7 +132,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Gives the changes to the client, and asks for the next ones as soon as the client has taken them.</summary>
-    private void Pass(Watch watch, KeyChanges changes)
+    private void Deliver(Watch watch, KeyChanges changes)
     {
         if (watch.Asker is { } asker)
         {
@@ -144,30 +144,30 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         {
             watch.Unread = changes;
             blocked.Enqueue(watch);
-            TryAgainSoon();
+            ScheduleRetry();
             return;
         }
 
         Read(watch);
     }
 
-    private void OnTryAgain()
+    private void OnRetry()
     {
         for (var i = blocked.Count; i > 0; i--)
         {
             var watch = blocked.Dequeue();
             if (watches.ContainsKey(watch.Client))
             {
-                Pass(watch, watch.Unread!);
+                Deliver(watch, watch.Unread!);
             }
         }
     }
 
-    private void TryAgainSoon()
+    private void ScheduleRetry()
     {
-        if (!Timers.IsTimerActive(TryAgain.Instance))
+        if (!Timers.IsTimerActive(Retry.Instance))
         {
-            Timers.StartSingleTimer(TryAgain.Instance, TryAgain.Instance, BetweenTries);
+            Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryInterval);
         }
     }
 
@@ -200,8 +200,8 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
 
     private sealed record PageRead(Watch Watch, ReadWatch Request, WatchPage Page);
 
-    private sealed record TryAgain
+    private sealed record Retry
     {
-        public static readonly TryAgain Instance = new();
+        public static readonly Retry Instance = new();
     }
 }

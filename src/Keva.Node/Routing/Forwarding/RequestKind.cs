@@ -34,7 +34,7 @@ internal sealed record RequestKind(
     Func<object, DateTimeOffset, Wire.Answer> EncodeAnswer,
     Func<object, Wire.Answer, DateTimeOffset, object?> DecodeAnswer)
 {
-    public static RequestKind Of<TRequest, TAnswer>(
+    public static RequestKind Create<TRequest, TAnswer>(
         uint number,
         Delivery delivery,
         Func<TRequest, Wire.Request> encode,
@@ -53,5 +53,5 @@ internal sealed record RequestKind(
 
     /// <summary>Returns the answer that the asker expects, with this error.</summary>
     public object Fail(object request, KevaFailure failure, NodeId leader = default) =>
-        DecodeAnswer(request, new Wire.Answer { Failure = AnswerCodec.OfFailure(failure), Leader = leader.Value }, default)!;
+        DecodeAnswer(request, new Wire.Answer { Failure = AnswerCodec.EncodeFailure(failure), Leader = leader.Value }, default)!;
 }

@@ -20,7 +20,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
     private static readonly KevaFailure NotServed =
         new(KevaError.Joining, "this node has no replica of the space yet; nothing was done, ask another node");
 
-    private static readonly KevaFailure NoRoom =
+    private static readonly KevaFailure Overloaded =
         new(KevaError.Busy, "too many bytes of answers are on their way between the nodes; try again in a moment");
 
     private readonly PeerLinks peers = new(setup.Self, setup.Inbound);
@@ -53,7 +53,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
                 replicas.Remove(message.Group);
                 Sender.Tell(message);
                 break;
-            case var report when !peers.TryTake(report):
+            case var report when !peers.TryHandle(report):
                 Unhandled(received);
                 break;
         }
@@ -82,7 +82,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         {
             Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(asker));
         }
-        else if (request is CountWatches or AskKeyUse || (request is ClientRead && message.Group == GroupId.Zero))
+        else if (request is CountWatches or AskKeyUsage || (request is ClientRead && message.Group == GroupId.Zero))
         {
             Context.Parent.Tell(request, ReplyTo(asker));
         }
@@ -119,11 +119,12 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         if (backlog >= setup.MaxBacklogBytes && asker.Delivery == Delivery.Read && wire.CalculateSize() > ShortAnswerBytes)
         {
             // The forwarder repeats the read. A read that waits there takes no memory for its values.
-            wire = SpaceRequests.ToWire(NoRoom, default);
+            wire = SpaceRequests.ToWire(Overloaded, default);
         }
 
         // An older release drops an answer with an error that it does not know. A full disk has the same HTTP status.
-        if (wire.Failure is { Error: (uint)KevaError.StoreFull } full && !OwnAbilities.KnowsStoreLimit(peers.AbilitiesOf(asker.Node)))
+        if (wire.Failure is { Error: (uint)KevaError.StoreFull } full
+            && !LocalCapabilities.SupportsStoreLimit(peers.CapabilitiesOf(asker.Node)))
         {
             full.Error = (uint)KevaError.DiskFull;
             full.ClearUsed();

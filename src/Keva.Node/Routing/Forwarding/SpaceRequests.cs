@@ -20,53 +20,55 @@ internal static class SpaceRequests
 
     private static readonly RequestKind[] Kinds =
     [
-        RequestKind.Of<ClientWrite, WriteOutcome>(
-            1, Delivery.Write, EncodeWrite, DecodeWrite, (outcome, _) => OfWrite(outcome), (_, wire, _) => ToWrite(wire)),
-        RequestKind.Of<ClientRead, ReadOutcome>(
+        RequestKind.Create<ClientWrite, WriteOutcome>(
+            1, Delivery.Write, EncodeClientWrite, DecodeClientWrite, (outcome, _) =>
+                EncodeWrite(outcome), (_, wire, _) => DecodeWrite(wire)),
+        RequestKind.Create<ClientRead, ReadOutcome>(
             2,
             Delivery.Read,
             read => new() { Keys = { Bytes(read.Key) }, Consistency = (uint)read.Consistency },
             wire => wire.Keys is [{ IsEmpty: false } key] ? new(key.Memory, (ReadConsistency)wire.Consistency) : null,
-            OfRead,
-            ToRead),
-        RequestKind.Of<ClientReadSeveral, SeveralOutcome>(
+            EncodeRead,
+            DecodeRead),
+        RequestKind.Create<ClientReadSeveral, SeveralOutcome>(
             3,
             Delivery.Read,
             read => new() { Keys = { read.Keys.Select(Bytes) }, Revision = read.Revision },
             wire => wire.Keys.All(key => !key.IsEmpty) ? new([.. wire.Keys.Select(key => key.Memory)]) { Revision = wire.Revision } : null,
-            (outcome, _) => OfSeveral(outcome),
-            (read, wire, _) => ToSeveral(read, wire)),
-        RequestKind.Of<ClientListing, ListOutcome>(4, Delivery.Read, EncodeListing, DecodeListing, OfList, ToList),
+            (outcome, _) => EncodeSeveral(outcome),
+            (read, wire, _) => DecodeSeveral(read, wire)),
+        RequestKind.Create<ClientListing, ListOutcome>(4, Delivery.Read, EncodeListing, DecodeListing, EncodeList, DecodeList),
         ForStatus(5, AskSpaceStatus.Instance),
         ForSnapshot(6, open => new() { Revision = open.Revision }, wire => new OpenSpaceSnapshot(wire.Revision)),
         ForSnapshot(7, keep => new() { Snapshot = keep.Number }, wire => new KeepSpaceSnapshot(wire.Snapshot)),
-        RequestKind.Of<ReadSpaceSnapshot, SpaceSnapshotChunk>(
+        RequestKind.Create<ReadSpaceSnapshot, SpaceSnapshotChunk>(
             8,
             Delivery.Stream,
             read => new() { Snapshot = read.Number, Chunk = read.Chunk },
             wire => wire.Chunk >= 0 ? new(wire.Snapshot, wire.Chunk) : null,
-            (chunk, _) => SnapshotAnswers.Encode(chunk, OfFailure(chunk.Error)),
-            (read, wire, _) => SnapshotAnswers.DecodeChunk(wire, ToFailure(wire), read.Chunk)),
+            (chunk, _) => SnapshotAnswerCodec.Encode(chunk, EncodeFailure(chunk.Error)),
+            (read, wire, _) => SnapshotAnswerCodec.DecodeChunk(wire, DecodeFailure(wire), read.Chunk)),
         ForSnapshot(9, close => new() { Snapshot = close.Number }, wire => new CloseSpaceSnapshot(wire.Snapshot)),
-        RequestKind.Of<ReadWatch, WatchPage>(
+        RequestKind.Create<ReadWatch, WatchPage>(
             10,
             Delivery.Stream,
             WatchCodec.Encode,
             WatchCodec.Decode,
-            (page, _) => WatchCodec.Encode(page, OfFailure(page.Error)),
-            (_, wire, _) => WatchCodec.DecodePage(wire, ToFailure(wire))),
-        RequestKind.Of<EndWatch, object>(
+            (page, _) => WatchCodec.Encode(page, EncodeFailure(page.Error)),
+            (_, wire, _) => WatchCodec.DecodePage(wire, DecodeFailure(wire))),
+        RequestKind.Create<EndWatch, object>(
             11, Delivery.Notice, end => new() { Watch = end.Watch }, wire => new(wire.Watch), (_, _) => new(), (_, _, _) => null),
         ForStatus(12, DescribeReplica.Instance),
-        RequestKind.Of<CountWatches, WatchCount>(
+        RequestKind.Create<CountWatches, WatchCount>(
             13,
             Delivery.Survey,
             count => new() { Keys = { Bytes(count.Prefix) } },
             wire => wire.Keys is [var prefix] ? new(prefix.Memory) : null,
             (answer, _) => new() { Watches = answer.Count },
             (_, wire, _) => new(wire.Watches)),
-        RequestKind.Of<AskKeyUse, KeyUseReport>(
-            14, Delivery.Survey, _ => new(), _ => AskKeyUse.Instance, (report, _) => EncodeUse(report), (_, wire, _) => DecodeUse(wire)),
+        RequestKind.Create<AskKeyUsage, KeyUsageReport>(
+            14, Delivery.Survey, _ =>
+                new(), _ => AskKeyUsage.Instance, (report, _) => EncodeUsage(report), (_, wire, _) => DecodeUsage(wire)),
     ];
 
     private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);
@@ -98,7 +100,7 @@ internal static class SpaceRequests
     {
         if (answer is KevaFailure failure)
         {
-            return new Wire.Answer { Failure = OfFailure(failure) };
+            return new Wire.Answer { Failure = EncodeFailure(failure) };
         }
 
         // Add up first: a short request can ask for the same long value so often that CalculateSize overflows.
@@ -121,33 +123,33 @@ internal static class SpaceRequests
             + "Read fewer keys at a time, or ask a node with a replica: GET /v1/spaces lists them.");
 
     private static RequestKind ForStatus<T>(uint number, T request)
-        where T : class => RequestKind.Of<T, SpaceStatus>(
-            number, Delivery.Survey, _ => new(), _ => request, (status, _) => OfStatus(status), (_, wire, _) => ToStatus(wire));
+        where T : class => RequestKind.Create<T, SpaceStatus>(
+            number, Delivery.Survey, _ => new(), _ => request, (status, _) => EncodeStatus(status), (_, wire, _) => DecodeStatus(wire));
 
     private static RequestKind ForSnapshot<T>(uint number, Func<T, Wire.Request> encode, Func<Wire.Request, T> decode)
-        where T : class => RequestKind.Of<T, SpaceSnapshotState>(
+        where T : class => RequestKind.Create<T, SpaceSnapshotState>(
             number,
             Delivery.Stream,
             encode,
             decode,
-            (state, _) => SnapshotAnswers.Encode(state, OfFailure(state.Error)),
-            (_, wire, _) => SnapshotAnswers.DecodeState(wire, ToFailure(wire)));
+            (state, _) => SnapshotAnswerCodec.Encode(state, EncodeFailure(state.Error)),
+            (_, wire, _) => SnapshotAnswerCodec.DecodeState(wire, DecodeFailure(wire)));
 
-    private static Wire.Request EncodeWrite(ClientWrite write) => new()
+    private static Wire.Request EncodeClientWrite(ClientWrite write) => new()
     {
         Command = Bytes(write.Command.Encode(default)),
         LeaderOnly = write.Routing == WriteRouting.LeaderOnly,
         Term = write.OnlyInTerm?.Value ?? 0,
     };
 
-    private static ClientWrite? DecodeWrite(Wire.Request wire) => CommandCodec.TryReadCommand(wire.Command.Memory, out var command)
+    private static ClientWrite? DecodeClientWrite(Wire.Request wire) => CommandCodec.TryReadCommand(wire.Command.Memory, out var command)
         ? new ClientWrite(command, wire.LeaderOnly ? WriteRouting.LeaderOnly : WriteRouting.Forward)
         {
             OnlyInTerm = wire.Term > 0 ? new Term(wire.Term) : null,
         }
         : null;
 
-    private static Wire.Answer EncodeUse(KeyUseReport report) => new()
+    private static Wire.Answer EncodeUsage(KeyUsageReport report) => new()
     {
         Count = report.Seconds ?? 0,
         Records =
@@ -156,7 +158,7 @@ internal static class SpaceRequests
         },
     };
 
-    private static KeyUseReport? DecodeUse(Wire.Answer wire) => wire.Records.Count <= KeyUse.MaxCount
+    private static KeyUsageReport? DecodeUsage(Wire.Answer wire) => wire.Records.Count <= KeyUsage.MaxCount
         && wire.Records.All(use => use.Key.Length <= LayoutRules.MaxPrefixBytes && Enum.IsDefined((KeepReason)use.Change))
             ? new(
                 wire.HasCount ? wire.Count : null,

@@ -14,7 +14,7 @@ namespace Keva.Node.Routing.Forwarding;
 /// <param name="MaxWait">How long the member waits for a change.</param>
 internal sealed record ReadWatch(ulong Watch, ReadOnlyMemory<byte> Prefix, WatchPosition From, TimeSpan MaxWait)
 {
-    /// <inheritdoc cref="WatchKeys.IsOfKey"/>
+    /// <inheritdoc cref="WatchKeys.IsSingleKey"/>
     public bool IsOfKey { get; init; }
 
     /// <inheritdoc cref="WatchKeys.FollowsAllGroups"/>

@@ -12,14 +12,14 @@ namespace Keva.Node.Routing.Forwarding;
 /// </summary>
 internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private static readonly KevaFailure NotBegun = new(KevaError.Stopping, "this node is giving up its replica of the space");
 
     private readonly IActorRef gateway;
     private readonly int maxBytes;
     private readonly Func<TimeSpan> now;
-    private readonly Dictionary<ulong, Waiting> waiting = [];
+    private readonly Dictionary<ulong, PendingRead> waiting = [];
 
     /// <param name="gateway">The gateway of the replica.</param>
     /// <param name="maxBytes">The maximum size of the keys and values in an answer, in bytes.</param>
@@ -32,8 +32,8 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         Receive<ReadWatch>(OnRead);
         Receive<EndWatch>(message => AnswerIfWaiting(message.Watch));
         Receive<Begun>(message => OnBegun(message.Reader, message.Answer));
-        Receive<Heard>(message => OnChanges(message.Reader, message.Changes));
-        Receive<Look>(_ => OnLook());
+        Receive<ChangesReceived>(message => OnChanges(message.Reader, message.Changes));
+        Receive<Tick>(_ => OnTick());
         Receive<GatewayClosing>(message =>
         {
             // Answer all waiting requests now. The other nodes then ask again, and learn that this replica no longer serves.
@@ -49,11 +49,11 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         // An earlier request of the same watch may still be waiting, because a node asks again if it gets no answer.
         AnswerIfWaiting(message.Watch);
         var self = Self;
-        var reader = new Waiting(Self, message, Sender, now() + message.MaxWait);
+        var reader = new PendingRead(Self, message, Sender, now() + message.MaxWait);
         waiting.Add(message.Watch, reader);
         var watch = new WatchKeys(message.Prefix, message.From.Since, reader)
         {
-            IsOfKey = message.IsOfKey,
+            IsSingleKey = message.IsOfKey,
             FollowsAllGroups = message.FollowsAllGroups,
         };
         gateway.Tell(watch, new ReplyRef(
@@ -65,11 +65,11 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 
         if (waiting.Count == 1)
         {
-            Timers.StartPeriodicTimer(Look.Instance, Look.Instance, BetweenLooks, BetweenLooks);
+            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval, TickInterval);
         }
     }
 
-    private void OnBegun(Waiting reader, KeysWatched answer)
+    private void OnBegun(PendingRead reader, KeysWatched answer)
     {
         if (answer.Missed is { } missed)
         {
@@ -83,7 +83,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 
     /// <param name="reader">The reader that has received the changes.</param>
     /// <param name="changes">The changes; null if the watch has ended.</param>
-    private void OnChanges(Waiting reader, KeyChanges? changes)
+    private void OnChanges(PendingRead reader, KeyChanges? changes)
     {
         reader.Latest = changes is null ? reader.Latest : WatchPage.Of(changes, reader.Request.From, maxBytes);
         var hasReached = reader.Request.Until > 0 && reader.Latest.Revision >= reader.Request.Until;
@@ -93,9 +93,9 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnLook() => AnswerAll(reader => now() >= reader.Deadline);
+    private void OnTick() => AnswerAll(reader => now() >= reader.Deadline);
 
-    private void AnswerAll(Func<Waiting, bool> isDue)
+    private void AnswerAll(Func<PendingRead, bool> isDue)
     {
         foreach (var reader in waiting.Values.Where(isDue).ToArray())
         {
@@ -111,7 +111,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Answer(Waiting reader, WatchPage page)
+    private void Answer(PendingRead reader, WatchPage page)
     {
         // Changes may arrive after the request has been answered. They can be dropped, because the watch's next request asks for them
         // again.
@@ -125,12 +125,12 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         reader.Asker.Tell(page);
         if (waiting.Count == 0)
         {
-            Timers.Cancel(Look.Instance);
+            Timers.Cancel(Tick.Instance);
         }
     }
 
     /// <summary>A request that waits for changes. It forwards the changes from the local watch to the actor.</summary>
-    private sealed class Waiting(IActorRef actor, ReadWatch request, IActorRef asker, TimeSpan deadline) : ChannelWriter<KeyChanges>
+    private sealed class PendingRead(IActorRef actor, ReadWatch request, IActorRef asker, TimeSpan deadline) : ChannelWriter<KeyChanges>
     {
         public ReadWatch Request => request;
 
@@ -145,25 +145,25 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 
         public override bool TryWrite(KeyChanges item)
         {
-            actor.Tell(new Heard(this, item), ActorRefs.NoSender);
+            actor.Tell(new ChangesReceived(this, item), ActorRefs.NoSender);
             return true;
         }
 
         public override bool TryComplete(Exception? error = null)
         {
-            actor.Tell(new Heard(this, null), ActorRefs.NoSender);
+            actor.Tell(new ChangesReceived(this, null), ActorRefs.NoSender);
             return true;
         }
 
         public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellationToken = default) => ValueTask.FromResult(true);
     }
 
-    private sealed record Begun(Waiting Reader, KeysWatched Answer);
+    private sealed record Begun(PendingRead Reader, KeysWatched Answer);
 
-    private sealed record Heard(Waiting Reader, KeyChanges? Changes);
+    private sealed record ChangesReceived(PendingRead Reader, KeyChanges? Changes);
 
-    private sealed record Look
+    private sealed record Tick
     {
-        public static readonly Look Instance = new();
+        public static readonly Tick Instance = new();
     }
 }

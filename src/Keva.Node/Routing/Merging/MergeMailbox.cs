@@ -11,12 +11,12 @@ internal sealed class MergeMailbox(IActorRef actor, long maxBytes)
     /// <summary>Whether the groups must send no further changes. An empty mailbox takes a batch of any size.</summary>
     public bool IsFull => Volatile.Read(ref bytes) > maxBytes;
 
-    public void Add(Subscription subscription, KeysWatched news)
+    public void Add(Subscription subscription, KeysWatched update)
     {
-        var size = news.Missed?.Changes.Sum(static change => (long)change.Bytes) ?? 0;
+        var size = update.Missed?.Changes.Sum(static change => (long)change.Bytes) ?? 0;
         Interlocked.Add(ref bytes, size);
-        actor.Tell(new SubscriptionHeard(subscription, news, size), ActorRefs.NoSender);
+        actor.Tell(new SubscriptionEvent(subscription, update, size), ActorRefs.NoSender);
     }
 
-    public void OnTaken(SubscriptionHeard message) => Interlocked.Add(ref bytes, -message.Bytes);
+    public void OnTaken(SubscriptionEvent message) => Interlocked.Add(ref bytes, -message.Bytes);
 }

@@ -56,18 +56,18 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
         }
     }
 
-    public void OnNews(SubscriptionHeard message, TimeSpan now)
+    public void OnEvent(SubscriptionEvent message, TimeSpan now)
     {
         if (byMerge.TryGetValue(message.Subscription.Merge, out var shared))
         {
-            shared.Watch.Merge.OnNews(message.Subscription, message.News, now);
+            shared.Watch.Merge.OnEvent(message.Subscription, message.Update, now);
             dirty.Add(shared.Watch);
         }
     }
 
     /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
     /// <param name="checksAll">Whether to check all merges, and not only those that wait.</param>
-    public void Look(TimeSpan now, bool checksAll)
+    public void Tick(TimeSpan now, bool checksAll)
     {
         foreach (var (watch, _) in byMerge.Values.Where(entry => checksAll || entry.Watch.Merge.WaitingSince is not null))
         {
@@ -79,7 +79,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
 
             if (checksAll)
             {
-                watch.Merge.Look(now);
+                watch.Merge.Tick(now);
             }
 
             dirty.Add(watch);

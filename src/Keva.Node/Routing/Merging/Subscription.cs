@@ -41,5 +41,5 @@ internal sealed class Subscription(WatchMerge merge, GroupStream stream, IActorR
     public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellationToken = default) => ValueTask.FromResult(true);
 }
 
-/// <param name="News">Changes, or a refusal, or neither if the group has ended the watch.</param>
-internal sealed record SubscriptionHeard(Subscription Subscription, KeysWatched News, long Bytes);
+/// <param name="Update">Changes, or a refusal, or neither if the group has ended the watch.</param>
+internal sealed record SubscriptionEvent(Subscription Subscription, KeysWatched Update, long Bytes);

@@ -72,7 +72,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
     private IEnumerable<GroupStream> Running => streams.Where(stream => !stream.IsFinished);
 
-    public void OnNews(Subscription subscription, KeysWatched news, TimeSpan now)
+    public void OnEvent(Subscription subscription, KeysWatched update, TimeSpan now)
     {
         var stream = subscription.Stream;
         if (stream.Subscription != subscription)
@@ -80,23 +80,23 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
             return;
         }
 
-        if (news.Missed is { } changes)
+        if (update.Missed is { } changes)
         {
             stream.Add(changes);
             return;
         }
 
         MergedGroups.Unsubscribe(stream);
-        stream.LastFailure = news.Failure;
-        stream.RetryAt = news.Failure is null ? now : now + RetryDelay;
-        if (isNarrow && news.Failure is { IsElsewhere: true } or { Error: KevaError.Compacted })
+        stream.LastFailure = update.Failure;
+        stream.RetryAt = update.Failure is null ? now : now + RetryDelay;
+        if (isNarrow && update.Failure is { IsWrongGroup: true } or { Error: KevaError.Compacted })
         {
             refusedAt = Position;
             Restart(narrow: false);
         }
-        else if (news.Failure is { Error: KevaError.Compacted })
+        else if (update.Failure is { Error: KevaError.Compacted })
         {
-            Failure = news.Failure;
+            Failure = update.Failure;
         }
     }
 
@@ -125,7 +125,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     }
 
     /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
-    public void Look(TimeSpan now)
+    public void Tick(TimeSpan now)
     {
         foreach (var stream in streams.Where(stream => stream.Subscription is { } present && groups.HasRouteChanged(present)))
         {
@@ -152,7 +152,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     private bool HaveKeysSettled(SpaceTable known, TimeSpan now)
     {
         if (WatchSource.Owners(known, prefix) is null
-            || known.Layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.OfPrefix(prefix)).IsEmpty))
+            || known.Layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.ForPrefix(prefix)).IsEmpty))
         {
             return false;
         }

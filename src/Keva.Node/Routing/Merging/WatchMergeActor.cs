@@ -40,12 +40,12 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
         switch (received)
         {
             case Flush: OnFlush(); return;
-            case SubscriptionHeard message: OnNews(message); break;
+            case SubscriptionEvent message: OnEvent(message); break;
             case GroupAdvanced message: groups.OnAdvanced(message); break;
             case WatchKeys message: watches.Add(message, Sender, setup.Now()); break;
             case UnwatchKeys message: watches.Remove(message.Watcher); break;
             case AdvanceIsDue: advanceAt = null; break;
-            case Look: OnLook(); break;
+            case Tick: OnTick(); break;
             default: Unhandled(received); break;
         }
 
@@ -58,15 +58,15 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
 
     protected override void PostStop() => watches.EndAll(Stopping);
 
-    private void OnNews(SubscriptionHeard message)
+    private void OnEvent(SubscriptionEvent message)
     {
         mailbox.OnTaken(message);
-        watches.OnNews(message, setup.Now());
+        watches.OnEvent(message, setup.Now());
     }
 
-    private void OnLook()
+    private void OnTick()
     {
-        watches.Look(setup.Now(), checksAll: ++ticks % TicksPerFullCheck == 0);
+        watches.Tick(setup.Now(), checksAll: ++ticks % TicksPerFullCheck == 0);
         groups.ForgetEnded();
     }
 
@@ -82,9 +82,9 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
             Timers.StartSingleTimer(AdvanceIsDue.Instance, AdvanceIsDue.Instance, due - now);
         }
 
-        if (watches.Count > 0 && !Timers.IsTimerActive(Look.Instance))
+        if (watches.Count > 0 && !Timers.IsTimerActive(Tick.Instance))
         {
-            Timers.StartSingleTimer(Look.Instance, Look.Instance, WatchMerge.RetryDelay);
+            Timers.StartSingleTimer(Tick.Instance, Tick.Instance, WatchMerge.RetryDelay);
         }
     }
 
@@ -93,9 +93,9 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
         public static readonly Flush Instance = new();
     }
 
-    private sealed record Look
+    private sealed record Tick
     {
-        public static readonly Look Instance = new();
+        public static readonly Tick Instance = new();
     }
 
     private sealed record AdvanceIsDue

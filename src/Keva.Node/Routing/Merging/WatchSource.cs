@@ -14,7 +14,7 @@ internal sealed record WatchSource(Space? Space, ReadOnlyMemory<byte> Prefix)
     /// <summary>The group has no changes up to this revision. A rebuilt group is different: it lacks changes that its keys had.</summary>
     public long FoundedAt => Space is { Start: { Index: > 0 } start } ? start.Revision : 0;
 
-    public string Description => Space is null ? "the main Raft group" : NameList.OfSpaces([Space.Name]);
+    public string Description => Space is null ? "the main Raft group" : NameList.JoinSpaces([Space.Name]);
 
     /// <summary>The groups that have the keys now; null if the keys are spread over several stems.</summary>
     public static WatchSource[]? Owners(SpaceTable table, ReadOnlyMemory<byte> prefix)
@@ -24,7 +24,7 @@ internal sealed record WatchSource(Space? Space, ReadOnlyMemory<byte> Prefix)
             return [new WatchSource(table.Named(owner), prefix)];
         }
 
-        var homes = table.Layout.Homes.In(KeyInterval.OfPrefix(prefix)).Select(range => range.Home).Distinct().ToArray();
+        var homes = table.Layout.Homes.In(KeyInterval.ForPrefix(prefix)).Select(range => range.Home).Distinct().ToArray();
         return homes.Any(home => home.IsSpread) ? null : [.. homes.Select(home => table.Named(home.Group)).Select(Within)];
 
         WatchSource Within(Space? space) => new(space, space?.Prefix.Length > prefix.Length ? space.Prefix : prefix);

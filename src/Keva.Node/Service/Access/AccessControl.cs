@@ -16,39 +16,39 @@ internal sealed class AccessControl : IAsyncDisposable
     public AccessControl(string directory, bool isClosed, IKeyValueStore store, ILogger logger)
     {
         Logger = logger;
-        Memory = new AccessFiles(directory, logger);
-        Book = new TokenBook(store, Memory, TimeProvider.System, isClosed);
-        Service = new TokenService(store, Book, Memory, TimeProvider.System, logger);
+        State = new AccessFiles(directory, logger);
+        Registry = new TokenRegistry(store, State, TimeProvider.System, isClosed);
+        Service = new TokenService(store, Registry, State, TimeProvider.System, logger);
     }
 
-    public TokenBook Book { get; }
+    public TokenRegistry Registry { get; }
 
     public TokenService Service { get; }
 
-    public IAccessMemory Memory { get; }
+    public IAccessState State { get; }
 
     public ILogger Logger { get; }
 
     /// <summary>The tokens as this node knows them now.</summary>
-    public Tokens Tokens => Book.Current;
+    public Tokens Tokens => Registry.Current;
 
     /// <summary>Counts the requests without a token.</summary>
     public AnonymousClients Anonymous { get; } = new(TimeProvider.System);
 
     /// <summary>What requests without a token may do, and which clients send such requests.</summary>
-    public AnonymousSigns Signs
+    public AnonymousMeasurements Measurements
     {
         get
         {
-            if (Tokens is not { AreAsked: true, Anonymous: { } anonymous })
+            if (Tokens is not { AreRequired: true, Anonymous: { } anonymous })
             {
-                return new AnonymousSigns(Anonymous.Requests, [], default, []);
+                return new AnonymousMeasurements(Anonymous.Requests, [], default, []);
             }
 
             var since = anonymous.CreatedAt > startedAt ? anonymous.CreatedAt : startedAt;
-            return new AnonymousSigns(Anonymous.Requests, anonymous.Rights.Texts, since, Anonymous.Current);
+            return new AnonymousMeasurements(Anonymous.Requests, anonymous.Rights.Texts, since, Anonymous.Current);
         }
     }
 
-    public ValueTask DisposeAsync() => Book.DisposeAsync();
+    public ValueTask DisposeAsync() => Registry.DisposeAsync();
 }

@@ -11,26 +11,26 @@ namespace Keva.Node.Service.Access;
 /// tokens; it contains <see cref="TokenEndedAt"/> or nothing. At each start, the node writes a new secret to the file
 /// <c>bootstrap-secret</c>. Storing the secret there is safe, because a user who can read that file can read the node's data anyway.
 /// </summary>
-internal sealed class AccessFiles : IAccessMemory
+internal sealed class AccessFiles : IAccessState
 {
     /// <summary>
     /// The name of the file with which an operator recovers from losing the last admin token. If the operator creates this file in the
     /// working directory, the node allows one new admin token to be created.
     /// </summary>
-    public const string AgainFile = "bootstrap-again";
+    public const string BootstrapAgainFile = "bootstrap-again";
 
     private readonly ILogger logger;
     private readonly string markPath;
-    private readonly string againPath;
+    private readonly string bootstrapAgainPath;
     private readonly string secret = TokenSecret.Create();
-    private volatile bool areTokensAsked;
+    private volatile bool areTokensRequired;
 
     public AccessFiles(string directory, ILogger logger)
     {
         this.logger = logger;
         markPath = Path.Combine(directory, "tokens-asked");
-        againPath = Path.Combine(directory, AgainFile);
-        (areTokensAsked, TokenEndedAt) = ReadMark();
+        bootstrapAgainPath = Path.Combine(directory, BootstrapAgainFile);
+        (areTokensRequired, TokenEndedAt) = ReadMark();
         try
         {
             Write(SecretPathIn(directory), secret);
@@ -42,17 +42,17 @@ internal sealed class AccessFiles : IAccessMemory
         }
     }
 
-    public bool AreTokensAsked => areTokensAsked;
+    public bool AreTokensRequired => areTokensRequired;
 
     public long TokenEndedAt { get; private set; }
 
-    public bool IsFounderWanted => File.Exists(againPath);
+    public bool IsBootstrapRequested => File.Exists(bootstrapAgainPath);
 
     public static string SecretPathIn(string directory) => Path.Combine(directory, "bootstrap-secret");
 
-    public void NoteTokensAsked()
+    public void MarkTokensRequired()
     {
-        if (areTokensAsked)
+        if (areTokensRequired)
         {
             return;
         }
@@ -61,7 +61,7 @@ internal sealed class AccessFiles : IAccessMemory
         {
             Write(markPath, "");
             DirectorySync.FlushNameIfSupported(markPath);
-            areTokensAsked = true;
+            areTokensRequired = true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -70,14 +70,14 @@ internal sealed class AccessFiles : IAccessMemory
         }
     }
 
-    public void NoteTokenEnded(long revision)
+    public void RecordTokenEnded(long revision)
     {
         TokenEndedAt = revision;
         try
         {
             // Replace the file atomically. If the node restarted while the file was missing, it would admit requests that have no token.
             AtomicFile.Write(markPath, Encoding.ASCII.GetBytes(revision.ToString(CultureInfo.InvariantCulture)), isSecret: true);
-            areTokensAsked = true;
+            areTokensRequired = true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -86,14 +86,14 @@ internal sealed class AccessFiles : IAccessMemory
         }
     }
 
-    public bool IsBootstrapSecret(string text) => TokenSecret.AreSame(text, secret);
+    public bool IsBootstrapSecret(string text) => TokenSecret.AreEqual(text, secret);
 
-    public bool TryTakeFounderWish()
+    public bool TryTakeBootstrapRequest()
     {
         try
         {
-            var isWanted = IsFounderWanted;
-            File.Delete(againPath);
+            var isWanted = IsBootstrapRequested;
+            File.Delete(bootstrapAgainPath);
             return isWanted;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -103,11 +103,11 @@ internal sealed class AccessFiles : IAccessMemory
         }
     }
 
-    public void RestoreFounderWish()
+    public void RestoreBootstrapRequest()
     {
         try
         {
-            File.WriteAllBytes(againPath, []);
+            File.WriteAllBytes(bootstrapAgainPath, []);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -15,7 +15,7 @@ internal sealed class AnonymousClients(TimeProvider clock)
     private const int MaxCount = 1000;
 
     private readonly ConcurrentDictionary<IPAddress, Visits> clients = new();
-    private readonly Lock making = new();
+    private readonly Lock gate = new();
     private long requests;
 
     /// <summary>The number of requests without a token since the node started.</summary>
@@ -26,19 +26,19 @@ internal sealed class AnonymousClients(TimeProvider clock)
     [
         .. clients
             .Select(client => new AnonymousClient(client.Key, client.Value.Requests, client.Value.Last))
-            .OrderByDescending(client => client.Last),
+            .OrderByDescending(client => client.LastSeen),
     ];
 
-    public void Note(IPAddress address)
+    public void Record(IPAddress address)
     {
         address = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
         Interlocked.Increment(ref requests);
-        (clients.GetValueOrDefault(address) ?? Add(address)).Note(clock.GetUtcNow());
+        (clients.GetValueOrDefault(address) ?? Add(address)).Record(clock.GetUtcNow());
     }
 
     private Visits Add(IPAddress address)
     {
-        lock (making)
+        lock (gate)
         {
             if (clients.Count >= MaxCount && !clients.ContainsKey(address))
             {
@@ -58,7 +58,7 @@ internal sealed class AnonymousClients(TimeProvider clock)
 
         public DateTimeOffset Last => new(Interlocked.Read(ref lastTicks), TimeSpan.Zero);
 
-        public void Note(DateTimeOffset now)
+        public void Record(DateTimeOffset now)
         {
             Interlocked.Increment(ref requests);
             Interlocked.Exchange(ref lastTicks, now.UtcTicks);

@@ -27,17 +27,17 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
             : store.GetAsync(key, consistency);
 
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        WhyNotBelow(range.Prefix.Span) is { } refusal
+        AuthorizePrefix(range.Prefix.Span) is { } refusal
             ? Task.FromResult(new ListOutcome { Error = refusal, Served = consistency })
             : store.ListAsync(range, consistency);
 
     public Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default) =>
-        WhyNotBelow(prefix.Span) is { } refusal
+        AuthorizePrefix(prefix.Span) is { } refusal
             ? Task.FromResult(KeyWatch.Refused(refusal))
             : store.WatchAsync(prefix, since, cancellation);
 
     Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
-        WhyNotBelow(prefix.Span) is { } failure
+        AuthorizePrefix(prefix.Span) is { } failure
             ? Task.FromResult(MergedWatch.Refused(failure))
             : store.WatchGroupsAsync(prefix, since, cancellation);
 
@@ -45,7 +45,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
     {
         foreach (var condition in transaction.If)
         {
-            if (WhyNot(condition.Key.Span, isWrite: false) is { } refusal)
+            if (Authorize(condition.Key.Span, isWrite: false) is { } refusal)
             {
                 return Refuse(refusal);
             }
@@ -54,7 +54,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         // Check the steps of both branches, because only the store can tell whether the conditions hold.
         foreach (var step in transaction.Then.Concat(transaction.Else))
         {
-            if (WhyNot(step) is { } refusal)
+            if (Authorize(step) is { } refusal)
             {
                 return Refuse(refusal);
             }
@@ -65,14 +65,14 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
 
     private static Task<WriteOutcome> Refuse(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
 
-    private KevaFailure? WhyNot(in TransactionStep step) => step.Form switch
+    private KevaFailure? Authorize(in TransactionStep step) => step.Form switch
     {
-        { Target: StepTarget.Prefix, OnlyReads: true } => WhyNotBelow(step.Key.Span),
+        { Target: StepTarget.Prefix, OnlyReads: true } => AuthorizePrefix(step.Key.Span),
         { Target: StepTarget.Prefix } => MissingRight.ForPrefix(token, step.Key.Span, isWrite: true),
-        var form => WhyNot(step.Key.Span, isWrite: !form.OnlyReads),
+        var form => Authorize(step.Key.Span, isWrite: !form.OnlyReads),
     };
 
-    private KevaFailure? WhyNot(ReadOnlySpan<byte> key, bool isWrite)
+    private KevaFailure? Authorize(ReadOnlySpan<byte> key, bool isWrite)
     {
         if (SystemKeys.IsQueue(key, out var name))
         {
@@ -88,6 +88,6 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         return MissingRight.ForKey(token, key, isWrite);
     }
 
-    private KevaFailure? WhyNotBelow(ReadOnlySpan<byte> prefix) =>
-        SystemKeys.IsQueue(prefix, out var name) ? WhyNot(name, isWrite: false) : MissingRight.ForPrefix(token, prefix, isWrite: false);
+    private KevaFailure? AuthorizePrefix(ReadOnlySpan<byte> prefix) =>
+        SystemKeys.IsQueue(prefix, out var name) ? Authorize(name, isWrite: false) : MissingRight.ForPrefix(token, prefix, isWrite: false);
 }

@@ -21,7 +21,7 @@ internal static class MissingRight
     }
 
     /// <summary>Returns null if the token may use the store at all.</summary>
-    public static KevaFailure? OfClient(AccessToken token) => token.Rights.IsClient ? null : Named(token, "read:…");
+    public static KevaFailure? ForClient(AccessToken token) => token.Rights.IsClient ? null : Named(token, "read:…");
 
     /// <summary>Returns null if the token may read, or write, this key.</summary>
     public static KevaFailure? ForKey(AccessToken token, ReadOnlySpan<byte> key, bool isWrite)
@@ -38,5 +38,5 @@ internal static class MissingRight
     }
 
     private static string RightFor(ReadOnlySpan<byte> key, bool isWrite) =>
-        $"{(isWrite ? "write" : "read")}:{WholeCharacters.First(Encoding.UTF8.GetString(key), MaxShown)}";
+        $"{(isWrite ? "write" : "read")}:{TextTruncation.Truncate(Encoding.UTF8.GetString(key), MaxShown)}";
 }

@@ -18,15 +18,15 @@ namespace Keva.Node.Service.Access;
 /// rights: if the record exists, they refuse all requests without a token.
 /// </remarks>
 /// <param name="store">The store, without any check of rights.</param>
-/// <param name="memory">Knows whether an operator may create another token with the right <c>admin</c>.</param>
-internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccessMemory memory, TimeProvider clock, ILogger logger)
+/// <param name="state">Knows whether an operator may create another token with the right <c>admin</c>.</param>
+internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry, IAccessState state, TimeProvider clock, ILogger logger)
 {
     public const int MaxNameBytes = 128;
 
     public static readonly KevaFailure AnotherIsAdmin = new(
         KevaError.Forbidden,
         "The cluster has a token with the right 'admin' already: create all other tokens with it. "
-        + $"If that token is lost, put an empty file '{AccessFiles.AgainFile}' into the node's working directory and try again.")
+        + $"If that token is lost, put an empty file '{AccessFiles.BootstrapAgainFile}' into the node's working directory and try again.")
     {
         Right = "admin",
     };
@@ -44,22 +44,22 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
     /// <param name="creator">Null for somebody who has shown the bootstrap secret.</param>
     public async Task<(string? Secret, KevaFailure? Failure)> CreateAsync(TokenRequest wanted, TimeSpan? timeToLive, AccessToken? creator)
     {
-        if ((WhyInvalid(wanted) ?? WhyNotBy(creator, wanted)) is { } refusal)
+        if ((ValidateRequest(wanted) ?? ValidateCreator(creator, wanted)) is { } refusal)
         {
             return (null, refusal);
         }
 
         // Use one list for this check and for the transaction's condition, so that each permission yields only one token.
-        var tokens = book.Current;
+        var tokens = registry.Current;
         var replacesLostAdmin = creator is null && tokens.HasAdmin;
-        if (replacesLostAdmin && !memory.TryTakeFounderWish())
+        if (replacesLostAdmin && !state.TryTakeBootstrapRequest())
         {
             return (null, AnotherIsAdmin);
         }
 
         var secret = TokenSecret.Create();
         var token = new AccessToken(
-            wanted.Name, TokenSecret.HashOf(secret), new AccessRights(wanted.Allow), clock.GetUtcNow(), creator?.Name, EndsAt: null);
+            wanted.Name, TokenSecret.HashOf(secret), new AccessRights(wanted.Allow), clock.GetUtcNow(), creator?.Name, ExpiresAt: null);
         var key = SystemKeys.Token(Encoding.UTF8.GetBytes(token.Name));
         var step = TransactionStep.Set(key, token.Write()) with { TimeToLive = (long)(timeToLive?.TotalMilliseconds ?? 0) };
         var creation = new Transaction([Condition.RevisionIs(key, 0)], [step], []);
@@ -76,7 +76,7 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
             if (replacesLostAdmin)
             {
                 // Even if the outcome is unknown, nobody learns the secret.
-                memory.RestoreFounderWish();
+                state.RestoreBootstrapRequest();
             }
 
             return (null, outcome.Error ?? new KevaFailure(
@@ -85,7 +85,7 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
                 + "Revoke the old token, or choose another name."));
         }
 
-        await book.RefreshAsync();
+        await registry.RefreshAsync();
         AccessLog.Created(
             logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
         return (secret, null);
@@ -94,13 +94,13 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
     /// <summary>Reads the tokens again, because a read converts their expiry times to this node's clock, which may have been set.</summary>
     public async Task<Tokens> ListAsync()
     {
-        await book.RefreshAsync();
-        return book.Current;
+        await registry.RefreshAsync();
+        return registry.Current;
     }
 
     public async Task<KevaFailure?> RevokeAsync(string name, AccessToken revoker)
     {
-        if (book.Current.ByHash.Values.Where(token => token.Rights.IsAdmin).ToArray() is [var last] && last.Name == name)
+        if (registry.Current.ByHash.Values.Where(token => token.Rights.IsAdmin).ToArray() is [var last] && last.Name == name)
         {
             return new KevaFailure(
                 KevaError.PreconditionFailed, $"'{name}' is the last token with the right 'admin'; create another one first.");
@@ -112,7 +112,7 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
             return outcome.Error ?? new KevaFailure(KevaError.NotFound, "There is no such token.");
         }
 
-        await book.RefreshAsync();
+        await registry.RefreshAsync();
         AccessLog.Revoked(logger, name, revoker.Name);
         return null;
     }
@@ -125,33 +125,34 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
             return NoTokenYet;
         }
 
-        if ((WhyNotAnonymous(rights) ?? (await store.TransactAsync(Transaction.Of(AnonymousStepFor(rights, setter.Name)))).Error)
+        if ((ValidateAnonymous(rights) ?? (await store.TransactAsync(Transaction.Of(AnonymousStepFor(rights, setter.Name)))).Error)
             is { } failure)
         {
             return failure;
         }
 
-        await book.RefreshAsync();
+        await registry.RefreshAsync();
         AccessLog.AnonymousRightsSet(logger, rights is [] ? "none" : string.Join(", ", rights), setter.Name);
         return null;
     }
 
     /// <summary>Why requests without a token cannot have these rights; null if they can.</summary>
-    public KevaFailure? WhyNotAnonymous(string[] rights)
+    public KevaFailure? ValidateAnonymous(string[] rights)
     {
         if (rights.Length > AccessRights.MaxCount)
         {
             return Invalid($"Requests without a token have at most {AccessRights.MaxCount} rights.");
         }
 
-        if (rights.Select(right => AccessRights.WhyNotAnonymous(right ?? "")).FirstOrDefault(problem => problem is not null) is { } problem)
+        if (rights.Select(right => AccessRights.ValidateAnonymous(right ?? "")).FirstOrDefault(
+            problem => problem is not null) is { } problem)
         {
             return Invalid($"'anonymous' cannot be read: {problem}.");
         }
 
         // A member of an older release would refuse the requests that other nodes serve.
         var unable = store.View.Members
-            .Where(member => member.Status != MemberStatus.Joining && member.Abilities?.HasFlag(NodeAbilities.AnonymousRights) != true)
+            .Where(member => member.Status != MemberStatus.Joining && member.Capabilities?.HasFlag(NodeAbilities.AnonymousRights) != true)
             .Select(member => member.Name)
             .ToArray();
         return rights is [] || unable is [] ? null : new KevaFailure(
@@ -162,14 +163,14 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
 
     private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
 
-    private KevaFailure? WhyInvalid(TokenRequest wanted)
+    private KevaFailure? ValidateRequest(TokenRequest wanted)
     {
         if (wanted.Allow.Count is 0 or > AccessRights.MaxCount)
         {
             return Invalid($"A token has from 1 to {AccessRights.MaxCount} rights in 'allow'.");
         }
 
-        if (wanted.Allow.Select(AccessRights.WhyNot).FirstOrDefault(problem => problem is not null) is { } problem)
+        if (wanted.Allow.Select(AccessRights.Validate).FirstOrDefault(problem => problem is not null) is { } problem)
         {
             return Invalid($"'allow' cannot be read: {problem}.");
         }
@@ -179,12 +180,12 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
             return Invalid($"A token's name is a line of text with 1 to {MaxNameBytes} bytes.");
         }
 
-        return book.Current.ByHash.Count >= MaxCount
+        return registry.Current.ByHash.Count >= MaxCount
             ? new KevaFailure(KevaError.Busy, $"There are {MaxCount} tokens already; revoke those that nobody needs.")
             : null;
     }
 
-    private KevaFailure? WhyNotBy(AccessToken? creator, TokenRequest wanted)
+    private KevaFailure? ValidateCreator(AccessToken? creator, TokenRequest wanted)
     {
         if (creator is not null)
         {
@@ -198,14 +199,16 @@ internal sealed class TokenService(IKeyValueStore store, TokenBook book, IAccess
             return Invalid("The first token needs the right 'admin': without it, nobody could create another token.");
         }
 
-        return wanted.Anonymous is { } rights ? WhyNotAnonymous(rights) : null;
+        return wanted.Anonymous is { } rights ? ValidateAnonymous(rights) : null;
     }
 
     /// <param name="rights">The new rights; empty for none, null to keep the present ones.</param>
     /// <param name="setter">The name of the token that sets the rights; null if the rights are set with the first token.</param>
     private TransactionStep AnonymousStepFor(string[]? rights, string? setter = null)
     {
-        var token = rights is null ? book.Current.Anonymous : AccessToken.Anonymous(new AccessRights(rights), clock.GetUtcNow(), setter);
+        var token = rights is null
+            ? registry.Current.Anonymous
+            : AccessToken.Anonymous(new AccessRights(rights), clock.GetUtcNow(), setter);
         return TransactionStep.Set(SystemKeys.Tokens, token is null or { Rights.Texts: [] } ? default : token.Write());
     }
 }

@@ -14,7 +14,7 @@ namespace Keva.Node.Service.Keys;
 internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, ClusterUpgrade upgrade, Func<SpaceTable> spaces)
     : IRangeStore
 {
-    private static readonly RangeResult OfPlainPut = new(true, [new RangeStepResult([])]);
+    private static readonly RangeResult PlainPutResult = new(true, [new RangeStepResult([])]);
 
     private static readonly KevaFailure Compacted = new(KevaError.Compacted, "A client has compacted this revision.");
 
@@ -26,7 +26,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
         }
 
         var read = await cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
-        return read is { Error: null, StoreRevision: 0 } ? (await cluster.TransactAsync(Floor.Creation)).Error : read.Error;
+        return read is { Error: null, StoreRevision: 0 } ? (await cluster.TransactAsync(CompactionFloor.Creation)).Error : read.Error;
     }
 
     public Task<RangeOutcome> RunAsync(RangeTransaction transaction, ReadConsistency consistency = ReadConsistency.Linearizable)
@@ -65,7 +65,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
 
     public async Task<RangeOutcome> CompactAsync(long revision)
     {
-        var outcome = await cluster.TransactAsync(Floor.RaiseTo(Math.Max(revision, 1), cluster.View.CommandVersion));
+        var outcome = await cluster.TransactAsync(CompactionFloor.RaiseTo(Math.Max(revision, 1), cluster.View.CommandVersion));
         return new RangeOutcome(outcome.Error ?? (outcome.Transaction!.Succeeded ? Compacted : null), Revision: outcome.Revision);
     }
 
@@ -76,7 +76,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
     public async Task<RangeOutcome> GetFloorAsync()
     {
         var record = await cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
-        return new RangeOutcome(record.Error, Revision: Floor.In(record.Value.Span));
+        return new RangeOutcome(record.Error, Revision: CompactionFloor.In(record.Value.Span));
     }
 
     private async Task<RangeOutcome> WriteAsync(RangeTransaction transaction)
@@ -96,7 +96,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
             : transaction;
         var outcome = await cluster.WriteAsync(new ClientWrite(command, WriteRouting.Forward));
         return outcome.Error is { } error
-            ? new RangeOutcome(error.IsElsewhere ? RangeRefusals.InSpace : error)
-            : RangeRefusals.OutcomeOf(outcome.Transaction?.Ranges ?? OfPlainPut, outcome.Revision);
+            ? new RangeOutcome(error.IsWrongGroup ? RangeRefusals.InSpace : error)
+            : RangeRefusals.OutcomeOf(outcome.Transaction?.Ranges ?? PlainPutResult, outcome.Revision);
     }
 }

@@ -30,13 +30,13 @@ internal sealed class ClaimQueue(Services services, ReadOnlyMemory<byte> name)
 
     private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly KeyInterval keys = KeyInterval.OfPrefix((byte[])[.. name.Span, (byte)'/']);
+    private readonly KeyInterval keys = KeyInterval.ForPrefix((byte[])[.. name.Span, (byte)'/']);
 
     /// <summary>Reads the claim that has won, with its value.</summary>
     public RangeTransaction ReadOldest => RangeTransaction.Of(new RangeStep.Get(keys) { SortBy = SortTarget.CreateRevision, Limit = 1 });
 
     /// <summary>Holds as long as the claim that was made at this revision exists.</summary>
-    public static Condition Stands(ReadOnlyMemory<byte> key, long created) =>
+    public static Condition StillExists(ReadOnlyMemory<byte> key, long created) =>
         Condition.Compare(key, CompareTarget.CreateRevision, CompareOperator.Equal, created);
 
     /// <summary>Writes the lease's claim. If the lease has a claim already, that claim keeps its place.</summary>
@@ -47,7 +47,7 @@ internal sealed class ClaimQueue(Services services, ReadOnlyMemory<byte> name)
         var digits = (lease < 0 ? "-" : "") + Int128.Abs(lease).ToString("x", CultureInfo.InvariantCulture).TrimStart('0');
         byte[] key = [.. keys.Start.Span, .. Encoding.ASCII.GetBytes(digits)];
         var write = new RangeTransaction(
-            [], [new RangeStep.Put(key, value, lease), new RangeStep.Get(KeyInterval.OfKey(key)) { OmitsValues = true }], []);
+            [], [new RangeStep.Put(key, value, lease), new RangeStep.Get(KeyInterval.ForKey(key)) { OmitsValues = true }], []);
         cancellation.ThrowIfCancellationRequested();
         var (error, result, _) = await services.Ranges.RunAsync(write with { If = [Condition.RevisionIs(key, 0)] });
         if (error is null && !result!.Succeeded)
@@ -65,7 +65,7 @@ internal sealed class ClaimQueue(Services services, ReadOnlyMemory<byte> name)
     {
         while (true)
         {
-            var (error, revision, ahead) = await FindAheadAsync(claim, Stands(claim.Key, claim.CreateRevision));
+            var (error, revision, ahead) = await FindAheadAsync(claim, StillExists(claim.Key, claim.CreateRevision));
             cancellation.ThrowIfCancellationRequested();
             if (ahead is not { Key: var key })
             {
@@ -93,12 +93,12 @@ internal sealed class ClaimQueue(Services services, ReadOnlyMemory<byte> name)
     public async Task<KevaFailure?> FollowAsync(
         ReadOnlyMemory<byte> key, long since, Func<KeyChange, Task<bool>> wantsMore, CancellationToken cancellation)
     {
-        var wanted = key.IsEmpty ? keys : KeyInterval.OfKey(key);
+        var wanted = key.IsEmpty ? keys : KeyInterval.ForKey(key);
 
         // The node's own store answers at once. Waiting for it with a token would need the thread pool, which the simulator lacks.
         using var watch = await services.Ranges.WatchAsync(wanted, since, CancellationToken.None);
         var follows = await ReportAsync(watch.Missed);
-        watch.ForgetMissed();
+        watch.ClearMissed();
         while (follows && await watch.Changes.WaitToReadAsync(cancellation))
         {
             follows = !watch.Changes.TryRead(out var batch) || await ReportAsync(batch);
@@ -128,7 +128,7 @@ internal sealed class ClaimQueue(Services services, ReadOnlyMemory<byte> name)
     {
         // If a later call has written the claim again, the claim belongs to that call.
         var isUntouched = Condition.RevisionIs(claim.Key, claim.ModRevision);
-        var deletion = new RangeTransaction([isUntouched], [new RangeStep.Delete(KeyInterval.OfKey(claim.Key))], []);
+        var deletion = new RangeTransaction([isUntouched], [new RangeStep.Delete(KeyInterval.ForKey(claim.Key))], []);
         var isCreator = claim.CreateRevision == claim.ModRevision;
         if (isCreator)
         {
@@ -142,7 +142,7 @@ internal sealed class ClaimQueue(Services services, ReadOnlyMemory<byte> name)
             return !IsTransient(error);
         }
 
-        var outcome = await services.Ranges.RunAsync(deletion with { If = [isUntouched, Stands(older.Key, older.CreateRevision)] });
+        var outcome = await services.Ranges.RunAsync(deletion with { If = [isUntouched, StillExists(older.Key, older.CreateRevision)] });
         return outcome.Error is null ? outcome.Result!.Succeeded : !IsTransient(outcome.Error);
     }
 

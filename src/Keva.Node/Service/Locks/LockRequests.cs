@@ -11,16 +11,16 @@ internal sealed class LockRequests(TimeProvider clock)
     /// <summary>
     /// How long this node keeps trying to remove a place from a queue. After that, the place remains until its session ends.
     /// </summary>
-    private static readonly TimeSpan MaxTrying = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromMinutes(10);
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock gate = new();
-    private readonly Dictionary<(UInt128 Session, string Name), int> underWay = [];
-    private readonly Dictionary<(UInt128 Session, string Name), Func<Task<bool>>> leftBehind = [];
+    private readonly Dictionary<(UInt128 Session, string Name), int> inFlight = [];
+    private readonly Dictionary<(UInt128 Session, string Name), Func<Task<bool>>> abandoned = [];
     private readonly CancellationTokenSource stopping = new();
     private readonly TaskCompletionSource allEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int open;
+    private int openCount;
 
     /// <summary>Cancelled when the node stops. This ends all waits.</summary>
     public CancellationToken Stopping => stopping.Token;
@@ -29,8 +29,8 @@ internal sealed class LockRequests(TimeProvider clock)
     {
         lock (gate)
         {
-            open++;
-            underWay[(session, name)] = underWay.GetValueOrDefault((session, name)) + 1;
+            openCount++;
+            inFlight[(session, name)] = inFlight.GetValueOrDefault((session, name)) + 1;
             return new LockRequest(this, session, name);
         }
     }
@@ -57,24 +57,24 @@ internal sealed class LockRequests(TimeProvider clock)
     {
         lock (gate)
         {
-            leftBehind.Remove((request.Session, request.Name));
+            abandoned.Remove((request.Session, request.Name));
         }
     }
 
     /// <returns>True if the session has no other open request for the lock.</returns>
     internal bool OnGivenUp(LockRequest request)
     {
-        var who = (request.Session, request.Name);
+        var waiter = (request.Session, request.Name);
         lock (gate)
         {
-            var others = underWay[who] - 1;
+            var others = inFlight[waiter] - 1;
             if (others > 0)
             {
-                underWay[who] = others;
+                inFlight[waiter] = others;
                 return false;
             }
 
-            return underWay.Remove(who);
+            return inFlight.Remove(waiter);
         }
     }
 
@@ -82,38 +82,38 @@ internal sealed class LockRequests(TimeProvider clock)
     {
         lock (gate)
         {
-            open--;
+            openCount--;
             CompleteIfAllEnded();
         }
     }
 
     /// <summary>
-    /// Keeps trying to remove the request's place from the queue, for up to <see cref="MaxTrying"/>. Stops early if a newer request of
+    /// Keeps trying to remove the request's place from the queue, for up to <see cref="CleanupTimeout"/>. Stops early if a newer request of
     /// the session takes over the place.
     /// </summary>
     /// <param name="request">The request that had the place.</param>
     /// <param name="leave">Removes the place. Returns false if that failed.</param>
     internal async Task LeaveLaterAsync(LockRequest request, Func<Task<bool>> leave)
     {
-        var who = (request.Session, request.Name);
+        var waiter = (request.Session, request.Name);
         var began = clock.GetTimestamp();
         lock (gate)
         {
-            leftBehind[who] = leave;
+            abandoned[waiter] = leave;
         }
 
-        while (clock.GetElapsedTime(began) < MaxTrying)
+        while (clock.GetElapsedTime(began) < CleanupTimeout)
         {
-            await Task.Delay(Pause, clock, Stopping)
+            await Task.Delay(RetryInterval, clock, Stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             lock (gate)
             {
-                if (Stopping.IsCancellationRequested || leftBehind.GetValueOrDefault(who) != leave)
+                if (Stopping.IsCancellationRequested || abandoned.GetValueOrDefault(waiter) != leave)
                 {
                     return;
                 }
 
-                if (underWay.ContainsKey(who))
+                if (inFlight.ContainsKey(waiter))
                 {
                     continue;
                 }
@@ -127,16 +127,16 @@ internal sealed class LockRequests(TimeProvider clock)
 
         lock (gate)
         {
-            if (leftBehind.GetValueOrDefault(who) == leave)
+            if (abandoned.GetValueOrDefault(waiter) == leave)
             {
-                leftBehind.Remove(who);
+                abandoned.Remove(waiter);
             }
         }
     }
 
     private void CompleteIfAllEnded()
     {
-        if (open == 0 && Stopping.IsCancellationRequested)
+        if (openCount == 0 && Stopping.IsCancellationRequested)
         {
             allEnded.TrySetResult();
         }

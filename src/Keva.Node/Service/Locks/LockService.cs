@@ -32,7 +32,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, CancellationToken cancellation = default) =>
         wait < TimeSpan.Zero || wait > MaxWait
             ? Task.FromResult(new LockOutcome { Error = new KevaFailure(KevaError.BadRequest, "A wait for a lock is from zero to a day.") })
-            : AcquireAsync(name, session, wait, keepsPlace: false, cancellation);
+            : AcquireAsync(name, session, wait, staysQueued: false, cancellation);
 
     /// <summary>
     /// Waits for the lock. If the wait times out or <paramref name="cancellation"/> is cancelled, the session leaves the queue, unless
@@ -41,13 +41,13 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     /// <param name="name">The name of the lock.</param>
     /// <param name="session">The session that wants the lock.</param>
     /// <param name="wait">How long to wait.</param>
-    /// <param name="keepsPlace">
+    /// <param name="staysQueued">
     /// Whether the session stays in the queue even if the wait ends without the lock. The client is then expected to ask for the lock
     /// again, or to end the session.
     /// </param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<LockOutcome> AcquireAsync(
-        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, bool keepsPlace, CancellationToken cancellation)
+        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, bool staysQueued, CancellationToken cancellation)
     {
         if (rules.CheckSet(name.Span, value: default) is { } invalid)
         {
@@ -72,15 +72,15 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
             request.Join();
             began ??= clock.GetTimestamp();
             var left = wait - clock.GetElapsedTime(began.Value);
-            var place = joined.Transaction!.Steps[0];
+            var entry = joined.Transaction!.Steps[0];
             var first = joined.Transaction.Steps[1];
-            if (AreSame(place.Key, first.Key)
-                || (left > TimeSpan.Zero && await BecomesFirstAsync(queue, place, joined.Revision, left, cancellation)))
+            if (AreSame(entry.Key, first.Key)
+                || (left > TimeSpan.Zero && await BecomesFirstAsync(queue, entry, joined.Revision, left, cancellation)))
             {
-                return new LockOutcome { Fence = place.CreateRevision };
+                return new LockOutcome { Fence = entry.CreateRevision };
             }
 
-            if (await GiveUpAsync(queue, place, request, keepsPlace) is { } outcome)
+            if (await GiveUpAsync(queue, entry, request, staysQueued) is { } outcome)
             {
                 var isCutShort = outcome.Error is { Error: KevaError.Locked }
                     && left > TimeSpan.Zero
@@ -116,7 +116,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     // queue stays first until it leaves. Returns false if the wait ends before the session's turn comes, or if the session's place in the
     // queue is gone.
     private async Task<bool> BecomesFirstAsync(
-        ReadOnlyMemory<byte> queue, KeyValueRecord place, long revision, TimeSpan wait, CancellationToken cancellation)
+        ReadOnlyMemory<byte> queue, KeyValueRecord entry, long revision, TimeSpan wait, CancellationToken cancellation)
     {
         using var deadline = new CancellationTokenSource(wait, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation, requests.Stopping);
@@ -124,21 +124,21 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         {
             // The node's own store answers at once. Waiting for it with a token would need the thread pool, which the simulator lacks.
             using var watch = await store.WatchAsync(queue, revision, CancellationToken.None);
-            if (watch.Error is not null || HasGone(place, watch.Missed))
+            if (watch.Error is not null || HasGone(entry, watch.Missed))
             {
                 return false;
             }
 
-            watch.ForgetMissed();
+            watch.ClearMissed();
             do
             {
                 var page = await store.ListAsync(new KeyRange { Prefix = queue, Limit = 1 }, ReadConsistency.Stale);
-                if (page.Keys is [var first] && AreSame(first.Key, place.Key))
+                if (page.Keys is [var first] && AreSame(first.Key, entry.Key))
                 {
                     return true;
                 }
             }
-            while (await StaysAsync(place, watch, either.Token));
+            while (await StaysAsync(entry, watch, either.Token));
         }
         catch (OperationCanceledException)
         {
@@ -149,32 +149,32 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     }
 
     /// <summary>Waits for a change of the queue. Returns false if the place is gone, or if the watch has ended.</summary>
-    private static async Task<bool> StaysAsync(KeyValueRecord place, KeyWatch watch, CancellationToken cancellation)
+    private static async Task<bool> StaysAsync(KeyValueRecord entry, KeyWatch watch, CancellationToken cancellation)
     {
         var stays = await watch.Changes.WaitToReadAsync(cancellation);
         while (watch.Changes.TryRead(out var changes))
         {
-            stays &= !HasGone(place, changes);
+            stays &= !HasGone(entry, changes);
         }
 
         return stays;
     }
 
-    private static bool HasGone(KeyValueRecord place, KeyChanges changes) =>
-        changes.Changes.Any(change => change.Kind != KeyChangeKind.Set && AreSame(change.Record.Key, place.Key));
+    private static bool HasGone(KeyValueRecord entry, KeyChanges changes) =>
+        changes.Changes.Any(change => change.Kind != KeyChangeKind.Set && AreSame(change.Record.Key, entry.Key));
 
     /// <returns>Null if the place was already gone.</returns>
     private async Task<LockOutcome?> GiveUpAsync(
-        ReadOnlyMemory<byte> queue, KeyValueRecord place, LockRequest request, bool keepsPlace)
+        ReadOnlyMemory<byte> queue, KeyValueRecord entry, LockRequest request, bool staysQueued)
     {
-        var leaves = request.GiveUp() && !keepsPlace;
+        var leaves = request.GiveUp() && !staysQueued;
 
         // The session may have just become first in the queue. In that case it holds the lock, and another request of the session may
         // already know that, so the transaction keeps the place. Otherwise the transaction may delete this request's place. The session may
         // also have a newer place in the queue, which must stay.
-        var step = leaves ? TransactionStep.Delete(place.Key) : TransactionStep.Get(place.Key);
+        var step = leaves ? TransactionStep.Delete(entry.Key) : TransactionStep.Get(entry.Key);
         var leaving = new Transaction(
-            [Condition.IsFirst(place.Key)], [TransactionStep.Get(place.Key)], [step, TransactionStep.First(queue)]);
+            [Condition.IsFirst(entry.Key)], [TransactionStep.Get(entry.Key)], [step, TransactionStep.First(queue)]);
         var left = await store.TransactAsync(leaving, routing);
         if (left.Error is not null && leaves)
         {
@@ -190,7 +190,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
                     $"It is not known whether the session still waits for the lock ({error.Message}); "
                     + "ask again with the same session, or end it."),
             },
-            { Transaction.Succeeded: true } => new LockOutcome { Fence = place.CreateRevision },
+            { Transaction.Succeeded: true } => new LockOutcome { Fence = entry.CreateRevision },
             { Transaction.Steps: [var own, _] } when own.IsNone => null,
             _ => new LockOutcome
             {

@@ -30,7 +30,7 @@ internal sealed class OperatorServices
         this.groups = groups;
         var actors = setup.Actors;
         var clock = setup.Clock;
-        var uses = new UseSurvey(actors, Views, setup.ServesEtcd);
+        var uses = new KeyUsageSurvey(actors, Views, setup.ServesEtcd);
         var replicas = new ReplicaSurvey(Views, Directory, actors, clock);
         var barrier = new ReplicaBarrier(Views, Directory, actors, clock);
         snapshots = new SpaceSnapshots(groups, Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
@@ -47,7 +47,7 @@ internal sealed class OperatorServices
             Uses = uses,
             Upgrade = upgrade,
         };
-        Replicas = new OwnReplicas(groups.Main, Views, Directory, replicas, setup.Statistics.Store, NewestWriteAt);
+        Replicas = new ReplicaInventory(groups.Main, Views, Directory, replicas, setup.Statistics.Store, NewestWriteAt);
         Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas };
         Backups = new BackupSource(
             groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)
@@ -55,7 +55,7 @@ internal sealed class OperatorServices
             Revisions = new BackupRevision(groups, Directory, clock),
         };
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
-        MissingKeys = new MissingKeys(keys, Directory, clock);
+        MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
     }
 
     public ClusterViewHolder Views => setup.Views;
@@ -77,7 +77,7 @@ internal sealed class OperatorServices
 
     public SpaceOperations Spaces { get; }
 
-    public OwnReplicas Replicas { get; }
+    public ReplicaInventory Replicas { get; }
 
     public SpaceRecovery Recovery { get; }
 
@@ -85,13 +85,13 @@ internal sealed class OperatorServices
 
     public SpreadRestore Restore { get; }
 
-    public MissingKeys MissingKeys { get; }
+    public MissingKeysRestorer MissingKeys { get; }
 
     private DateTimeOffset? NewestWriteAt() => Views.LastContact(setup.Clock) ?? setup.LastWriteBeforeStart;
 
     private IReadOnlyList<BackupGroup> GroupsOfBackup() => setup.Actors.TryGet<StoreActor>(out var state)
         ? [
-            new(default, new GroupReplica(groups.Main, state, setup.Checkpoints, setup.Clock).OpenAsync),
+            new(default, new ReplicaSnapshots(groups.Main, state, setup.Checkpoints, setup.Clock).OpenAsync),
             .. snapshots.GroupsOf(Views.Current),
         ]
         : [];

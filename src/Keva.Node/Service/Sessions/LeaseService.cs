@@ -20,7 +20,7 @@ internal readonly record struct LeaseOutcome(KevaFailure? Error, long Revision =
 /// <param name="store">The store, with the rights of the client.</param>
 /// <param name="ranges">The ranges, with the rights of the client.</param>
 /// <param name="token">The client's token; null for all rights.</param>
-internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, AccessToken? token, TimeProvider clock, Func<UInt128> drawId)
+internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, AccessToken? token, TimeProvider clock, Func<UInt128> newId)
 {
     public const long MaxSeconds = Lifetime.Longest / TimeSpan.MillisecondsPerSecond;
 
@@ -39,9 +39,9 @@ internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, Acc
     /// <param name="seconds">At most <see cref="MaxSeconds"/>. A shorter time than sessions allow is raised.</param>
     public async Task<LeaseOutcome> GrantAsync(long id, long seconds)
     {
-        id = id != 0 ? id : Math.Max(1, (long)((ulong)drawId() >> 1));
+        id = id != 0 ? id : Math.Max(1, (long)((ulong)newId() >> 1));
         seconds = Math.Max(seconds, (long)SessionService.MinTimeToLive.TotalSeconds);
-        var creation = SessionService.Creation(Leases.SessionOf(id), seconds * TimeSpan.MillisecondsPerSecond);
+        var creation = SessionService.CreateStep(Leases.SessionOf(id), seconds * TimeSpan.MillisecondsPerSecond);
         var outcome = await store.TransactAsync(new Transaction([Condition.RevisionIs(creation.Key, 0)], [creation], []));
         return outcome.Transaction is { Succeeded: true }
             ? new LeaseOutcome(null, outcome.Revision, id, seconds)
@@ -56,18 +56,18 @@ internal sealed class LeaseService(IKeyValueStore store, IRangeStore ranges, Acc
         var checks = ids.Distinct().ToDictionary(id => id, CheckRightToWriteAsync);
         var rights = await Task.WhenAll(ids.Select(id => checks[id]));
         var outcomes = Array.ConvertAll(rights, right => new LeaseOutcome(right.Refusal));
-        var allowed = Enumerable.Range(0, ids.Count).Where(place => outcomes[place].Error is null).ToArray();
+        var allowed = Enumerable.Range(0, ids.Count).Where(index => outcomes[index].Error is null).ToArray();
         if (allowed.Length == 0)
         {
             return outcomes;
         }
 
         var renewal = await store.TransactAsync(
-            new Transaction([], [.. allowed.Select(place => TransactionStep.Touch(Leases.KeyOf(ids[place]), timeToLive: 0))], []));
-        foreach (var (step, place) in allowed.Index())
+            new Transaction([], [.. allowed.Select(index => TransactionStep.Touch(Leases.KeyOf(ids[index]), timeToLive: 0))], []));
+        foreach (var (step, index) in allowed.Index())
         {
             var seconds = renewal.Error is null && renewal.Transaction!.Steps[step] is { IsNone: false } lease ? SecondsIn(lease.Value) : 0;
-            outcomes[place] = new LeaseOutcome(renewal.Error, renewal.Revision, ids[place], seconds);
+            outcomes[index] = new LeaseOutcome(renewal.Error, renewal.Revision, ids[index], seconds);
         }
 
         return outcomes;

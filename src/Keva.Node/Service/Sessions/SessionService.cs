@@ -7,7 +7,7 @@ namespace Keva.Node.Service.Sessions;
 
 /// <summary>Creates, renews and ends sessions, for any protocol.</summary>
 /// <param name="store">The store, with the rights of the client.</param>
-internal sealed class SessionService(IKeyValueStore store, WriteRouting routing, Func<UInt128> drawId) : ISessionService
+internal sealed class SessionService(IKeyValueStore store, WriteRouting routing, Func<UInt128> newId) : ISessionService
 {
     public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(1);
     public static readonly TimeSpan MinTimeToLive = TimeSpan.FromSeconds(2);
@@ -20,7 +20,7 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing,
         "The 'ttl' of a session must be at least 2s, so that the session outlasts a change of leadership, and at most a day.");
 
     /// <summary>The step that creates a session with this time to live.</summary>
-    public static TransactionStep Creation(UInt128 session, long milliseconds)
+    public static TransactionStep CreateStep(UInt128 session, long milliseconds)
     {
         var value = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(value, milliseconds);
@@ -38,9 +38,9 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing,
             return new SessionOutcome { Error = OutOfRange };
         }
 
-        var session = drawId();
+        var session = newId();
         var milliseconds = (long)(timeToLive ?? DefaultTimeToLive).TotalMilliseconds;
-        var outcome = await RunAsync(Creation(session, milliseconds));
+        var outcome = await RunAsync(CreateStep(session, milliseconds));
         return new SessionOutcome { Error = outcome.Error, Session = session, TimeToLive = TimeSpan.FromMilliseconds(milliseconds) };
     }
 

@@ -13,7 +13,7 @@ namespace Keva.Cluster.Tests.Harness.History;
 /// </summary>
 internal sealed class RecordedClient(int number, HistoryRecorder history) : IDisposable
 {
-    private enum Fate
+    private enum CallOutcome
     {
         Done,
         NotDone,
@@ -40,7 +40,7 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
         AskAsync(
             node,
             byLease ? BareHttpConnection.GetRequest(key, "?consistency=lease") : BareHttpConnection.GetRequest(key),
-            Asked(OperationKind.Read, key, byLease ? $"{node.Name}, by lease" : node.Name),
+            NewOperation(OperationKind.Read, key, byLease ? $"{node.Name}, by lease" : node.Name),
             cancellation);
 
     /// <param name="node">The node that gets the request.</param>
@@ -52,13 +52,13 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
         AskAsync(
             node,
             BareHttpConnection.SetRequest(key, Encoding.ASCII.GetBytes(value.ToString($"d{size}", CultureInfo.InvariantCulture))),
-            Asked(OperationKind.Set, key, node.Name) with { Value = value },
+            NewOperation(OperationKind.Set, key, node.Name) with { Value = value },
             cancellation);
 
     public Task<Operation?> DeleteAsync(NodeUnderTest node, string key, CancellationToken cancellation = default) =>
-        AskAsync(node, BareHttpConnection.DeleteRequest(key), Asked(OperationKind.Delete, key, node.Name), cancellation);
+        AskAsync(node, BareHttpConnection.DeleteRequest(key), NewOperation(OperationKind.Delete, key, node.Name), cancellation);
 
-    private Operation Asked(OperationKind kind, string key, string note) =>
+    private Operation NewOperation(OperationKind kind, string key, string note) =>
         new() { Client = number, Key = key, Kind = kind, Note = note, Invoked = Stopwatch.GetTimestamp() };
 
     /// <summary>The operation with its answer; null if it is not known to have been done.</summary>
@@ -71,15 +71,15 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
             return null;
         }
 
-        var fate = Fate.Unknown;
+        var outcome = CallOutcome.Unknown;
         var operation = asked;
         try
         {
             await connection.SendAsync(request, limit.Token);
             var status = await connection.ReadAnswerAsync(limit.Token);
             var completed = Stopwatch.GetTimestamp();
-            fate = FateOf(connection, status);
-            operation = fate == Fate.Done ? WithAnswer(asked, connection, status) with { Completed = completed } : asked;
+            outcome = OutcomeOf(connection, status);
+            operation = outcome == CallOutcome.Done ? WithAnswer(asked, connection, status) with { Completed = completed } : asked;
         }
         catch (Exception exception) when (IsLost(exception))
         {
@@ -88,12 +88,12 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
         }
 
         // An unanswered read observed nothing, so the history omits it.
-        if (fate == Fate.Done || (fate == Fate.Unknown && asked.IsWrite))
+        if (outcome == CallOutcome.Done || (outcome == CallOutcome.Unknown && asked.IsWrite))
         {
             history.Record(operation);
         }
 
-        return fate == Fate.Done ? operation : null;
+        return outcome == CallOutcome.Done ? operation : null;
     }
 
     /// <summary>Null if connecting fails. In that case no request was sent.</summary>
@@ -117,18 +117,18 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
     private static bool IsLost(Exception exception) => exception is SocketException or IOException or OperationCanceledException;
 
     /// <summary>Throws on a response that this kind of client should never get.</summary>
-    private static Fate FateOf(BareHttpConnection connection, int status)
+    private static CallOutcome OutcomeOf(BareHttpConnection connection, int status)
     {
         if (status is 200 or 204)
         {
-            return Fate.Done;
+            return CallOutcome.Done;
         }
 
         using var document = JsonDocument.Parse(connection.Body);
         return document.RootElement.GetProperty("code").GetString() switch
         {
-            "no_leader" or "busy" or "stopping" or "joining" or "disk_full" => Fate.NotDone,
-            _ when status >= 500 => Fate.Unknown,
+            "no_leader" or "busy" or "stopping" or "joining" or "disk_full" => CallOutcome.NotDone,
+            _ when status >= 500 => CallOutcome.Unknown,
             _ => throw new InvalidOperationException($"a node answered {status} {Encoding.UTF8.GetString(connection.Body.Span)}"),
         };
     }
@@ -136,18 +136,19 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
     private static Operation WithAnswer(Operation asked, BareHttpConnection connection, int status)
     {
         var found = status == 200;
-        var answered = asked with { StoreRevision = connection.NumberIn("\r\nKeva-Revision:"u8) ?? throw Lacks(asked, "Keva-Revision") };
+        var answered =
+            asked with { StoreRevision = connection.NumberIn("\r\nKeva-Revision:"u8) ?? throw MissingHeader(asked, "Keva-Revision") };
         return asked.Kind switch
         {
             OperationKind.Read when found => answered with
             {
                 Value = long.Parse(connection.Body.Span, CultureInfo.InvariantCulture),
-                ModRevision = connection.NumberIn("\r\nETag:"u8) ?? throw Lacks(asked, "ETag"),
+                ModRevision = connection.NumberIn("\r\nETag:"u8) ?? throw MissingHeader(asked, "ETag"),
             },
             OperationKind.Delete => answered with { Existed = found },
             _ => answered,
         };
     }
 
-    private static InvalidOperationException Lacks(Operation asked, string header) => new($"no {header} in the answer to: {asked}");
+    private static InvalidOperationException MissingHeader(Operation asked, string header) => new($"no {header} in the answer to: {asked}");
 }

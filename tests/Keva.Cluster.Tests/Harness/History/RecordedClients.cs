@@ -15,11 +15,11 @@ internal sealed class RecordedClients : IAsyncDisposable
     private const int BallastWriter = -2;
     private const int BallastBytes = 256 * 1024;
     private const int Writers = 8;
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan FailureBackoff = TimeSpan.FromMilliseconds(10);
 
     // Leaves CPU time for the nodes.
-    private static readonly TimeSpan PauseOfReader = TimeSpan.FromMilliseconds(40);
-    private static readonly TimeSpan PauseOfWriter = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(25);
 
     private readonly string[] keys;
     private readonly TimeSpan timeout;
@@ -27,7 +27,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     private readonly Task clients;
     private volatile IReadOnlyList<NodeUnderTest> nodes;
     private long lastValue;
-    private int mostFailuresInARow;
+    private int maxFailuresInARow;
 
     /// <param name="nodes">The nodes that the clients use.</param>
     /// <param name="prefix">The prefix of their keys.</param>
@@ -51,7 +51,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     /// <summary>
     /// The longest run of failed requests of one client. Each request of a run went to a different node than the one before.
     /// </summary>
-    public int MostFailuresInARow => mostFailuresInARow;
+    public int MaxFailuresInARow => maxFailuresInARow;
 
     /// <summary>Switches the writing clients to these nodes. The read-only clients keep their nodes.</summary>
     public void Use(IReadOnlyList<NodeUnderTest> others) => nodes = others;
@@ -104,7 +104,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     /// Reads every key through every node until all nodes agree. (An abandoned write may still take effect between two reads.) The history
     /// includes these reads.
     /// </summary>
-    public async Task WaitUntilAllShowTheSameAsync()
+    public async Task WaitForConvergenceAsync()
     {
         var asked = nodes;
         using var reader = new RecordedClient(FinalReader, History);
@@ -127,7 +127,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     }
 
     /// <summary>Asserts that a write through this node succeeds.</summary>
-    public async Task AssertTakesWritesAsync(NodeUnderTest node)
+    public async Task AssertAcceptsWritesAsync(NodeUnderTest node)
     {
         using var writer = new RecordedClient(SingleWriter, History) { MaxWait = TimeSpan.FromSeconds(20) };
         Assert.NotNull(await writer.SetAsync(node, "single", Interlocked.Increment(ref lastValue)));
@@ -170,14 +170,14 @@ internal sealed class RecordedClients : IAsyncDisposable
         {
             if (await AskAsync(client, random, node) is null && !stop.IsCancellationRequested)
             {
-                mostFailuresInARow = Math.Max(mostFailuresInARow, ++failures);
-                await Task.Delay(PauseAfterFailure);
+                maxFailuresInARow = Math.Max(maxFailuresInARow, ++failures);
+                await Task.Delay(FailureBackoff);
                 node = AnyBut(node, random);
             }
             else
             {
                 failures = 0;
-                await Task.Delay(PauseOfWriter);
+                await Task.Delay(WriteInterval);
                 node = random.Next(50) == 0 ? AnyBut(node, random) : node;
             }
         }
@@ -194,7 +194,7 @@ internal sealed class RecordedClients : IAsyncDisposable
         while (!stop.IsCancellationRequested)
         {
             await client.ReadAsync(node, keys[random.Next(keys.Length)], byLease, stop.Token);
-            await Task.Delay(PauseOfReader);
+            await Task.Delay(ReadInterval);
         }
     }
 

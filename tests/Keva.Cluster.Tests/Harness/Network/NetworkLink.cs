@@ -15,7 +15,7 @@ internal sealed class NetworkLink : IAsyncDisposable
     private readonly CancellationTokenSource stop = new();
     private readonly int target;
     private readonly Task accepting;
-    private volatile TaskCompletionSource healed = HealedAlready();
+    private volatile TaskCompletionSource healed = CompletedSource();
 
     /// <param name="target">The port to forward to.</param>
     public NetworkLink(int target)
@@ -49,7 +49,7 @@ internal sealed class NetworkLink : IAsyncDisposable
         stop.Dispose();
     }
 
-    private static TaskCompletionSource HealedAlready()
+    private static TaskCompletionSource CompletedSource()
     {
         var source = new TaskCompletionSource();
         source.SetResult();
@@ -86,7 +86,7 @@ internal sealed class NetworkLink : IAsyncDisposable
                 await healed.Task.WaitAsync(stop.Token);
                 await outgoing.ConnectAsync(IPAddress.Loopback, target, stop.Token);
                 using var end = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
-                var directions = new[] { HandOnAsync(incoming, outgoing, end.Token), HandOnAsync(outgoing, incoming, end.Token) };
+                var directions = new[] { ForwardAsync(incoming, outgoing, end.Token), ForwardAsync(outgoing, incoming, end.Token) };
                 await Task.WhenAny(directions);
                 await end.CancelAsync();
                 await Task.WhenAll(directions);
@@ -98,7 +98,7 @@ internal sealed class NetworkLink : IAsyncDisposable
         }
     }
 
-    private async Task HandOnAsync(Socket from, Socket to, CancellationToken cancellation)
+    private async Task ForwardAsync(Socket from, Socket to, CancellationToken cancellation)
     {
         var buffer = new byte[BufferBytes];
         int count;

@@ -9,7 +9,7 @@ internal sealed class CacheFront(NodeUnderTest node, string? token) : Front(node
 {
     private readonly ServiceProvider services = new ServiceCollection()
         .AddKevaClient(options => (options.Addresses, options.Token) = (node.Url, token))
-        .AddKevaCache(options => (options.InstanceName, options.Timeout) = (Site.WidePrefix, Eventually.Deadline))
+        .AddKevaCache(options => (options.InstanceName, options.Timeout) = (PromiseCluster.WidePrefix, Eventually.Deadline))
         .BuildServiceProvider();
 
     private IDistributedCache Cache => services.GetRequiredService<IDistributedCache>();
@@ -30,5 +30,5 @@ internal sealed class CacheFront(NodeUnderTest node, string? token) : Front(node
         await base.DisposeAsync();
     }
 
-    private static string NameOf(string key) => key[Site.WidePrefix.Length..];
+    private static string NameOf(string key) => key[PromiseCluster.WidePrefix.Length..];
 }

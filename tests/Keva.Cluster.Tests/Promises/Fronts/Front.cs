@@ -3,7 +3,7 @@ using Keva.Cluster.Tests.Harness;
 namespace Keva.Cluster.Tests.Promises.Fronts;
 
 /// <param name="Name">The front's name in the table of differences.</param>
-internal sealed record FrontKind(string Name, Func<Site, Front> Open);
+internal sealed record FrontKind(string Name, Func<PromiseCluster, Front> Open);
 
 /// <summary>
 /// One way to use the store. A refusal throws a <see cref="DifferenceException"/> with the error's code, and so does a call that the

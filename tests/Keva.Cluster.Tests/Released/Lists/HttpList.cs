@@ -26,7 +26,7 @@ internal sealed class HttpList
         this.root = root;
     }
 
-    public static async Task<IReadOnlyList<string>> TodayAsync(NodeClient node)
+    public static async Task<IReadOnlyList<string>> CurrentAsync(NodeClient node)
     {
         var list = new HttpList((await node.SendAsync(HttpMethod.Get, "/openapi.json")).Json);
         foreach (var path in list.root.GetProperty("paths")

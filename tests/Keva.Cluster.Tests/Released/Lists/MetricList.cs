@@ -25,7 +25,7 @@ internal static class MetricList
     /// <summary>Labels whose values programs ask for by name.</summary>
     private static readonly string[] Fixed = ["reason", "code"];
 
-    public static Task<IReadOnlyList<string>> TodayAsync(IReadOnlyList<NodeClient> nodes) => CollectAsync(nodes, Late);
+    public static Task<IReadOnlyList<string>> CurrentAsync(IReadOnlyList<NodeClient> nodes) => CollectAsync(nodes, Late);
 
     /// <summary>Scrapes all nodes until each awaited text has begun a line.</summary>
     public static async Task<IReadOnlyList<string>> CollectAsync(IReadOnlyList<NodeClient> nodes, string[] awaited)

@@ -50,7 +50,7 @@ internal static class OutputList
 
     /// <param name="cluster">A healthy cluster of host1 and host2. This method removes host2.</param>
     /// <param name="prefix">The beginning of all keys that the commands use.</param>
-    public static async Task<PromisedFields> TodayAsync(ClusterUnderTest cluster, string prefix)
+    public static async Task<PromisedFields> CurrentAsync(ClusterUnderTest cluster, string prefix)
     {
         var (node, other) = (cluster["host1"], cluster["host2"]);
         await Eventually.BecomesTrueAsync(

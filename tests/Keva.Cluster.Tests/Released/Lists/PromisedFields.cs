@@ -31,7 +31,7 @@ internal sealed class PromisedFields
 
                 break;
             case JsonValueKind.Array:
-                Note(path + "[]", element.GetArrayLength() == 0);
+                Record(path + "[]", element.GetArrayLength() == 0);
                 foreach (var item in element.EnumerateArray())
                 {
                     Add(path + "[]", item);
@@ -39,7 +39,7 @@ internal sealed class PromisedFields
 
                 break;
             case JsonValueKind.Null:
-                Note(path, isEmpty: true);
+                Record(path, isEmpty: true);
                 break;
             case JsonValueKind.True or JsonValueKind.False:
                 Lines.Add($"{path} is a boolean");
@@ -54,7 +54,7 @@ internal sealed class PromisedFields
     private static bool IsOwn(string name) =>
         name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_') && !name.StartsWith("host", StringComparison.Ordinal);
 
-    private void Note(string path, bool isEmpty)
+    private void Record(string path, bool isEmpty)
     {
         Lines.Add(path);
         if (isEmpty)

@@ -19,7 +19,7 @@ internal static partial class SettingList
     ];
 
     /// <summary>Each setting with its default, its environment variable and its form in keva.toml, plus the available profiles.</summary>
-    public static async Task<IReadOnlyList<string>> TodayAsync()
+    public static async Task<IReadOnlyList<string>> CurrentAsync()
     {
         var defaults = (await ShowAsync([])).Where(IsTunable).ToArray();
         var inFile = InFileAsync(defaults);

@@ -11,7 +11,7 @@ internal static class SpaceList
     // These metrics appear only after the space's leader has reported them. Only that leader shows the lag of its peers.
     private static readonly string[] Late = ["failures_tolerated", "keys", "peer_lag_entries"];
 
-    public static async Task<PromisedFields> TodayAsync(ClusterUnderTest cluster, string prefix)
+    public static async Task<PromisedFields> CurrentAsync(ClusterUnderTest cluster, string prefix)
     {
         var fields = new PromisedFields();
         var metrics = await MetricList.CollectAsync(

@@ -8,7 +8,7 @@ internal static class SpreadList
 {
     private static readonly string[] Commands = ["spread --status", "spread --dry-run", "unspread --dry-run"];
 
-    public static async Task<PromisedFields> TodayAsync(NodeUnderTest node)
+    public static async Task<PromisedFields> CurrentAsync(NodeUnderTest node)
     {
         var fields = new PromisedFields();
         await Eventually.BecomesTrueAsync(

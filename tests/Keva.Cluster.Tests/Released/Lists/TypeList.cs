@@ -18,7 +18,7 @@ internal static class TypeList
         "Keva.Node", "Keva.Raft", "Keva.Serf", "Keva.Store",
     ];
 
-    public static IEnumerable<string> Today()
+    public static IEnumerable<string> Current()
     {
         var services = new ServiceCollection().AddKeva(new StartOptions())
             .Where(service => service.ServiceType is { IsInterface: true, IsPublic: true } type
@@ -38,7 +38,7 @@ internal static class TypeList
         [
             heading,
             .. type is { IsClass: true, IsSealed: false } ? [$"{type} can be a base class"] : Array.Empty<string>(),
-            .. type.GetInterfaces().Concat(BaseTypesOf(type)).Where(IsTelling).Select(parent => $"{type} is {parent}"),
+            .. type.GetInterfaces().Concat(BaseTypesOf(type)).Where(IsRelevant).Select(parent => $"{type} is {parent}"),
 
             // A new required member breaks programs that create the type. A new abstract one breaks programs that implement the type.
             .. members
@@ -50,7 +50,7 @@ internal static class TypeList
     private static IEnumerable<Type> BaseTypesOf(Type type) => type.BaseType is { } parent ? BaseTypesOf(parent).Append(parent) : [];
 
     /// <summary>Excludes what no program can name, and what the compiler or the runtime adds to every record, enum and struct.</summary>
-    private static bool IsTelling(Type parent) =>
+    private static bool IsRelevant(Type parent) =>
         parent.IsVisible && (parent.IsInterface
             ? parent.Namespace is not ("System" or "System.Runtime.Serialization")
                 || parent == typeof(IDisposable)

@@ -24,7 +24,7 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
     private const int ClearlyTooLong = 10;
 
     private const int MaxLearnt = 256;
-    private const int LongestLearnt = 4 * 1024;
+    private const int MaxLearntBytes = 4 * 1024;
 
     private readonly FuzzMeter meter = new();
     private readonly HashSet<string> kinds = new(StringComparer.Ordinal);
@@ -97,7 +97,7 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
         {
             var random = new FuzzRandom(FuzzRandom.Mix(FuzzRandom.RefillOf(target.Name, seed) + (ulong)number));
             var input = NextInput(mutator, random);
-            if (Try(input) && input.Length <= LongestLearnt && pool.Count < MaxLearnt)
+            if (Try(input) && input.Length <= MaxLearntBytes && pool.Count < MaxLearnt)
             {
                 pool.Add(input);
             }
@@ -159,7 +159,7 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
         var limits = target.LimitsFor?.Invoke(input) ?? target.Limits;
         var (maxBytes, longest) = (limits.BytesFor(input.Length), LimitsTime ? limits.TimeFor(input.Length) : HangLimit);
         var isClose = meter.Elapsed < ClearlyTooLong * longest;
-        for (var looks = 0; (meter.AllocatedBytes > maxBytes || meter.Elapsed > longest) && isClose && looks < 3; looks++)
+        for (var checks = 0; (meter.AllocatedBytes > maxBytes || meter.Elapsed > longest) && isClose && checks < 3; checks++)
         {
             Probe(input);
         }

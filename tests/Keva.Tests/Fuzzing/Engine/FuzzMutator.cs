@@ -5,9 +5,9 @@ namespace Keva.Tests.Fuzzing.Engine;
 /// <summary>Makes new inputs out of old ones.</summary>
 internal sealed class FuzzMutator(IReadOnlyList<byte[]> pool, IReadOnlyList<byte[]> tokens)
 {
-    public const int LongestInput = 64 * 1024;
+    public const int MaxInput = 64 * 1024;
 
-    private const int LongestRun = 4 * 1024;
+    private const int MaxRun = 4 * 1024;
 
     private static readonly byte[] EdgeBytes = [0x00, 0x01, 0x7f, 0x80, 0xfe, 0xff, (byte)' ', (byte)'"', (byte)'\n', (byte)'0'];
 
@@ -34,7 +34,7 @@ internal sealed class FuzzMutator(IReadOnlyList<byte[]> pool, IReadOnlyList<byte
             Change(bytes, random);
         }
 
-        var longest = Math.Max(LongestInput, pool[0].Length); // do not truncate whole files
+        var longest = Math.Max(MaxInput, pool[0].Length); // do not truncate whole files
         if (bytes.Count > longest)
         {
             bytes.RemoveRange(longest, bytes.Count - longest);
@@ -139,10 +139,10 @@ internal sealed class FuzzMutator(IReadOnlyList<byte[]> pool, IReadOnlyList<byte
             1 when at < bytes.Count => [.. bytes.GetRange(at, random.Between(1, Math.Min(bytes.Count - at, 32)))],
             _ => [random.Pick(EdgeBytes)],
         };
-        var length = random.OneIn(40) ? LongestInput
-            : random.OneIn(4) ? random.Between(1, LongestRun)
+        var length = random.OneIn(40) ? MaxInput
+            : random.OneIn(4) ? random.Between(1, MaxRun)
             : unit.Length * random.Between(2, 300);
-        var run = new byte[Math.Min(length, LongestInput)];
+        var run = new byte[Math.Min(length, MaxInput)];
         for (var i = 0; i < run.Length; i++)
         {
             run[i] = unit[i % unit.Length];

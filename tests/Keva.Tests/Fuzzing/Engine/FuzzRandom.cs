@@ -36,7 +36,7 @@ internal sealed class FuzzRandom(ulong seed)
     public int Below(int bound) => (int)(((Next() >> 32) * (ulong)bound) >> 32);
 
     /// <returns>Both ends included.</returns>
-    public int Between(int least, int most) => least + Below(most - least + 1);
+    public int Between(int least, int max) => least + Below(max - least + 1);
 
     public bool OneIn(int chances) => Below(chances) == 0;
 
@@ -56,10 +56,10 @@ internal sealed class FuzzRandom(ulong seed)
     public T Pick<T>(IReadOnlyList<T> choices) => choices[Below(choices.Count)];
 
     /// <summary>Small numbers are likelier: each step is taken with a chance of one half.</summary>
-    public int Few(int most)
+    public int Few(int max)
     {
         var count = 1;
-        while (count < most && OneIn(2))
+        while (count < max && OneIn(2))
         {
             count++;
         }

@@ -15,27 +15,27 @@ internal sealed class FuzzShrinker(Func<byte[], bool> stillFails)
 
     public byte[] Shrink(byte[] input)
     {
-        for (var piece = Math.Max(1, input.Length / 2); piece > 0; piece /= 2)
+        for (var chunk = Math.Max(1, input.Length / 2); chunk > 0; chunk /= 2)
         {
-            input = WithoutPieces(input, piece);
+            input = WithoutChunks(input, chunk);
         }
 
         return Simplify(input);
     }
 
-    private byte[] WithoutPieces(byte[] input, int piece)
+    private byte[] WithoutChunks(byte[] input, int chunk)
     {
         var at = 0;
         while (at < input.Length && HasTime)
         {
-            byte[] candidate = [.. input.AsSpan(0, at), .. input.AsSpan(Math.Min(input.Length, at + piece))];
+            byte[] candidate = [.. input.AsSpan(0, at), .. input.AsSpan(Math.Min(input.Length, at + chunk))];
             if (Fails(candidate))
             {
                 input = candidate;
             }
             else
             {
-                at += piece;
+                at += chunk;
             }
         }
 

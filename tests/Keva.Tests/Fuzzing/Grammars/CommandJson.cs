@@ -11,14 +11,15 @@ namespace Keva.Tests.Fuzzing.Grammars;
 
 /// <summary>
 /// Generates JSON commands in many forms. Parses them by the rules of docs/HTTP.md, with an independent JSON reader. The verbs come from
-/// <see cref="CommandForm"/>; another test compares that table with the OpenAPI description.
+/// <see cref="CommandSpec"/>; another test compares that table with the OpenAPI description.
 /// </summary>
 internal static class CommandJson
 {
     private static readonly string[] Names = ["cmd", "key", "val", "val64", "ttl"];
-    private static readonly string[] Verbs = [.. CommandForm.Names, "del"];
+    private static readonly string[] Verbs = [.. CommandSpec.Names, "del"];
     private static readonly string[] Times = ["30s", "500ms", "2 h", "0s", "30", "-1s", "100000d", "soon"];
-    private static readonly string[] Pieces = ["k", "", "ключ", "🗝", "\0", "\"", "\\", "/", "\u2028", "a b", "%2F", "\r\n\t", "=", "/wD+"];
+    private static readonly string[] Fragments =
+        ["k", "", "ключ", "🗝", "\0", "\"", "\\", "/", "\u2028", "a b", "%2F", "\r\n\t", "=", "/wD+"];
 
     public static IReadOnlyList<byte[]> Tokens { get; } = [.. new[]
     {
@@ -43,7 +44,7 @@ internal static class CommandJson
     {
         var properties = new List<string>();
         var verb = random.Pick(Verbs);
-        var form = CommandForm.Find(verb)!;
+        var form = CommandSpec.Find(verb)!;
         properties.Add(Property("cmd", random.OneIn(10) ? Text(random) : verb, random));
         properties.Add(Property("key", Text(random), random));
         if (form.TakesValue || random.OneIn(8))
@@ -110,7 +111,7 @@ internal static class CommandJson
         using (var json = new Utf8JsonWriter(stream))
         {
             json.WriteStartObject();
-            json.WriteString("cmd", CommandForm.Of(command.Verb).Name);
+            json.WriteString("cmd", CommandSpec.ForVerb(command.Verb).Name);
             json.WriteString("key", command.Key);
             if (command.Verb == CommandVerb.Increment)
             {
@@ -158,7 +159,7 @@ internal static class CommandJson
         var binary = texts.TryGetValue("val64", out var base64) ? base64.GetBytesFromBase64() : null;
         var verb = texts.TryGetValue("cmd", out var cmd) ? cmd.GetString() : null;
         var key = Bytes("key");
-        var form = Verbs.Contains(verb, StringComparer.Ordinal) ? CommandForm.Find(verb!) : null;
+        var form = Verbs.Contains(verb, StringComparer.Ordinal) ? CommandSpec.Find(verb!) : null;
         if (form is null || key is null || (key.Length == 0 && verb != "list") || key.Length > maxKeyBytes
             || !TryChooseValue(form, value, binary, out value) || (form.TakesValue && value?.Length > maxValueBytes))
         {
@@ -176,7 +177,7 @@ internal static class CommandJson
         return new JsonCommand(form.Verb, key, value) { TimeToLive = timeToLive };
     }
 
-    private static bool TryChooseValue(CommandForm form, byte[]? text, byte[]? binary, out byte[]? value)
+    private static bool TryChooseValue(CommandSpec form, byte[]? text, byte[]? binary, out byte[]? value)
     {
         var filled = new[] { text, binary }.Where(given => given is { Length: > 0 }).ToArray();
         if (form.Verb != CommandVerb.Increment)
@@ -200,7 +201,7 @@ internal static class CommandJson
     }
 
     private static string Text(FuzzRandom random) =>
-        string.Concat(Enumerable.Range(0, random.OneIn(6) ? random.Between(10, 80) : random.Few(10)).Select(_ => random.Pick(Pieces)));
+        string.Concat(Enumerable.Range(0, random.OneIn(6) ? random.Between(10, 80) : random.Few(10)).Select(_ => random.Pick(Fragments)));
 
     private static string Property(string name, string value, FuzzRandom random) =>
         Space(random) + Quote(name, random) + Space(random) + ":" + Space(random) + Quote(value, random) + Space(random);

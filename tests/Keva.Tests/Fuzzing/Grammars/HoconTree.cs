@@ -13,7 +13,7 @@ internal static class HoconTree
         "a", "b", "c", "a b", "a.b", "", "ключ", "🗝", "\"", "\n", "true", "1", "1.5", "include", "x-y_z", "$", "a/b", "+", "\\",
     ];
 
-    private static readonly string[] Pieces =
+    private static readonly string[] Fragments =
     [
         "a", "word", " ", "  ", "\t", "\n", "\r", "\"", "\"\"", "\"\"\"", "'", "\\", "\0", "\u001f",
         "\u007f", "é", "🗝", "#", "//", "/", "=", ":",
@@ -121,5 +121,5 @@ internal static class HoconTree
     }
 
     private static string Text(FuzzRandom random) =>
-        string.Concat(Enumerable.Range(0, random.Few(10) - 1).Select(_ => random.Pick(Pieces)));
+        string.Concat(Enumerable.Range(0, random.Few(10) - 1).Select(_ => random.Pick(Fragments)));
 }

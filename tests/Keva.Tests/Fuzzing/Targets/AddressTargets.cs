@@ -38,7 +38,7 @@ internal static class AddressTargets
             ReadDuration,
             () => Texts("500ms", "1.5 s", "0", " 10 minutes ", "-1d", "106751991167 days", ".5h", "9223372036854775807ns"))
         {
-            Covers = ["DurationFormat.TryParse", "UnitText.TrySplit"],
+            Covers = ["DurationFormat.TryParse", "UnitParser.TrySplit"],
             Generate = random =>
                 Encoding.UTF8.GetBytes(Number(random) + Space(random) + random.Pick(random.Pick(Durations).Names.Split(' '))),
             Tokens = NumberTokens,
@@ -213,7 +213,7 @@ internal static class AddressTargets
     }
 
     private static string HoconWhitespace { get; } =
-        new([.. Enumerable.Range(0, 0x10000).Where(c => HoconText.IsWhitespace(c)).Select(c => (char)c)]);
+        new([.. Enumerable.Range(0, 0x10000).Where(c => HoconLexer.IsWhitespace(c)).Select(c => (char)c)]);
 
     private static BigInteger? NanosecondsIn(string unit) => unit.Length == 0
         ? 1_000_000

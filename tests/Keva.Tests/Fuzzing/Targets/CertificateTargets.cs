@@ -55,7 +55,7 @@ internal static class CertificateTargets
             using (meter.Measure())
             {
                 var file = PemFile.Read("all", path);
-                read = NodeCertificate.Of(file, file, file);
+                read = NodeCertificate.FromPem(file, file, file);
             }
 
             FuzzCheck.That(read.Certificate.HasPrivateKey, "a certificate has its key");

@@ -60,7 +60,7 @@ internal static class EtcdTargets
             }
 
             var state = new StateMachine();
-            foreach (var transaction in requests.Select(Requests.TransactionOf))
+            foreach (var transaction in requests.Select(RequestMapper.TransactionOf))
             {
                 EtcdErrors.ThrowIf(Rules.CheckRanges(transaction));
                 state.Apply(state.AppliedIndex + 1, 1, transaction.Encode(default));

@@ -35,7 +35,7 @@ internal static class FramingTargets
     private static IEnumerable<byte[]> PrefaceCorpus() =>
     [
         Samples.PrefaceBytes(Preface.Own), Samples.PrefaceBytes(new Preface(1, 255)), Samples.PrefaceBytes(new Preface(7, 9)),
-        Samples.HandshakeOf(FrameType.Refusal, GreetingCodec.EncodeRefusal("no")),
+        Samples.HandshakeOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal("no")),
         "GET / HTTP/1.1\r\n\r\n"u8.ToArray(),
         [0x16, 3, 1, 0, 200],
         [244, 1],
@@ -54,15 +54,15 @@ internal static class FramingTargets
 
         yield return Samples.BytesOf(batch);
         yield return Samples.FrameOf(FrameType.Payload, new byte[BufferBytes + 1], Version);
-        yield return Samples.FrameOf(FrameType.Greeting, new byte[BufferBytes], Version);
+        yield return Samples.FrameOf(FrameType.Handshake, new byte[BufferBytes], Version);
         yield return Samples.FrameOf(FrameType.Refusal, [], Version);
     }
 
     private static FuzzOutcome ReadPreface(byte[] input, FuzzMeter meter)
     {
         var (preface, problem) = ReadPreface(new MemoryStream(input), meter);
-        var inPieces = ReadPreface(new PiecemealStream(input), meter);
-        FuzzCheck.That((preface, problem) == inPieces, "the preface does not depend on how its bytes come in");
+        var inChunks = ReadPreface(new FragmentedStream(input), meter);
+        FuzzCheck.That((preface, problem) == inChunks, "the preface does not depend on how its bytes come in");
         if (preface is not { } read)
         {
             FuzzCheck.That((problem is null) == (input.Length == 0), "only an empty connection ends without a problem");
@@ -87,7 +87,7 @@ internal static class FramingTargets
     private static FuzzOutcome ReadFrames(byte[] input, FuzzMeter meter)
     {
         var (frames, end) = ReadFrames(new MemoryStream(input), input.Length, meter);
-        var (piecemeal, piecemealEnd) = ReadFrames(new PiecemealStream(input), input.Length, meter);
+        var (piecemeal, piecemealEnd) = ReadFrames(new FragmentedStream(input), input.Length, meter);
         FuzzCheck.Same(end, piecemealEnd, "the end does not depend on how the bytes come in");
         FuzzCheck.Same(Concat(frames), Concat(piecemeal), "frames do not depend on how their bytes come in");
         FuzzCheck.Same(input.AsSpan(0, frames.Sum(frame => frame.Length)), Concat(frames), "frames are written as they were read");
@@ -110,7 +110,7 @@ internal static class FramingTargets
             {
                 // Each frame takes at least its header, so the number of reads is bounded.
                 FuzzCheck.That(frames.Count <= length / FrameHeader.Size, "a frame is at least its header");
-                FrameRead read;
+                FrameResult read;
                 using (meter.Measure())
                 {
                     read = Now(reader.ReadAsync(Version, MaxFrameBytes, CancellationToken.None));

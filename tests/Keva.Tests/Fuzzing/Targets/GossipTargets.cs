@@ -91,7 +91,7 @@ internal static class GossipTargets
     /// <summary>Checks that a message, and the Serf message inside it, mean the same after being written and read again.</summary>
     private static void CheckMeaning(MemberlistMessage read, MemberlistMessage again, FuzzMeter meter)
     {
-        FuzzCheck.Same(Written(read), Written(again), "a message means the same after writing it");
+        FuzzCheck.Same(Encode(read), Encode(again), "a message means the same after writing it");
         var content = read switch
         {
             UserMessage user => user.Content,
@@ -113,5 +113,5 @@ internal static class GossipTargets
         FuzzCheck.Same(encoded, SerfEncoder.Encode(SerfDecoder.Decode(encoded)), "a serf message means the same after writing it");
     }
 
-    private static byte[] Written(MemberlistMessage message) => StreamEncoder.Seal(message, compress: false, Keyring.Empty, _ => { });
+    private static byte[] Encode(MemberlistMessage message) => StreamEncoder.Seal(message, compress: false, Keyring.Empty, _ => { });
 }

@@ -14,7 +14,7 @@ internal static class HoconTargets
     /// <summary>Above this size, the fuzzer needs longer to write a result than the reader needs to read it.</summary>
     private const long WrittenAgain = 50_000;
 
-    private const int DeepestWrittenAgain = 60;
+    private const int MaxRoundTripDepth = 60;
 
     private static readonly SortedDictionary<string, string> Environment = new(StringComparer.Ordinal)
     {
@@ -28,8 +28,8 @@ internal static class HoconTargets
         {
             Covers =
             [
-                "HoconReader.Read", "HoconParser.Parse", "HoconText.ReadQuoted", "HoconText.ReadPath", "HoconText.TakeUnquoted",
-                "HoconIncludes.Include", "HoconResolver.Resolve", "TextCursor.Over",
+                "HoconReader.Read", "HoconParser.Parse", "HoconLexer.ReadQuoted", "HoconLexer.ReadPath", "HoconLexer.TakeUnquoted",
+                "HoconIncludes.Include", "HoconResolver.Resolve", "TextCursor.FromBytes",
                 "HoconConfigurationProvider.Load",
             ],
             Tokens = [.. new[]
@@ -94,7 +94,7 @@ internal static class HoconTargets
             FuzzCheck.Same(json, HoconTree.Canonical(root), "JSON means in HOCON what it means in JSON");
         }
 
-        if (root.Weight <= WrittenAgain && HoconTree.DepthOf(root) <= DeepestWrittenAgain)
+        if (root.Weight <= WrittenAgain && HoconTree.DepthOf(root) <= MaxRoundTripDepth)
         {
             var again = HoconNotation.Write(root, new FuzzRandom((ulong)input.Length));
             FuzzCheck.Same(HoconTree.Canonical(root), HoconTree.Canonical(Parse(again)), "a document reads back as it was written");

@@ -73,7 +73,7 @@ internal static class HttpTargets
             ReadWriteQuery,
             () => Texts("", "ttl=30s", "ttl=1.5%20h", "session=0123456789abcdef0123456789abcdef&ttl=5m", "ttl=30", "session=1"))
         {
-            Covers = ["KeyWriteOptions.TryRead", "TimeText.Read", "SessionText.Read"],
+            Covers = ["KeyWriteOptions.TryRead", "DurationParser.Read", "SessionIdText.Read"],
             Tokens = Tokens("ttl=", "session=", "ms", "s", "m", "h", "d", "0", "1e9", "-", ".", "&", "0123456789abcdef", "%"),
             Limits = new FuzzLimits { BytesPerByte = 64 },
             Tries = 20_000,
@@ -425,7 +425,7 @@ internal static class HttpTargets
         {
             FuzzCheck.That(matches == tags.Any(tag => tag is "17" or "*"), "a tag matches where the list has it");
             FuzzCheck.That(
-                unreadable is not null || preconditions is null || headers.IfMatch.Count > 0 || matches != preconditions.Allow(17),
+                unreadable is not null || preconditions is null || headers.IfMatch.Count > 0 || matches != preconditions.AreMetBy(17),
                 "a write is refused where a read finds that the client has the value");
         }
 

@@ -16,7 +16,7 @@ internal static class PeerMessageTargets
 
     public static IEnumerable<FuzzTarget> All() =>
     [
-        Greeting(),
+        Handshake(),
         Refusal(),
         new FuzzTarget("peer bundle", ReadBundle, () => [PeerMessageSerializer.WriteBundle(BundleTests.BundleOf(BundleTests.Messages))])
         {
@@ -26,27 +26,27 @@ internal static class PeerMessageTargets
         .. PeerMessageCodec.Types.Select(type => Message(type.Number)),
     ];
 
-    private static FuzzTarget Greeting()
+    private static FuzzTarget Handshake()
     {
         byte[][] corpus =
         [
-            GreetingCodec.Encode(Samples.Unformed, PeerLane.Control), GreetingCodec.Encode(Samples.Formed, PeerLane.Bulk),
-            GreetingCodec.Encode(Samples.Unformed with { ClusterName = "ключ🗝", HttpAddress = "" }, PeerLane.Bulk),
+            HandshakeCodec.Encode(Samples.Unformed, PeerLane.Control), HandshakeCodec.Encode(Samples.Formed, PeerLane.Bulk),
+            HandshakeCodec.Encode(Samples.Unformed with { ClusterName = "ключ🗝", HttpAddress = "" }, PeerLane.Bulk),
         ];
-        return new FuzzTarget("peer greeting", ReadGreeting, () => corpus)
+        return new FuzzTarget("peer greeting", ReadHandshake, () => corpus)
         {
-            Covers = ["GreetingCodec.TryDecode"],
-            Generate = random => ProtobufDamage.Do(random.Pick(corpus), random),
+            Covers = ["HandshakeCodec.TryDecode"],
+            Generate = random => ProtobufMutator.Do(random.Pick(corpus), random),
         };
     }
 
     private static FuzzTarget Refusal()
     {
-        byte[][] corpus = [GreetingCodec.EncodeRefusal("other cluster"), GreetingCodec.EncodeRefusal("ключ 🗝"), []];
+        byte[][] corpus = [HandshakeCodec.EncodeRefusal("other cluster"), HandshakeCodec.EncodeRefusal("ключ 🗝"), []];
         return new FuzzTarget("peer refusal", ReadRefusal, () => corpus)
         {
-            Covers = ["GreetingCodec.DecodeRefusal"],
-            Generate = random => ProtobufDamage.Do(random.OneIn(20) ? LongRefusal(random) : random.Pick(corpus), random),
+            Covers = ["HandshakeCodec.DecodeRefusal"],
+            Generate = random => ProtobufMutator.Do(random.OneIn(20) ? LongRefusal(random) : random.Pick(corpus), random),
         };
     }
 
@@ -72,7 +72,7 @@ internal static class PeerMessageTargets
                 "PeerMessageSerializer.Read", "PeerMessageCodec.TryDecode", "PeerMessageType.Decode", "Plain`2.Decode", "WithTail`2.Decode",
                 "TailField.TrySplit", "EntryBatch.TryDecode",
             ],
-            Generate = random => random.OneIn(50) ? EmptyFields(random) : ProtobufDamage.Do(random.Pick(corpus), random),
+            Generate = random => random.OneIn(50) ? EmptyFields(random) : ProtobufMutator.Do(random.Pick(corpus), random),
             Tries = 2_500,
         };
     }
@@ -81,14 +81,14 @@ internal static class PeerMessageTargets
     private static byte[] EmptyFields(FuzzRandom random) =>
         [.. Enumerable.Repeat<byte[]>([(byte)((random.Between(1, 5) << 3) | 2), 0], random.Below(10_000)).SelectMany(field => field)];
 
-    private static FuzzOutcome ReadGreeting(byte[] input, FuzzMeter meter)
+    private static FuzzOutcome ReadHandshake(byte[] input, FuzzMeter meter)
     {
         PeerHello? hello;
         PeerLane lane;
         string problem;
         using (meter.Measure())
         {
-            GreetingCodec.TryDecode(input, out hello, out lane, out problem);
+            HandshakeCodec.TryDecode(input, out hello, out lane, out problem);
         }
 
         if (hello is null)
@@ -97,8 +97,8 @@ internal static class PeerMessageTargets
             return FuzzOutcome.Refused(problem);
         }
 
-        var again = GreetingCodec.Encode(hello, lane);
-        FuzzCheck.That(GreetingCodec.TryDecode(again, out var same, out var sameLane, out _), "a greeting can be read again");
+        var again = HandshakeCodec.Encode(hello, lane);
+        FuzzCheck.That(HandshakeCodec.TryDecode(again, out var same, out var sameLane, out _), "a greeting can be read again");
         FuzzCheck.That(same == hello && sameLane == lane, "a greeting reads back as it was written");
         foreach (var text in (string[])[hello.ClusterName, hello.Name, hello.PeerAddress, hello.HttpAddress, hello.SoftwareVersion])
         {
@@ -109,7 +109,7 @@ internal static class PeerMessageTargets
         var own = Samples.Formed;
         if (HelloPolicy.WhyRefused(own, own.FirstConfiguration, _ => hello.PeerAddress, hello) is { } refusal)
         {
-            FuzzCheck.Same(refusal, GreetingCodec.DecodeRefusal(GreetingCodec.EncodeRefusal(refusal)), "a reason arrives whole");
+            FuzzCheck.Same(refusal, HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal(refusal)), "a reason arrives whole");
         }
 
         return FuzzOutcome.AcceptedAs(hello.FirstConfiguration is null ? "unformed" : "formed");
@@ -120,11 +120,11 @@ internal static class PeerMessageTargets
         string reason;
         using (meter.Measure())
         {
-            reason = GreetingCodec.DecodeRefusal(input);
+            reason = HandshakeCodec.DecodeRefusal(input);
         }
 
         FuzzCheck.That(!reason.Any(char.IsControl), "a reason cannot steer a terminal");
-        FuzzCheck.Same(reason, GreetingCodec.DecodeRefusal(GreetingCodec.EncodeRefusal(reason)), "a reason reads back as it was written");
+        FuzzCheck.Same(reason, HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal(reason)), "a reason reads back as it was written");
         return reason.StartsWith("for an unreadable", StringComparison.Ordinal) ? FuzzOutcome.Refused(reason) : FuzzOutcome.Accepted;
     }
 

@@ -78,7 +78,7 @@ internal static class RaftTargets
     private static byte[] LargeConfiguration(FuzzRandom random)
     {
         const int MemberBytes = 15;
-        var count = random.OneIn(100) ? (FuzzMutator.LongestInput / MemberBytes) - 1 : random.Below(20);
+        var count = random.OneIn(100) ? (FuzzMutator.MaxInput / MemberBytes) - 1 : random.Below(20);
         var bytes = new byte[3 + count * MemberBytes];
         bytes[0] = 1;
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(1), (ushort)count);

@@ -69,7 +69,7 @@ internal static class RequestBodyTargets
         var ending = (Ending)((input[0] >> 1) % 3);
         var body = input[ScriptBytes..];
         var quota = new ByteQuota(QuotaBytes);
-        var reader = new ScriptedPipeReader(body, pieceBytes: 1 + input[1] * 13, ending);
+        var reader = new ScriptedPipeReader(body, chunkBytes: 1 + input[1] * 13, ending);
         var exchange = new HttpExchange(quota, new BodySender(1000), new RequestsUnderWay());
         exchange.Begin(Features(reader, hasLength ? body.Length : null));
         BodyOutcome outcome;
@@ -108,7 +108,7 @@ internal static class RequestBodyTargets
     {
         using (meter.Measure())
         {
-            var request = JsonRequest.Parse(input, new JsonForm(Limit));
+            var request = JsonRequest.Parse(input, new JsonBodyRules(Limit));
             request.Text("text");
             request.Flag("flag");
             request.Number("number", 0, 9);
@@ -145,20 +145,20 @@ internal static class RequestBodyTargets
     private sealed class ScriptedPipeReader : PipeReader
     {
         // Allocated in advance, because the server's allocations must not count against the reader.
-        private readonly Queue<ReadResult> pieces = new();
+        private readonly Queue<ReadResult> chunks = new();
         private readonly Ending ending;
         private bool isRead;
 
-        public ScriptedPipeReader(byte[] body, int pieceBytes, Ending ending)
+        public ScriptedPipeReader(byte[] body, int chunkBytes, Ending ending)
         {
             this.ending = ending;
             var sent = ending == Ending.Whole ? body.Length : body.Length / 2;
             var given = 0;
             do
             {
-                var piece = body.AsMemory(given, Math.Min(pieceBytes, sent - given));
-                given += piece.Length;
-                pieces.Enqueue(new ReadResult(InTwo(piece), isCanceled: false, isCompleted: ending == Ending.Whole && given == sent));
+                var chunk = body.AsMemory(given, Math.Min(chunkBytes, sent - given));
+                given += chunk.Length;
+                chunks.Enqueue(new ReadResult(InTwo(chunk), isCanceled: false, isCompleted: ending == Ending.Whole && given == sent));
             }
             while (given < sent);
         }
@@ -167,8 +167,8 @@ internal static class RequestBodyTargets
         {
             FuzzCheck.That(!isRead, "what was read is given back before more is read");
             isRead = true;
-            return pieces.TryDequeue(out var piece)
-                ? ValueTask.FromResult(piece)
+            return chunks.TryDequeue(out var chunk)
+                ? ValueTask.FromResult(chunk)
                 : throw (ending == Ending.CutOff
                     ? new IOException("Unexpected end of request content.")
                     : new BadHttpRequestException("Reading the request body timed out.", StatusCodes.Status408RequestTimeout));
@@ -186,10 +186,10 @@ internal static class RequestBodyTargets
         {
         }
 
-        private static ReadOnlySequence<byte> InTwo(ReadOnlyMemory<byte> piece)
+        private static ReadOnlySequence<byte> InTwo(ReadOnlyMemory<byte> chunk)
         {
-            var first = new Segment(piece[..(piece.Length / 2)]);
-            var last = first.Append(piece[(piece.Length / 2)..]);
+            var first = new Segment(chunk[..(chunk.Length / 2)]);
+            var last = first.Append(chunk[(chunk.Length / 2)..]);
             return new ReadOnlySequence<byte>(first, 0, last, last.Memory.Length);
         }
     }

@@ -23,7 +23,7 @@ internal static class SettingsTargets
             [
                 "SettingsLoader.Load", "SettingsLoader.Check", "KevaTomlReader.Read", "NodeTableReader.Read", "HoconLayer.Read",
                 "EnvironmentLayer.Read", "CommandLineLayer.Read", "ConfigurationFile.Read",
-                "ConfigurationFile.ReadHocon", "ConfigurationFile.ReadInclude", "NumberText.TryParse", "SettingsSection.Duration",
+                "ConfigurationFile.ReadHocon", "ConfigurationFile.ReadInclude", "NumberParser.TryParse", "SettingsSection.Duration",
                 "SettingsSection.ByteSize", "SettingsSection.Count", "SettingsSection.Fraction",
                 "SettingsSection.Switch", "SettingsSection.Name",
             ],

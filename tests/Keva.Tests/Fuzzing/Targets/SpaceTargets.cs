@@ -62,8 +62,8 @@ internal static class SpaceTargets
         changes.Add(LayoutCodec.Encode(new LayoutChange.Delete(cluster.Layout.Homes.Ranges[0])));
         while (!cluster.Layout.IsSettled)
         {
-            cluster.Look();
-            changes.Add(((Transaction)((ClientWrite)cluster.UnderWay[0].Request).Command).Then[0].Value.ToArray());
+            cluster.Tick();
+            changes.Add(((Transaction)((ClientWrite)cluster.InFlight[0].Request).Command).Then[0].Value.ToArray());
             cluster.Deliver(0);
         }
 

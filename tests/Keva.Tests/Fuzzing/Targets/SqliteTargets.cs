@@ -52,7 +52,7 @@ internal static class SqliteTargets
             Covers =
             [
                 "CheckpointFile.ReadMetadata", "CheckpointFile.Read", "CheckpointReader.Record",
-                "CheckpointLoading.Records", "StateMachineLoader.Add",
+                "CheckpointLoader.Records", "StateMachineLoader.Add",
             ],
             Generate = random => random.Bytes(1 + random.Few(5) * OperationBytes),
             Limits = FileLimits,
@@ -210,7 +210,7 @@ internal static class SqliteTargets
                 var hash = System.Buffers.Binary.BinaryPrimitives.ReadUInt128LittleEndian(select.Blob(3));
                 var metadata = new CheckpointMetadata(
                     Samples.Id(select.Integer(0), select.Integer(1)), select.Integer(2), hash, configuration);
-                var crc = CheckpointChecksum.Of(metadata, totals);
+                var crc = CheckpointChecksum.Compute(metadata, totals);
                 statements.Add(string.Create(
                     CultureInfo.InvariantCulture,
                     $"UPDATE checkpoint SET record_count = {totals.Count}, record_checksum = {totals.ChecksumSum}, crc = {crc}"));
@@ -233,7 +233,7 @@ internal static class SqliteTargets
         {
             using var measured = meter.Measure();
             using var store = SqliteCheckpointStore.Open(path);
-            loaded = Await<object>(told => store.Load(new CheckpointLoading(told)));
+            loaded = Await<object>(complete => store.Load(new CheckpointLoader(complete)));
             ReadAsSnapshot(store);
         }
         catch (StorageException refusal)
@@ -259,7 +259,7 @@ internal static class SqliteTargets
     /// <summary>Reads the checkpoint as a snapshot for a follower. Reading ends with the last chunk or with a problem.</summary>
     private static void ReadAsSnapshot(SqliteCheckpointStore store)
     {
-        var opening = Await<SnapshotOpening>(told => store.OpenSnapshot(chunkBytes: 500, told));
+        var opening = Await<SnapshotOpening>(complete => store.OpenSnapshot(chunkBytes: 500, complete));
         if (opening.Snapshot is not { } snapshot)
         {
             return;
@@ -270,7 +270,7 @@ internal static class SqliteTargets
             for (var number = 0; ; number++)
             {
                 FuzzCheck.That(number <= State.Value.Count + 1, "a snapshot comes to an end");
-                var reading = Await<ChunkReading>(told => snapshot.Read(number, told));
+                var reading = Await<ChunkReading>(complete => snapshot.Read(number, complete));
                 FuzzCheck.That(reading.Chunk is null != reading.Problem is null, "there is a chunk or a problem");
                 if (reading.Chunk is not { IsLast: false })
                 {

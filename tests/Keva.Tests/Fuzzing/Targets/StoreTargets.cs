@@ -48,7 +48,7 @@ internal static class StoreTargets
         },
         new FuzzTarget("snapshot", ReadSnapshot, SnapshotCorpus)
         {
-            Covers = ["IncomingSnapshot.Take", "Varint.Read"],
+            Covers = ["IncomingSnapshot.ReadChunk", "Varint.Read"],
             Repair = RepairHash,
         },
     ];
@@ -110,8 +110,8 @@ internal static class StoreTargets
             [Condition.Compare("a"u8.ToArray(), CompareTarget.Version, CompareOperator.Less, 1)],
             [
                 new RangeStep.Put("a"u8.ToArray(), "v"u8.ToArray()),
-                new RangeStep.Get(KeyInterval.OfPrefix("a"u8.ToArray())) { SortBy = SortTarget.Value, Limit = 1 },
-                new RangeStep.Nested(RangeTransaction.Of(new RangeStep.Delete(KeyInterval.OfKey("a"u8.ToArray()), ReturnsPrevious: true))),
+                new RangeStep.Get(KeyInterval.ForPrefix("a"u8.ToArray())) { SortBy = SortTarget.Value, Limit = 1 },
+                new RangeStep.Nested(RangeTransaction.Of(new RangeStep.Delete(KeyInterval.ForKey("a"u8.ToArray()), ReturnsPrevious: true))),
             ],
             [new RangeStep.KeysOfLease(1)]).Encode(new ProposalOrigin(5, 7)),
     ];
@@ -224,7 +224,7 @@ internal static class StoreTargets
         {
             for (var number = 0; number < pieces.Count; number++)
             {
-                if (snapshot.Take(number, pieces[number]) is not { } records)
+                if (snapshot.ReadChunk(number, pieces[number]) is not { } records)
                 {
                     return FuzzOutcome.Refused(number == 0 ? "header" : "records");
                 }

@@ -22,7 +22,7 @@ internal static class TomlTargets
             [
                 "TomlParser.Parse", "TomlDateTimeReader.Read", "TomlNumberReader.Read",
                 "TomlStringReader.Read", "TomlStringReader.ReadSingleLine",
-                "TomlText.ReadKey", "TomlConfigurationProvider.Load",
+                "TomlLexer.ReadKey", "TomlConfigurationProvider.Load",
             ],
             Tokens = [.. new[]
             {

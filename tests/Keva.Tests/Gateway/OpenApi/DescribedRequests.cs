@@ -18,10 +18,10 @@ internal static class DescribedRequests
     private static readonly (string, string) Foreign = ("Origin", "http://example.org");
 
     public static IEnumerable<DescribedRequest> All =>
-        [.. OfKeys, .. OfLocks, .. OfTokens, .. OfCommands, .. OfPages, .. OfTheCluster, .. OfTheGossip];
+        [.. ForKeys, .. ForLocks, .. ForTokens, .. ForCommands, .. ForPages, .. ForCluster, .. ForGossip];
 
     // This node has no tokens. The access tests cover the remaining cases.
-    private static IEnumerable<DescribedRequest> OfTokens =>
+    private static IEnumerable<DescribedRequest> ForTokens =>
     [
         new("GET", "/v1/tokens", 401),
         new("POST", "/v1/tokens", 401, """{"name":"ci","allow":["admin"]}"""),
@@ -42,7 +42,7 @@ internal static class DescribedRequests
         new("DELETE", "/v1/spaces/described/", 404),
     ];
 
-    private static IEnumerable<DescribedRequest> OfKeys =>
+    private static IEnumerable<DescribedRequest> ForKeys =>
     [
         new("PUT", Key, 200, "hello"),
         new("POST", Key, 200, "hello"),
@@ -84,7 +84,7 @@ internal static class DescribedRequests
         new("DELETE", Key, 204),
     ];
 
-    private static IEnumerable<DescribedRequest> OfLocks =>
+    private static IEnumerable<DescribedRequest> ForLocks =>
     [
         new("POST", "/v1/sessions", 200),
         new("POST", "/v1/sessions", 200, """{"ttl":"15s"}"""),
@@ -98,7 +98,7 @@ internal static class DescribedRequests
         new("DELETE", "/v1/locks/a", 400),
     ];
 
-    private static IEnumerable<DescribedRequest> OfCommands =>
+    private static IEnumerable<DescribedRequest> ForCommands =>
     [
         new("POST", "/", 200, """{"cmd":"set","key":"a","val":"b","ttl":"1h"}"""),
         new("POST", "/", 200, """{"cmd":"touch","key":"a","ttl":"2h"}"""),
@@ -125,7 +125,7 @@ internal static class DescribedRequests
         new("POST", "/", 415, """{"cmd":"get","key":"a"}""", ("Content-Type", "text/plain")),
     ];
 
-    private static IEnumerable<DescribedRequest> OfPages =>
+    private static IEnumerable<DescribedRequest> ForPages =>
     [
         new("GET", "/", 200),
         new("GET", "/", 200, "", ("Accept", "text/html")),
@@ -146,7 +146,7 @@ internal static class DescribedRequests
         new("GET", "/v1/warnings", 200),
     ];
 
-    private static IEnumerable<DescribedRequest> OfTheCluster =>
+    private static IEnumerable<DescribedRequest> ForCluster =>
     [
         new("GET", "/v1/cluster", 200),
         new("GET", "/v1/cluster?verbose=1", 400),
@@ -155,7 +155,7 @@ internal static class DescribedRequests
         new("POST", "/v1/cluster/join", 503, """{"address":"127.0.0.1:1"}"""),
         new("POST", "/v1/cluster/leave", 400),
         new("POST", "/v1/cluster/remove", 404, """{"member":"none"}"""),
-        new("POST", "/v1/cluster/down", 409, $$"""{"member":"{{NodeAlone.Name}}"}"""),
+        new("POST", "/v1/cluster/down", 409, $$"""{"member":"{{SingleNode.Name}}"}"""),
         new("POST", "/v1/cluster/transfer", 404, """{"member":"none"}"""),
         new("POST", "/v1/cluster/transfer", 503),
         new("POST", "/v1/cluster/upgrade", 200),
@@ -163,7 +163,7 @@ internal static class DescribedRequests
         new("GET", "/v1/actors", 200),
     ];
 
-    private static IEnumerable<DescribedRequest> OfTheGossip =>
+    private static IEnumerable<DescribedRequest> ForGossip =>
     [
         new("GET", "/v1/members?status=alive", 200),
         new("GET", "/v1/members?status=(", 400),
@@ -171,7 +171,7 @@ internal static class DescribedRequests
         new("POST", "/v1/event", 204, """{"name":"deploy","payload":"1.4.2"}"""),
         new("POST", "/v1/event", 413, new string(' ', 64 * 1024 + 1)),
         new("POST", "/v1/query", 200, """{"name":"uptime","timeout_ms":100}"""),
-        new("GET", $"/v1/rtt?from={NodeAlone.Name}", 200),
+        new("GET", $"/v1/rtt?from={SingleNode.Name}", 200),
         new("GET", "/v1/rtt?from=none", 404),
         new("GET", "/v1/info", 200),
         new("GET", "/v1/monitor", 200),

@@ -95,11 +95,11 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     {
         var mapping = document.Schemas.GetProperty("Command").GetProperty("discriminator").GetProperty("mapping").EnumerateObject();
 
-        Assert.Equal(Enum.GetValues<CommandVerb>().Length, CommandForm.Names.Count());
-        Assert.Equivalent(CommandForm.Names.Append("del"), mapping.Select(choice => choice.Name), strict: true);
+        Assert.Equal(Enum.GetValues<CommandVerb>().Length, CommandSpec.Names.Count());
+        Assert.Equivalent(CommandSpec.Names.Append("del"), mapping.Select(choice => choice.Name), strict: true);
         Assert.All(mapping, choice =>
         {
-            var form = CommandForm.Find(choice.Name)!;
+            var form = CommandSpec.Find(choice.Name)!;
             var schema = document.Find(choice.Value.GetString()!);
             bool Takes(string name) => schema.GetProperty("properties").TryGetProperty(name, out _);
             var needsTimeToLive = schema.GetProperty("required").EnumerateArray().Any(name => name.ValueEquals("ttl"));
@@ -166,7 +166,7 @@ public sealed partial class OpenApiDocumentTests : IAsyncLifetime
     [Fact]
     public void Every_example_body_matches_its_schema()
     {
-        var schemas = new SchemaCheck(document);
+        var schemas = new SchemaValidator(document);
         var described = document.Objects()
             .Where(item => item.TryGetProperty("schema", out _) && item.TryGetProperty("examples", out _))
             .ToList();

@@ -7,20 +7,20 @@ using Keva.Node.Gossip.Http;
 namespace Keva.Tests.Gateway.OpenApi;
 
 /// <summary>Compares the OpenAPI description with what a node serves.</summary>
-public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlone>, IAsyncLifetime
+public sealed class OpenApiServedTests(SingleNode alone) : IClassFixture<SingleNode>, IAsyncLifetime
 {
     /// <summary>One path describes all dashboard files: they are parts of one page, and useless on their own.</summary>
     private const string DashboardFiles = "/dashboard/";
 
     private TestGateway gateway = null!;
     private OpenApiDocument document = null!;
-    private AnswerCheck answers = null!;
+    private ResponseValidator answers = null!;
 
     public async Task InitializeAsync()
     {
         gateway = await TestGateway.StartAsync(moreRoutes: GossipRoutes.Of(new ScriptedGossipService()));
         document = await OpenApiDocument.ReadAsync(gateway);
-        answers = new AnswerCheck(document);
+        answers = new ResponseValidator(document);
     }
 
     public async Task DisposeAsync() => await gateway.DisposeAsync();
@@ -29,7 +29,7 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
     public void The_OpenAPI_document_lists_exactly_the_served_routes()
     {
         // The description says that HEAD is served like GET, and lists HEAD explicitly only for keys.
-        var served = from route in alone.Node.Served
+        var served = from route in alone.Node.ServedRoutes
                      let path = route.Path.StartsWith(DashboardFiles, StringComparison.Ordinal) ? DashboardFiles + "{file}" : route.Path
                      from method in route.Allow.Split(", ")
                      where method != "HEAD" || path == StorageEndpoint.Route
@@ -39,7 +39,7 @@ public sealed class OpenApiServedTests(NodeAlone alone) : IClassFixture<NodeAlon
             served.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             document.Operations.Select(operation => operation.ToString()).Order(StringComparer.Ordinal));
         Assert.All(
-            alone.Node.Served.Where(route => route.Allow.Contains("GET", StringComparison.Ordinal)),
+            alone.Node.ServedRoutes.Where(route => route.Allow.Contains("GET", StringComparison.Ordinal)),
             route => Assert.Contains("HEAD", route.Allow, StringComparison.Ordinal));
     }
 

@@ -89,7 +89,7 @@ internal sealed class JournalHistory(JournalHarness harness, Random random)
         var through = model.IdAt(model.Start.Index.Value + random.Next(1, model.Entries.Length + 1));
         var configuration = ConfigurationOf(random.Next(1, 9));
         harness.Journal.Trim(group, through, configuration);
-        Note(group, model with
+        Record(group, model with
         {
             Start = through,
             Configuration = configuration,
@@ -126,7 +126,7 @@ internal sealed class JournalHistory(JournalHarness harness, Random random)
 
         var sequence = sequences[group] = sequences.GetValueOrDefault(group) + 1;
         harness.Journal.Enqueue(new JournalWrite(group, sequence, hardState, reset, entries));
-        Note(group, model);
+        Record(group, model);
         stepOfWrite[(group, sequence)] = steps.Count - 1;
     }
 
@@ -140,7 +140,7 @@ internal sealed class JournalHistory(JournalHarness harness, Random random)
         return Batch(first, random.Next(1, 6), term, $"#{++variant}{padding}");
     }
 
-    private void Note(GroupId group, Model model)
+    private void Record(GroupId group, Model model)
     {
         var next = new Dictionary<GroupId, Model>(steps[^1]) { [group] = model };
         steps.Add(next);

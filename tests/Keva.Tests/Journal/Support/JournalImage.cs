@@ -33,7 +33,7 @@ internal sealed class JournalImage
         {
             if (ledger.NextDeletion(3) is { } deletion)
             {
-                ledger.Deleted(deletion with { EndRow = file.Commit([write], deletion) });
+                ledger.MarkDeleted(deletion with { EndRow = file.Commit([write], deletion) });
             }
             else
             {
@@ -44,7 +44,7 @@ internal sealed class JournalImage
             if (++count is 5 or 14)
             {
                 // Copies the write-ahead log into the main file; the next write begins it anew.
-                file.Tidy(isIdle: false);
+                file.Maintain(isIdle: false);
             }
         }
 

@@ -23,20 +23,20 @@ internal sealed class LogJournal : ILogJournal, IJournalEvents
 {
     private readonly Lock gate = new();
     private readonly SortedDictionary<GroupId, GroupLedger> ledgers = [];
-    private readonly RecordingEvents told;
+    private readonly RecordingEvents listener;
     private readonly string name;
     private readonly IJournal journal;
 
-    public LogJournal(Func<IJournalEvents, IJournal> open, RecordingEvents told, string name = "journal")
+    public LogJournal(Func<IJournalEvents, IJournal> open, RecordingEvents listener, string name = "journal")
     {
-        (this.told, this.name) = (told, name);
+        (this.listener, this.name) = (listener, name);
         journal = open(this);
     }
 
     public JournalStatistics Statistics => journal.Statistics;
 
-    public static LogJournal Open(string path, RecordingEvents told, JournalOptions? options = null) =>
-        new(events => SqliteJournal.Open(path, events, options), told, path);
+    public static LogJournal Open(string path, RecordingEvents listener, JournalOptions? options = null) =>
+        new(events => SqliteJournal.Open(path, events, options), listener, path);
 
     public void Recover(GroupId group)
     {
@@ -75,7 +75,7 @@ internal sealed class LogJournal : ILogJournal, IJournalEvents
             ledger.Replay(next);
         }
 
-        told.Recovered(group, ledger.FinishReplay());
+        listener.Recovered(group, ledger.FinishReplay());
         DeleteSuperfluous(group, ledger);
     });
 
@@ -84,21 +84,21 @@ internal sealed class LogJournal : ILogJournal, IJournalEvents
         var ledger = LedgerOf(group);
         if (ledger.OnPersisted(sequence) is { } write)
         {
-            told.Persisted(group, write);
+            listener.Persisted(group, write);
         }
 
         DeleteSuperfluous(group, ledger);
     });
 
-    public void Committed(JournalCommit commit) => told.Committed(commit);
+    public void Committed(JournalCommit commit) => listener.Committed(commit);
 
-    public void Deleted(GroupId group, long through) => told.Deleted(group, through);
+    public void Deleted(GroupId group, long through) => listener.Deleted(group, through);
 
-    public void Stalled(StorageProblem problem) => told.Stalled(problem);
+    public void Stalled(StorageProblem problem) => listener.Stalled(problem);
 
-    public void Resumed() => told.Resumed();
+    public void Resumed() => listener.Resumed();
 
-    public void Failed(StorageProblem problem, Exception cause) => told.Failed(problem, cause);
+    public void Failed(StorageProblem problem, Exception cause) => listener.Failed(problem, cause);
 
     private GroupLedger LedgerOf(GroupId group)
     {
@@ -133,11 +133,11 @@ internal sealed class LogJournal : ILogJournal, IJournalEvents
         }
         catch (StorageException e)
         {
-            told.Failed(e.Problem, e);
+            listener.Failed(e.Problem, e);
         }
         catch (InvariantViolationException e)
         {
-            told.Failed(new StorageProblem(StorageProblemKind.Defect, e.Message), e);
+            listener.Failed(new StorageProblem(StorageProblemKind.Defect, e.Message), e);
         }
     }
 }

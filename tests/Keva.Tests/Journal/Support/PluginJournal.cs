@@ -21,13 +21,13 @@ internal sealed class PluginJournal : ILogJournal
 
     /// <param name="system">Terminated together with the journal.</param>
     /// <param name="plugin">The plugin that stores the logs.</param>
-    /// <param name="told">Records the plugin's answers.</param>
+    /// <param name="listener">Records the plugin's answers.</param>
     /// <param name="statistics">The plugin's counters.</param>
     /// <param name="end">Shuts the plugin's storage down cleanly. Called after the last request has reached the plugin.</param>
-    public PluginJournal(ActorSystem system, JournalPlugin plugin, RecordingEvents told, Func<JournalStatistics> statistics, Action end)
+    public PluginJournal(ActorSystem system, JournalPlugin plugin, RecordingEvents listener, Func<JournalStatistics> statistics, Action end)
     {
         (this.system, this.statistics, this.end) = (system, statistics, end);
-        user = system.ActorOf(ActorProps.Of(() => new User(plugin, told)), "user");
+        user = system.ActorOf(ActorProps.Create(() => new User(plugin, listener)), "user");
     }
 
     public JournalStatistics Statistics => statistics();
@@ -54,23 +54,23 @@ internal sealed class PluginJournal : ILogJournal
     /// <summary>Uses the journal actor and, as its parent, learns why it failed.</summary>
     private sealed class User : ReceiveActor
     {
-        private readonly RecordingEvents told;
+        private readonly RecordingEvents listener;
 
-        public User(JournalPlugin plugin, RecordingEvents told)
+        public User(JournalPlugin plugin, RecordingEvents listener)
         {
-            this.told = told;
-            var journal = Context.ActorOf(ActorProps.Of(() => new JournalActor(new NodeId(1), plugin, NullLogger.Instance)), "journal");
-            Receive<JournalRecovered>(message => told.Recovered(message.Group, message.Log));
-            Receive<WritesPersisted>(message => told.Persisted(message.Group, message.Sequence));
-            Receive<JournalStalled>(message => told.Stalled(message.Problem));
-            Receive<JournalResumed>(_ => told.Resumed());
+            this.listener = listener;
+            var journal = Context.ActorOf(ActorProps.Create(() => new JournalActor(new NodeId(1), plugin, NullLogger.Instance)), "journal");
+            Receive<JournalRecovered>(message => listener.Recovered(message.Group, message.Log));
+            Receive<WritesPersisted>(message => listener.Persisted(message.Group, message.Sequence));
+            Receive<JournalStalled>(message => listener.Stalled(message.Problem));
+            Receive<JournalResumed>(_ => listener.Resumed());
             ReceiveAny(message => journal.Tell(message));
         }
 
         protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(cause =>
         {
             var known = cause as StorageException ?? (cause as JournalFailedException)?.InnerException as StorageException;
-            told.Failed(known?.Problem ?? new StorageProblem(StorageProblemKind.Defect, cause.Message), known ?? cause);
+            listener.Failed(known?.Problem ?? new StorageProblem(StorageProblemKind.Defect, cause.Message), known ?? cause);
             return Directive.Stop;
         });
     }

@@ -8,12 +8,12 @@ namespace Keva.Tests.Journal.Support;
 internal sealed class RecordingEvents
 {
     private readonly object gate = new();
-    private readonly List<string> told = [];
+    private readonly List<string> received = [];
     private readonly SortedDictionary<GroupId, RecoveredLog> recovered = [];
     private readonly List<(GroupId Group, long Sequence)> persisted = [];
     private readonly List<JournalCommit> commits = [];
 
-    public IReadOnlyList<string> Told => Locked(() => told.ToArray());
+    public IReadOnlyList<string> Received => Locked(() => received.ToArray());
 
     public IReadOnlyDictionary<GroupId, RecoveredLog> RecoveredLogs => Locked(() => recovered.ToDictionary());
 
@@ -34,23 +34,23 @@ internal sealed class RecordingEvents
 
     public StorageProblem? FailureProblem { get; private set; }
 
-    public void Recovered(GroupId group, RecoveredLog log) => Note("recovered", () => recovered[group] = log);
+    public void Recovered(GroupId group, RecoveredLog log) => Record("recovered", () => recovered[group] = log);
 
-    public void Persisted(GroupId group, long sequence) => Note($"persisted {group}/{sequence}", () => persisted.Add((group, sequence)));
+    public void Persisted(GroupId group, long sequence) => Record($"persisted {group}/{sequence}", () => persisted.Add((group, sequence)));
 
-    public void Deleted(GroupId group, long through) => Note($"deleted {group}/{through}", () => DeletedThrough = through);
+    public void Deleted(GroupId group, long through) => Record($"deleted {group}/{through}", () => DeletedThrough = through);
 
-    public void Committed(JournalCommit commit) => Note("committed", () => commits.Add(commit));
+    public void Committed(JournalCommit commit) => Record("committed", () => commits.Add(commit));
 
-    public void Stalled(StorageProblem problem) => Note("stalled", () =>
+    public void Stalled(StorageProblem problem) => Record("stalled", () =>
     {
         Stall = problem;
         StallCount++;
     });
 
-    public void Resumed() => Note("resumed", () => ResumeCount++);
+    public void Resumed() => Record("resumed", () => ResumeCount++);
 
-    public void Failed(StorageProblem problem, Exception cause) => Note("failed", () =>
+    public void Failed(StorageProblem problem, Exception cause) => Record("failed", () =>
     {
         FailureProblem = problem;
         Failure = cause;
@@ -75,11 +75,11 @@ internal sealed class RecordingEvents
         }
     }
 
-    private void Note(string what, Action note)
+    private void Record(string what, Action note)
     {
         lock (gate)
         {
-            told.Add(what);
+            received.Add(what);
             note();
             Monitor.PulseAll(gate);
         }

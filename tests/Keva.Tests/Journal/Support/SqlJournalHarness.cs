@@ -29,12 +29,12 @@ internal sealed class SqlJournalHarness : JournalHarness
         var counters = new JournalCounters();
         var setup = new SqlJournalSetup(
             "the journal",
-            actors => actors.ActorOf(ActorProps.Of(() => new FaultyDatabase(SqlJournal.Find(actors), faults)), "database"),
+            actors => actors.ActorOf(ActorProps.Create(() => new FaultyDatabase(SqlJournal.Find(actors), faults)), "database"),
             TailFile.Open(DatabasePath + "-tail"),
             TimeSpan.FromMilliseconds(5),
             counters,
             () => TimeProvider.System.GetElapsedTime(0));
-        var plugin = new JournalPlugin("the journal", ActorProps.Of(() => new SqlJournalActor(setup)));
+        var plugin = new JournalPlugin("the journal", ActorProps.Create(() => new SqlJournalActor(setup)));
         var events = Events;
         Journal = new PluginJournal(
             system, plugin, events, () => counters.Current, () => SpinWait.SpinUntil(() => IsOver(counters, events), Deadline));
@@ -49,7 +49,7 @@ internal sealed class SqlJournalHarness : JournalHarness
     public override void Crash()
     {
         faults.IsDead = true;
-        Assert.True(SpinWait.SpinUntil(() => faults.UnderWay == 0, Deadline), "a write does not end");
+        Assert.True(SpinWait.SpinUntil(() => faults.InFlight == 0, Deadline), "a write does not end");
         var next = new TemporaryDirectory();
         foreach (var file in Directory.GetFiles(directories[^1].Path))
         {
@@ -61,7 +61,7 @@ internal sealed class SqlJournalHarness : JournalHarness
     }
 
     public override void WaitFor(Func<RecordingEvents, bool> condition) =>
-        Assert.True(Events.Wait(condition, Deadline), "not within the deadline; told: " + string.Join(", ", Events.Told.TakeLast(20)));
+        Assert.True(Events.Wait(condition, Deadline), "not within the deadline; told: " + string.Join(", ", Events.Received.TakeLast(20)));
 
     public override void SetDiskFull(bool full) => faults.SqliteCode = full ? SQLitePCL.raw.SQLITE_FULL : 0;
 
@@ -102,7 +102,7 @@ internal sealed class SqlJournalHarness : JournalHarness
 /// <summary>The faults to inject into a database.</summary>
 internal sealed class DatabaseFaults
 {
-    private int underWay;
+    private int inFlight;
 
     /// <summary>What SQLite answers to each write; 0 if all is well.</summary>
     public int SqliteCode { get; set; }
@@ -112,11 +112,11 @@ internal sealed class DatabaseFaults
     /// <summary>Whether the database neither receives nor answers requests.</summary>
     public volatile bool IsDead;
 
-    public int UnderWay => Volatile.Read(ref underWay);
+    public int InFlight => Volatile.Read(ref inFlight);
 
-    public void Begin() => Interlocked.Increment(ref underWay);
+    public void Begin() => Interlocked.Increment(ref inFlight);
 
-    public void End() => Interlocked.Decrement(ref underWay);
+    public void End() => Interlocked.Decrement(ref inFlight);
 }
 
 /// <summary>Wraps an Akka.Persistence journal, and injects the faults into its writes.</summary>

@@ -51,7 +51,7 @@ internal sealed class SqliteJournalHarness(bool asPlugin = false) : JournalHarne
     }
 
     public override void WaitFor(Func<RecordingEvents, bool> condition) =>
-        Assert.True(Events.Wait(condition, Deadline), "not within the deadline; told: " + string.Join(", ", Events.Told.TakeLast(20)));
+        Assert.True(Events.Wait(condition, Deadline), "not within the deadline; told: " + string.Join(", ", Events.Received.TakeLast(20)));
 
     public override void SetDiskFull(bool full)
     {
@@ -74,12 +74,13 @@ internal sealed class SqliteJournalHarness(bool asPlugin = false) : JournalHarne
         directories.ForEach(directory => directory.Dispose());
     }
 
-    private static PluginJournal OpenPlugin(FaultyStorage storage, string path, RecordingEvents told)
+    private static PluginJournal OpenPlugin(FaultyStorage storage, string path, RecordingEvents listener)
     {
         SqliteJournal? opened = null;
         var props = KevaJournalActor.PropsOver(events => opened = new SqliteJournal(storage, path, events, Options));
         return new PluginJournal(
-            ActorSystem.Create("keva"), new JournalPlugin(path, props), told, () => opened?.Statistics ?? default, () => opened?.Dispose());
+            ActorSystem.Create("keva"), new JournalPlugin(path, props), listener, () =>
+                opened?.Statistics ?? default, () => opened?.Dispose());
     }
 
     private static void CopyFiles(string from, string to)
@@ -144,13 +145,13 @@ internal sealed class FaultyStorage(IJournalStorage inner) : IJournalStorage
         }
     }
 
-    public void Tidy(bool isIdle)
+    public void Maintain(bool isIdle)
     {
         lock (gate)
         {
             if (!isDead)
             {
-                inner.Tidy(isIdle);
+                inner.Maintain(isIdle);
             }
         }
     }
@@ -175,13 +176,13 @@ internal sealed class FaultyStorage(IJournalStorage inner) : IJournalStorage
         }
     }
 
-    public void MakeRoom()
+    public void ReclaimSpace()
     {
         lock (gate)
         {
             if (!isDead)
             {
-                inner.MakeRoom();
+                inner.ReclaimSpace();
             }
         }
     }

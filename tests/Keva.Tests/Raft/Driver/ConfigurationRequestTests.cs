@@ -17,7 +17,7 @@ public sealed class ConfigurationRequestTests
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, WithoutThree));
-        var request = follower.TheOne<ForwardChange>(to: 2);
+        var request = follower.SingleSent<ForwardChange>(to: 2);
         Assert.Equal((new Term(3), 7L, WithoutThree), (request.Term, request.RequestId, request.Change));
 
         follower.Receive(2, new ForwardChangeAnswer(new Term(3), 7, ConfigurationRefusal.None, "", IsComplete: false));
@@ -78,7 +78,7 @@ public sealed class ConfigurationRequestTests
         follower.Receive(3, new HeartbeatRequest(new Term(4), LogIndex.Zero, 1, StateHashMark.None))
             .Tick(2 * ServerUnderTest.Options.HeartbeatTicks);
 
-        Assert.Equal(new Term(4), follower.TheOne<ForwardChange>(to: 3).Term);
+        Assert.Equal(new Term(4), follower.SingleSent<ForwardChange>(to: 3).Term);
     }
 
     [Fact]
@@ -164,12 +164,12 @@ public sealed class ConfigurationRequestTests
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => Assert.True(driver.RequestTransfer(follower.Id)));
-        Assert.Equal(new ForwardTransfer(new Term(3), follower.Id), follower.TheOne<ForwardTransfer>(to: 2));
+        Assert.Equal(new ForwardTransfer(new Term(3), follower.Id), follower.SingleSent<ForwardTransfer>(to: 2));
 
         var leader = Clusters.LeaderOfThree();
         leader.Receive(2, new AppendEntriesAccepted(leader.Term, leader.Log.LastIndex));
         leader.Receive(3, new ForwardTransfer(leader.Term, ServerUnderTest.Node(2)));
-        Assert.NotNull(leader.TheOne<TimeoutNow>(to: 2));
+        Assert.NotNull(leader.SingleSent<TimeoutNow>(to: 2));
     }
 
     [Fact]
@@ -194,12 +194,12 @@ public sealed class ConfigurationRequestTests
         leader.Receive(2, new AppendEntriesAccepted(leader.Term, leader.Log.LastIndex));
         leader.Do(driver => driver.TellMembershipEnded(ServerUnderTest.Node(9)));
 
-        Assert.Equal(new MembershipEnded(leader.Term, leader.Log.LastEntry), leader.TheOne<MembershipEnded>(to: 9));
+        Assert.Equal(new MembershipEnded(leader.Term, leader.Log.LastEntry), leader.SingleSent<MembershipEnded>(to: 9));
     }
 
     private static (ConfigurationRefusal Refusal, bool IsComplete) Answer(ServerUnderTest leader)
     {
-        var answer = leader.TheOne<ForwardChangeAnswer>(to: 2);
+        var answer = leader.SingleSent<ForwardChangeAnswer>(to: 2);
         Assert.Equal(7, answer.RequestId);
         return (answer.Refusal, answer.IsComplete);
     }

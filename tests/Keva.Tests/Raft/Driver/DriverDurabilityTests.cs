@@ -16,23 +16,23 @@ public sealed class DriverDurabilityTests
         Assert.Equal(new Term(5), server.Term);
         Assert.Empty(server.Sent);
         server.Persist();
-        Assert.Equal(new Term(5), server.TheOne<ForwardRefused>(to: 2).Term);
+        Assert.Equal(new Term(5), server.SingleSent<ForwardRefused>(to: 2).Term);
     }
 
     [Fact]
     public void A_snapshot_chunk_response_waits_until_its_term_is_durable()
     {
         var server = new ServerUnderTest(1);
-        server.Machine.HoldsPieces = true;
-        server.Receive(2, Snapshots.Piece(term: 1, entries: "1:a 1:b 1:c", number: 0, perPiece: 2));
+        server.Machine.HoldsChunks = true;
+        server.Receive(2, Snapshots.Chunk(term: 1, entries: "1:a 1:b 1:c", number: 0, perChunk: 2));
 
         server.HoldsWrites = true;
         server.Receive(3, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: true)).Forget();
-        server.Machine.KeepPieces();
+        server.Machine.KeepChunks();
         Assert.Empty(server.Sent);
 
         server.Persist();
-        Assert.Equal(new Term(4), server.TheOne<InstallSnapshotResponse>().Term);
+        Assert.Equal(new Term(4), server.SingleSent<InstallSnapshotResponse>().Term);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class ForwardBarrierTests
         Assert.Empty(follower.SentOf<ForwardBarrier>());
 
         follower.Do(driver => driver.RequestBarrier(new Term(3), Id(2)));
-        Assert.Equal(new ForwardBarrier(new Term(3), Id(2)), follower.TheOne<ForwardBarrier>(to: 2));
+        Assert.Equal(new ForwardBarrier(new Term(3), Id(2)), follower.SingleSent<ForwardBarrier>(to: 2));
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public sealed class ForwardBarrierTests
         leader.Receive(2, new ForwardBarrier(First, Id(2)));
 
         Assert.Equal("1:- 1:x 1:x", leader.LogText);
-        Assert.Equal(new ForwardBarrierSet(First, Id(2), new LogIndex(3)), leader.TheOne<ForwardBarrierSet>(to: 2));
+        Assert.Equal(new ForwardBarrierSet(First, Id(2), new LogIndex(3)), leader.SingleSent<ForwardBarrierSet>(to: 2));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class HeldMessagesTests
         }
 
         Release(1);
-        Assert.InRange(sent.Count, HeldMessages.Most / 2, HeldMessages.Most);
+        Assert.InRange(sent.Count, HeldMessages.MaxCount / 2, HeldMessages.MaxCount);
         Assert.Equal(100_000, sent[^1]);
     }
 

@@ -42,7 +42,7 @@ public sealed class ProposalTermTests
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Propose("a");
 
-        Assert.Equal(new Term(3), follower.TheOne<ForwardProposals>(to: 2).Term);
+        Assert.Equal(new Term(3), follower.SingleSent<ForwardProposals>(to: 2).Term);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class ProposalTermTests
         follower.Driver.Propose(new Term(4), ServerUnderTest.ProposalsOf("new"));
         follower.Settle();
 
-        var forwarded = follower.TheOne<ForwardProposals>(to: 3);
+        var forwarded = follower.SingleSent<ForwardProposals>(to: 3);
         Assert.Equal(new Term(4), forwarded.Term);
         Assert.Equal(ServerUnderTest.ProposalsOf("new")[0].Id, Assert.Single(forwarded.Proposals).Id);
         Assert.Equal([("old", ProposalRefusal.NotLeader)], follower.Refused);
@@ -80,7 +80,7 @@ public sealed class ProposalTermTests
         Assert.Empty(follower.SentOf<ForwardProposals>());
 
         follower.Persist();
-        Assert.Equal(new Term(4), follower.TheOne<ForwardProposals>(to: 3).Term);
+        Assert.Equal(new Term(4), follower.SingleSent<ForwardProposals>(to: 3).Term);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ProposalTermTests
         var leader = new ServerUnderTest(1, ServerSetup.InTerm(4)).Elect().Forget();
         leader.Receive(2, new ForwardProposals(new Term(4), ServerUnderTest.ProposalsOf("a")));
 
-        var refused = leader.TheOne<ForwardRefused>(to: 2);
+        var refused = leader.SingleSent<ForwardRefused>(to: 2);
         Assert.Equal(ProposalRefusal.NotLeader, refused.Reason);
         Assert.Equal(ServerUnderTest.ProposalsOf("a")[0].Id, Assert.Single(refused.Proposals));
         Assert.Equal("5:-", leader.LogText);
@@ -206,7 +206,7 @@ public sealed class ProposalTermTests
         leader.Receive(2, new ForwardProposals(new Term(1), ServerUnderTest.ProposalsOf("b")));
 
         Assert.Equal([("a", ProposalRefusal.Stopping)], leader.Refused);
-        Assert.Equal(ProposalRefusal.Stopping, leader.TheOne<ForwardRefused>(to: 2).Reason);
+        Assert.Equal(ProposalRefusal.Stopping, leader.SingleSent<ForwardRefused>(to: 2).Reason);
         Assert.Equal("1:-", leader.LogText);
     }
 }

@@ -86,7 +86,7 @@ public sealed class RecoveryTests
         var server = new ServerUnderTest(1);
         foreach (var number in Enumerable.Range(0, 2))
         {
-            server.Receive(2, Snapshots.Piece(1, "1:a 1:b 1:c", number));
+            server.Receive(2, Snapshots.Chunk(1, "1:a 1:b 1:c", number));
             server.HoldsWrites = number == 0;
         }
 

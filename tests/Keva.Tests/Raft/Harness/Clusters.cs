@@ -33,7 +33,7 @@ internal static class Clusters
     /// <summary>Makes the server a candidate, and has all other servers vote for it.</summary>
     public static ServerUnderTest Elect(this ServerUnderTest server)
     {
-        server.Stand();
+        server.Campaign();
         foreach (var voter in server.Others())
         {
             server.Receive(voter, new VoteResponse(server.Term, Granted: true));
@@ -44,7 +44,7 @@ internal static class Clusters
     }
 
     /// <summary>Lets the election time-out pass and has all other servers grant their pre-votes. The server becomes a candidate.</summary>
-    public static ServerUnderTest Stand(this ServerUnderTest server)
+    public static ServerUnderTest Campaign(this ServerUnderTest server)
     {
         while (server.Core.Role == Keva.Raft.Roles.RoleKind.Follower)
         {

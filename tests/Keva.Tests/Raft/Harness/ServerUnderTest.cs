@@ -199,7 +199,7 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         [.. Sent.Where(sent => to is null || sent.To == Node(to.Value)).Select(sent => sent.Message).OfType<T>()];
 
     /// <summary>The one message of a type that was sent.</summary>
-    public T TheOne<T>(int? to = null)
+    public T SingleSent<T>(int? to = null)
         where T : RaftMessage => Assert.Single(SentOf<T>(to));
 
     void IJournalPort.Write(JournalWrite write) => unpersisted.Add(write);
@@ -249,7 +249,7 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         var recovered = Recovery.Combine(Disk.Recover(), Machine.Checkpoint, Configuration);
         var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, new FixedRandom(electionDelay))
         {
-            IsLastChoice = id => id == LastChoice,
+            IsLastResort = id => id == LastChoice,
         };
         return new RaftDriver(GroupId.Zero, options, core, new RaftPorts(this, this, Machine, Machine, this, this), recovered.Reset);
     }

@@ -8,11 +8,11 @@ namespace Keva.Tests.Raft.Harness;
 internal static class Snapshots
 {
     /// <summary>The chunk with the given number of a snapshot that covers <paramref name="entries"/>.</summary>
-    public static InstallSnapshotRequest Piece(long term, string entries, long number, int perPiece = 2)
+    public static InstallSnapshotRequest Chunk(long term, string entries, long number, int perChunk = 2)
     {
         var all = ServerUnderTest.EntriesOf(entries);
-        var first = (int)number * perPiece;
-        var last = Math.Min(first + perPiece, all.Length);
+        var first = (int)number * perChunk;
+        var last = Math.Min(first + perChunk, all.Length);
         return new InstallSnapshotRequest(
             new Term(term),
             all[^1].Id,

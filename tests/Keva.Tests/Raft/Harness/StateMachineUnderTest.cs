@@ -7,24 +7,24 @@ namespace Keva.Tests.Raft.Harness;
 
 /// <summary>
 /// The state machine of a <see cref="ServerUnderTest"/>: the entries that it applied. A snapshot has
-/// <see cref="EntriesPerPiece"/> of them in each piece.
+/// <see cref="EntriesPerChunk"/> of them in each piece.
 /// </summary>
 internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMachinePort, ISnapshotPort
 {
     private readonly Queue<Action> completions = new();
     private readonly Queue<Action> installations = new();
-    private readonly Queue<Action> pieceWrites = new();
+    private readonly Queue<Action> chunkWrites = new();
     private readonly Dictionary<NodeId, LogEntry[]> opened = [];
     private readonly List<LogEntry> received = [];
     private LogEntry[] checkpoint = [];
 
-    public int EntriesPerPiece { get; set; } = 2;
+    public int EntriesPerChunk { get; set; } = 2;
 
     /// <summary>While true, a complete snapshot is put in place only by <see cref="Install"/>.</summary>
     public bool HoldsInstallation { get; set; }
 
-    /// <summary>While true, snapshot chunks are stored only by <see cref="KeepPieces"/>.</summary>
-    public bool HoldsPieces { get; set; }
+    /// <summary>While true, snapshot chunks are stored only by <see cref="KeepChunks"/>.</summary>
+    public bool HoldsChunks { get; set; }
 
     /// <summary>While true, nothing is applied unless the test says so.</summary>
     public bool HoldsApplying { get; set; }
@@ -39,7 +39,7 @@ internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMach
     public List<EntryId> Begun { get; } = [];
 
     /// <summary>How many partly received snapshots were abandoned.</summary>
-    public int GivenUp { get; private set; }
+    public int Abandoned { get; private set; }
 
     /// <summary>Writes what is applied to disk.</summary>
     public void TakeCheckpoint()
@@ -54,9 +54,9 @@ internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMach
         server.Settle();
     }
 
-    public void KeepPieces()
+    public void KeepChunks()
     {
-        pieceWrites.Dequeue()();
+        chunkWrites.Dequeue()();
         server.Settle();
     }
 
@@ -64,7 +64,7 @@ internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMach
     {
         completions.Clear();
         installations.Clear();
-        pieceWrites.Clear();
+        chunkWrites.Clear();
         opened.Clear();
         received.Clear();
         Applied = [.. checkpoint];
@@ -73,9 +73,9 @@ internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMach
     /// <summary>Completes one pending request; false if there is none.</summary>
     public bool CompleteOne()
     {
-        if (!HoldsPieces && pieceWrites.TryDequeue(out var pieceWrite))
+        if (!HoldsChunks && chunkWrites.TryDequeue(out var chunkWrite))
         {
-            pieceWrite();
+            chunkWrite();
             return true;
         }
 
@@ -111,8 +111,8 @@ internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMach
     public void ReadChunk(NodeId peer, long chunkNumber)
     {
         var entries = opened[peer];
-        var first = (int)chunkNumber * EntriesPerPiece;
-        var last = Math.Min(first + EntriesPerPiece, entries.Length);
+        var first = (int)chunkNumber * EntriesPerChunk;
+        var last = Math.Min(first + EntriesPerChunk, entries.Length);
         var data = EntryBatchCodec.Encode(entries.AsSpan(first..last));
         completions.Enqueue(() => server.Driver.OnSnapshotChunkRead(peer, chunkNumber, data, last == entries.Length));
     }
@@ -125,9 +125,9 @@ internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMach
         received.Clear();
     }
 
-    public void GiveUpReceive() => GivenUp++;
+    public void GiveUpReceive() => Abandoned++;
 
-    public void WriteChunk(long chunkNumber, ReadOnlyMemory<byte> data) => pieceWrites.Enqueue(() =>
+    public void WriteChunk(long chunkNumber, ReadOnlyMemory<byte> data) => chunkWrites.Enqueue(() =>
     {
         Assert.True(EntryBatchCodec.TryDecode(data, out var entries));
         received.AddRange(entries);

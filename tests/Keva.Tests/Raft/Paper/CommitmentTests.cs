@@ -123,11 +123,11 @@ public sealed class CommitmentTests
         Assert.Empty(leader.SentOf<CommitNotice>(to: 2));
         Assert.Equal(1, leader.Core.TicksUntilDue);
         leader.Tick(1);
-        Assert.Equal(new LogIndex(2), leader.TheOne<CommitNotice>(to: 2).CommitIndex);
+        Assert.Equal(new LogIndex(2), leader.SingleSent<CommitNotice>(to: 2).CommitIndex);
 
         leader.Forget().Tick(ServerUnderTest.Options.HeartbeatTicks).Propose("b");
-        Assert.Equal(new LogIndex(2), leader.TheOne<HeartbeatRequest>(to: 2).CommitIndex);
-        Assert.Equal(new LogIndex(2), leader.TheOne<AppendEntriesRequest>(to: 2).CommitIndex);
+        Assert.Equal(new LogIndex(2), leader.SingleSent<HeartbeatRequest>(to: 2).CommitIndex);
+        Assert.Equal(new LogIndex(2), leader.SingleSent<AppendEntriesRequest>(to: 2).CommitIndex);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class CommitmentTests
         leader.Core.TellOfCommit(new NodeId(2));
         leader.AnswerAppends(2);
 
-        Assert.Equal(new LogIndex(2), leader.TheOne<CommitNotice>(to: 2).CommitIndex);
+        Assert.Equal(new LogIndex(2), leader.SingleSent<CommitNotice>(to: 2).CommitIndex);
         Assert.Empty(leader.SentOf<CommitNotice>(to: 3));
     }
 
@@ -149,8 +149,8 @@ public sealed class CommitmentTests
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").AnswerAppends(2).Forget().Tick(ServerUnderTest.Options.HeartbeatTicks);
 
-        Assert.Equal(new LogIndex(2), leader.TheOne<HeartbeatRequest>(to: 2).CommitIndex);
-        Assert.Equal(new LogIndex(1), leader.TheOne<HeartbeatRequest>(to: 3).CommitIndex);
+        Assert.Equal(new LogIndex(2), leader.SingleSent<HeartbeatRequest>(to: 2).CommitIndex);
+        Assert.Equal(new LogIndex(1), leader.SingleSent<HeartbeatRequest>(to: 3).CommitIndex);
         Assert.Empty(leader.SentOf<CommitNotice>(to: 3));
     }
 
@@ -169,7 +169,7 @@ public sealed class CommitmentTests
 
         leader.Forget().Tick(ServerUnderTest.Options.HeartbeatTicks);
 
-        Assert.Equal(new LogIndex(expected), leader.TheOne<HeartbeatRequest>(to: 3).CommitIndex);
+        Assert.Equal(new LogIndex(expected), leader.SingleSent<HeartbeatRequest>(to: 3).CommitIndex);
         Assert.Empty(leader.SentOf<CommitNotice>(to: 3));
     }
 
@@ -180,7 +180,7 @@ public sealed class CommitmentTests
         leader.Receive(2, new HeartbeatRequest(new Term(3), new LogIndex(2), 1, StateHashMark.None)).Elect();
 
         Assert.Equal(new LogIndex(2), leader.Log.CommitIndex);
-        Assert.Equal(LogIndex.Zero, leader.TheOne<HeartbeatRequest>(to: 3).CommitIndex);
+        Assert.Equal(LogIndex.Zero, leader.SingleSent<HeartbeatRequest>(to: 3).CommitIndex);
     }
 
     /// <summary>Figure 3.1, AppendEntries step 5: "set commitIndex = min(leaderCommit, index of last new entry)".</summary>
@@ -277,7 +277,7 @@ public sealed class CommitmentTests
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();
         var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(
             members, members[..3].Select(member => member.Id), learners: [members[3].Id]);
-        var leader = new ServerUnderTest(1, new ServerSetup { Configuration = configuration }).Stand();
+        var leader = new ServerUnderTest(1, new ServerSetup { Configuration = configuration }).Campaign();
         leader.Receive(2, new VoteResponse(leader.Term, Granted: true)).AnswerAppends(4);
         Assert.NotEmpty(leader.SentOf<AppendEntriesRequest>(to: 4));
         Assert.Equal(LogIndex.Zero, leader.Log.CommitIndex);

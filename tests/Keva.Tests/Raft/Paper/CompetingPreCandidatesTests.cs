@@ -21,7 +21,7 @@ public sealed class CompetingPreCandidatesTests
         var server = Asking(self);
         server.Receive(other, new PreVoteRequest(Four, Last));
 
-        Assert.Equal(new PreVoteResponse(Four, Granted: true), server.TheOne<PreVoteResponse>(to: other));
+        Assert.Equal(new PreVoteResponse(Four, Granted: true), server.SingleSent<PreVoteResponse>(to: other));
         Assert.Equal((expected, new Term(3)), (server.Core.Role, server.Term));
     }
 
@@ -31,7 +31,7 @@ public sealed class CompetingPreCandidatesTests
         var server = Asking(2).Receive(3, new PreVoteRequest(Four, Last)).Receive(3, new PreVoteResponse(Four, Granted: true));
         server.Receive(3, new VoteRequest(Four, Last, LeadershipTransfer: false));
 
-        Assert.Equal(new VoteResponse(Four, Granted: true), server.TheOne<VoteResponse>(to: 3));
+        Assert.Equal(new VoteResponse(Four, Granted: true), server.SingleSent<VoteResponse>(to: 3));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class CompetingPreCandidatesTests
     {
         var server = Asking(2).Receive(3, new PreVoteRequest(Four, EntryId.Zero));
 
-        Assert.Equal(new PreVoteResponse(new Term(3), Granted: false), server.TheOne<PreVoteResponse>(to: 3));
+        Assert.Equal(new PreVoteResponse(new Term(3), Granted: false), server.SingleSent<PreVoteResponse>(to: 3));
         Assert.Equal(RoleKind.PreCandidate, server.Core.Role);
     }
 

@@ -29,9 +29,9 @@ public sealed class ElectionRestrictionTests
         server.Do(driver => driver.OnJournalStalled()).Tick(ServerUnderTest.Options.ElectionTicks).Forget();
 
         server.Receive(2, new PreVoteRequest(new Term(4), last));
-        Assert.Equal(granted, server.TheOne<PreVoteResponse>().Granted);
+        Assert.Equal(granted, server.SingleSent<PreVoteResponse>().Granted);
         server.Receive(2, new VoteRequest(new Term(4), last, LeadershipTransfer: false));
-        Assert.Equal(granted, server.TheOne<VoteResponse>().Granted);
+        Assert.Equal(granted, server.SingleSent<VoteResponse>().Granted);
     }
 
     [Theory]
@@ -74,8 +74,8 @@ public sealed class ElectionRestrictionTests
         server.Receive(2, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: false));
         server.Receive(3, new VoteRequest(new Term(4), new EntryId(new LogIndex(1), new Term(1)), LeadershipTransfer: false));
 
-        Assert.False(server.TheOne<VoteResponse>(to: 2).Granted);
-        Assert.True(server.TheOne<VoteResponse>(to: 3).Granted);
+        Assert.False(server.SingleSent<VoteResponse>(to: 2).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 3).Granted);
     }
 
     /// <summary>The last entry counts even when the log before it was trimmed.</summary>
@@ -85,13 +85,13 @@ public sealed class ElectionRestrictionTests
         var server = new ServerUnderTest(1);
         foreach (var number in Enumerable.Range(0, 2))
         {
-            server.Receive(2, Snapshots.Piece(2, "1:a 1:b 2:c", number));
+            server.Receive(2, Snapshots.Chunk(2, "1:a 1:b 2:c", number));
         }
 
         server.Tick(ServerUnderTest.Options.ElectionTicks).Forget();
         server.Receive(3, new PreVoteRequest(new Term(3), new EntryId(new LogIndex(9), new Term(1))));
-        Assert.False(server.TheOne<PreVoteResponse>().Granted);
+        Assert.False(server.SingleSent<PreVoteResponse>().Granted);
         server.Forget().Receive(3, new PreVoteRequest(new Term(3), new EntryId(new LogIndex(3), new Term(2))));
-        Assert.True(server.TheOne<PreVoteResponse>().Granted);
+        Assert.True(server.SingleSent<PreVoteResponse>().Granted);
     }
 }

@@ -50,7 +50,7 @@ public sealed class ElectionTests
                 "heartbeat" => new HeartbeatRequest(Three, LogIndex.Zero, i, StateHashMark.None),
                 "append" => new AppendEntriesRequest(Three, EntryId.Zero, EntryBatch.Empty, LogIndex.Zero),
                 "commit notice" => new CommitNotice(Three, LogIndex.Zero),
-                _ => Snapshots.Piece(3, "1:a 1:b 1:c 1:d", 0),
+                _ => Snapshots.Chunk(3, "1:a 1:b 1:c 1:d", 0),
             };
             server.Receive(2, message);
         }
@@ -105,12 +105,12 @@ public sealed class ElectionTests
     [Fact]
     public void A_candidate_enters_a_new_term_votes_for_itself_and_asks_all_others()
     {
-        var server = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 3:b")).Stand();
+        var server = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 3:b")).Campaign();
 
         Assert.Equal(new HardState(Four, server.Id), server.Core.HardState);
         var request = new VoteRequest(Four, new EntryId(new LogIndex(2), Three), LeadershipTransfer: false);
-        Assert.Equal(request, server.TheOne<VoteRequest>(to: 2));
-        Assert.Equal(request, server.TheOne<VoteRequest>(to: 3));
+        Assert.Equal(request, server.SingleSent<VoteRequest>(to: 2));
+        Assert.Equal(request, server.SingleSent<VoteRequest>(to: 3));
     }
 
     /// <summary>§3.4, figure 3.1: term and vote are on stable storage before anyone is asked.</summary>
@@ -118,7 +118,7 @@ public sealed class ElectionTests
     public void A_candidate_requests_votes_only_after_its_own_vote_is_durable()
     {
         var server = new ServerUnderTest(1) { HoldsWrites = true };
-        server.Stand();
+        server.Campaign();
         Assert.Empty(server.SentOf<VoteRequest>());
 
         server.Persist();
@@ -129,7 +129,7 @@ public sealed class ElectionTests
     [Fact]
     public void A_candidate_with_the_votes_of_a_majority_leads()
     {
-        var server = new ServerUnderTest(1).Stand();
+        var server = new ServerUnderTest(1).Campaign();
         server.Receive(2, new VoteResponse(server.Term, Granted: true));
 
         Assert.Equal(RoleKind.Leader, server.Core.Role);
@@ -153,7 +153,7 @@ public sealed class ElectionTests
         }
         else
         {
-            server.Stand();
+            server.Campaign();
         }
 
         for (var voter = 2; voter < 2 + votesOfOthersNeeded; voter++)
@@ -168,7 +168,7 @@ public sealed class ElectionTests
     [Fact]
     public void The_same_vote_twice_counts_once()
     {
-        var server = new ServerUnderTest(1, new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4, 5) }).Stand();
+        var server = new ServerUnderTest(1, new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4, 5) }).Campaign();
         server.Receive(2, new VoteResponse(server.Term, Granted: true)).Receive(2, new VoteResponse(server.Term, Granted: true));
 
         Assert.Equal(RoleKind.Candidate, server.Core.Role);
@@ -177,7 +177,7 @@ public sealed class ElectionTests
     [Fact]
     public void The_vote_of_a_server_that_is_no_member_does_not_count()
     {
-        var server = new ServerUnderTest(1).Stand();
+        var server = new ServerUnderTest(1).Campaign();
         server.Receive(9, new VoteResponse(server.Term, Granted: true));
 
         Assert.Equal(RoleKind.Candidate, server.Core.Role);
@@ -186,7 +186,7 @@ public sealed class ElectionTests
     [Fact]
     public void A_candidate_rejected_by_a_majority_becomes_a_follower()
     {
-        var server = new ServerUnderTest(1).Stand();
+        var server = new ServerUnderTest(1).Campaign();
         server.Receive(2, new VoteResponse(server.Term, Granted: false)).Receive(3, new VoteResponse(server.Term, Granted: false));
 
         Assert.Equal(RoleKind.Follower, server.Core.Role);
@@ -212,8 +212,8 @@ public sealed class ElectionTests
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
         server.Receive(3, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
 
-        Assert.True(server.TheOne<VoteResponse>(to: 2).Granted);
-        Assert.False(server.TheOne<VoteResponse>(to: 3).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 2).Granted);
+        Assert.False(server.SingleSent<VoteResponse>(to: 3).Granted);
     }
 
     [Fact]
@@ -223,7 +223,7 @@ public sealed class ElectionTests
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false)).Forget();
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
 
-        Assert.True(server.TheOne<VoteResponse>(to: 2).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 2).Granted);
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class ElectionTests
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false)).Forget();
         server.Receive(3, new VoteRequest(Four, EntryId.Zero, LeadershipTransfer: false));
 
-        Assert.True(server.TheOne<VoteResponse>(to: 3).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 3).Granted);
     }
 
     /// <summary>Figure 3.1: "Persistent state … updated on stable storage before responding to RPCs".</summary>
@@ -245,7 +245,7 @@ public sealed class ElectionTests
         Assert.Empty(server.Sent);
 
         server.Persist();
-        Assert.True(server.TheOne<VoteResponse>(to: 2).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 2).Granted);
         Assert.Equal(new HardState(Three, ServerUnderTest.Node(2)), server.Disk.HardState);
     }
 
@@ -259,7 +259,7 @@ public sealed class ElectionTests
 
         server.Tick(ServerUnderTest.Options.ElectionTicks - 1).Tick().Forget();
         server.Receive(3, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
-        Assert.False(server.TheOne<VoteResponse>(to: 3).Granted);
+        Assert.False(server.SingleSent<VoteResponse>(to: 3).Granted);
     }
 
     [Fact]
@@ -270,7 +270,7 @@ public sealed class ElectionTests
         Assert.Equal(Term.Zero, server.Term);
 
         server.Receive(3, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false)).Persist();
-        Assert.True(server.TheOne<VoteResponse>(to: 3).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 3).Granted);
     }
 
     /// <summary>Figure 3.1, RequestVote step 1: "Reply false if term &lt; currentTerm".</summary>
@@ -280,7 +280,7 @@ public sealed class ElectionTests
         var server = new ServerUnderTest(1, ServerSetup.InTerm(4)).Tick(ServerUnderTest.Options.ElectionTicks - 1);
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
 
-        Assert.Equal(new VoteResponse(Four, Granted: false), server.TheOne<VoteResponse>(to: 2));
+        Assert.Equal(new VoteResponse(Four, Granted: false), server.SingleSent<VoteResponse>(to: 2));
     }
 
     /// <summary>
@@ -324,7 +324,7 @@ public sealed class ElectionTests
         {
             "append" => new AppendEntriesRequest(Three, EntryId.Zero, new EntryBatch(ServerUnderTest.EntriesOf("3:x")), LogIndex.Zero),
             "heartbeat" => new HeartbeatRequest(Three, LogIndex.Zero, 7, StateHashMark.None),
-            _ => Snapshots.Piece(3, "1:a 1:b 1:c", 0),
+            _ => Snapshots.Chunk(3, "1:a 1:b 1:c", 0),
         };
         server.Receive(2, message);
 
@@ -340,7 +340,7 @@ public sealed class ElectionTests
     [Fact]
     public void A_candidate_follows_a_leader_of_the_same_term()
     {
-        var server = new ServerUnderTest(1).Stand();
+        var server = new ServerUnderTest(1).Campaign();
         server.Receive(2, new HeartbeatRequest(server.Term, LogIndex.Zero, 1, StateHashMark.None));
 
         Assert.Equal((RoleKind.Follower, ServerUnderTest.Node(2)), (server.Core.Role, server.Core.Leader));
@@ -349,7 +349,7 @@ public sealed class ElectionTests
     [Fact]
     public void A_candidate_ignores_a_leader_of_an_earlier_term()
     {
-        var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Stand();
+        var server = new ServerUnderTest(1, ServerSetup.InTerm(3)).Campaign();
         server.Receive(2, new HeartbeatRequest(Three, LogIndex.Zero, 1, StateHashMark.None));
 
         Assert.Equal(RoleKind.Candidate, server.Core.Role);
@@ -359,7 +359,7 @@ public sealed class ElectionTests
     [Fact]
     public void After_a_split_vote_a_candidate_campaigns_for_a_higher_term()
     {
-        var server = new ServerUnderTest(1, new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4) }).Stand();
+        var server = new ServerUnderTest(1, new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4) }).Campaign();
         server.Receive(2, new VoteResponse(server.Term, Granted: true)).Receive(3, new VoteResponse(server.Term, Granted: false)).Forget();
         server.Tick(2 * ServerUnderTest.Options.ElectionTicks);
 
@@ -372,11 +372,11 @@ public sealed class ElectionTests
     public void A_new_leader_sends_heartbeats_at_once_and_then_periodically()
     {
         var leader = Clusters.NewLeaderOfThree();
-        Assert.NotNull(leader.TheOne<HeartbeatRequest>(to: 2));
+        Assert.NotNull(leader.SingleSent<HeartbeatRequest>(to: 2));
 
         leader.Forget().Tick(ServerUnderTest.Options.HeartbeatTicks);
-        Assert.NotNull(leader.TheOne<HeartbeatRequest>(to: 2));
-        Assert.NotNull(leader.TheOne<HeartbeatRequest>(to: 3));
+        Assert.NotNull(leader.SingleSent<HeartbeatRequest>(to: 2));
+        Assert.NotNull(leader.SingleSent<HeartbeatRequest>(to: 3));
     }
 
     [Fact]
@@ -423,7 +423,7 @@ public sealed class ElectionTests
         Assert.Empty(learner.Sent);
 
         var voter = new ServerUnderTest(2, new ServerSetup { Configuration = configuration });
-        voter.Stand();
+        voter.Campaign();
         voter.Receive(1, new VoteResponse(voter.Term, Granted: true));
         Assert.Equal(RoleKind.Candidate, voter.Core.Role);
         Assert.Empty(voter.SentOf<VoteRequest>(to: 1));

@@ -14,7 +14,7 @@ public sealed class LeadershipTransferTests
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.Core.TransferLeadership(ServerUnderTest.Node(3)));
 
-        Assert.NotNull(leader.TheOne<TimeoutNow>(to: 3));
+        Assert.NotNull(leader.SingleSent<TimeoutNow>(to: 3));
     }
 
     [Theory]
@@ -36,7 +36,7 @@ public sealed class LeadershipTransferTests
 
         leader.Do(driver => driver.Core.TransferLeadership(target: null));
 
-        Assert.NotNull(leader.TheOne<TimeoutNow>(to: successor));
+        Assert.NotNull(leader.SingleSent<TimeoutNow>(to: successor));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class LeadershipTransferTests
         Assert.Empty(leader.SentOf<TimeoutNow>());
 
         leader.AnswerAppends(3);
-        Assert.NotNull(leader.TheOne<TimeoutNow>(to: 3));
+        Assert.NotNull(leader.SingleSent<TimeoutNow>(to: 3));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class LeadershipTransferTests
         follower.Receive(2, new TimeoutNow(new Term(1)));
 
         Assert.Equal(RoleKind.Candidate, follower.Core.Role);
-        Assert.Equal(new VoteRequest(new Term(2), EntryId.Zero, LeadershipTransfer: true), follower.TheOne<VoteRequest>(to: 3));
+        Assert.Equal(new VoteRequest(new Term(2), EntryId.Zero, LeadershipTransfer: true), follower.SingleSent<VoteRequest>(to: 3));
         Assert.Empty(follower.SentOf<PreVoteRequest>());
     }
 
@@ -67,7 +67,7 @@ public sealed class LeadershipTransferTests
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Receive(3, new VoteRequest(new Term(2), EntryId.Zero, LeadershipTransfer: true));
 
-        Assert.True(follower.TheOne<VoteResponse>(to: 3).Granted);
+        Assert.True(follower.SingleSent<VoteResponse>(to: 3).Granted);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class LeadershipTransferTests
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").AnswerAppends(3).Do(driver => driver.Core.TransferLeadership(null));
 
-        Assert.NotNull(leader.TheOne<TimeoutNow>(to: 3));
+        Assert.NotNull(leader.SingleSent<TimeoutNow>(to: 3));
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class LeadershipTransferTests
         Assert.Empty(leader.SentOf<TimeoutNow>());
 
         leader.AnswerAppends(2);
-        Assert.NotNull(leader.TheOne<TimeoutNow>(to: 2));
+        Assert.NotNull(leader.SingleSent<TimeoutNow>(to: 2));
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class LeaseReadTests
             1, new ServerSetup { Options = ServerUnderTest.Options with { ElectionTicks = 21, LeaseFraction = 0.5 } });
         follower.Receive(2, new HeartbeatRequest(new Term(1), LogIndex.Zero, 1, StateHashMark.None));
 
-        Assert.Equal(TimeSpan.FromMilliseconds(100), follower.TheOne<HeartbeatResponse>(to: 2).LeaseTime);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), follower.SingleSent<HeartbeatResponse>(to: 2).LeaseTime);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class LeaseReadTests
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Read(lease: true);
 
-        Assert.NotNull(follower.TheOne<ReadIndexRequest>(to: 2));
+        Assert.NotNull(follower.SingleSent<ReadIndexRequest>(to: 2));
     }
 
     [Fact]
@@ -120,11 +120,11 @@ public sealed class LeaseReadTests
         server.Receive(2, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: false));
         server.Receive(2, new PreVoteRequest(new Term(4), EntryId.Zero));
         Assert.Equal(new Term(3), server.Term);
-        Assert.False(server.TheOne<PreVoteResponse>(to: 2).Granted);
+        Assert.False(server.SingleSent<PreVoteResponse>(to: 2).Granted);
 
         server.Forget().Tick(ServerUnderTest.Options.ElectionTicks);
         server.Receive(2, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: false));
-        Assert.True(server.TheOne<VoteResponse>(to: 2).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 2).Granted);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class LeaseReadTests
         Assert.Empty(server.SentOf<PreVoteRequest>());
 
         server.Tick().Receive(2, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: false));
-        Assert.True(server.TheOne<VoteResponse>(to: 2).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 2).Granted);
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class LeaseReadTests
         var server = new ServerUnderTest(1);
         server.Receive(2, new VoteRequest(new Term(1), EntryId.Zero, LeadershipTransfer: false));
 
-        Assert.True(server.TheOne<VoteResponse>(to: 2).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 2).Granted);
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public sealed class LeaseReadTests
         follower.Receive(3, new VoteRequest(new Term(4), EntryId.Zero, LeadershipTransfer: false));
         follower.Receive(3, new PreVoteRequest(new Term(5), EntryId.Zero));
         Assert.Empty(follower.SentOf<VoteResponse>());
-        Assert.False(follower.TheOne<PreVoteResponse>().Granted);
+        Assert.False(follower.SingleSent<PreVoteResponse>().Granted);
     }
 
     [Fact]

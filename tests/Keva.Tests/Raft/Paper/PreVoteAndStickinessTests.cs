@@ -22,7 +22,7 @@ public sealed class PreVoteAndStickinessTests
         server.Tick(ServerUnderTest.Options.ElectionTicks);
 
         Assert.Equal((RoleKind.PreCandidate, Three), (server.Core.Role, server.Term));
-        Assert.Equal(new PreVoteRequest(Four, new EntryId(new LogIndex(1), new Term(1))), server.TheOne<PreVoteRequest>(to: 2));
+        Assert.Equal(new PreVoteRequest(Four, new EntryId(new LogIndex(1), new Term(1))), server.SingleSent<PreVoteRequest>(to: 2));
         Assert.Empty(server.SentOf<VoteRequest>());
     }
 
@@ -88,7 +88,7 @@ public sealed class PreVoteAndStickinessTests
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Receive(3, new PreVoteRequest(Four, new EntryId(new LogIndex(9), Three)));
 
-        Assert.Equal(new PreVoteResponse(Three, Granted: false), follower.TheOne<PreVoteResponse>(to: 3));
+        Assert.Equal(new PreVoteResponse(Three, Granted: false), follower.SingleSent<PreVoteResponse>(to: 3));
     }
 
     /// <summary>
@@ -112,7 +112,7 @@ public sealed class PreVoteAndStickinessTests
         follower.Tick(ServerUnderTest.Options.ElectionTicks);
         follower.Receive(3, new VoteRequest(Four, EntryId.Zero, LeadershipTransfer: false));
 
-        Assert.True(follower.TheOne<VoteResponse>(to: 3).Granted);
+        Assert.True(follower.SingleSent<VoteResponse>(to: 3).Granted);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class PreVoteAndStickinessTests
         leader.Receive(3, new PreVoteRequest(Four, new EntryId(new LogIndex(9), new Term(1))));
 
         Assert.Equal((RoleKind.Leader, new Term(1)), (leader.Core.Role, leader.Term));
-        Assert.False(leader.TheOne<PreVoteResponse>(to: 3).Granted);
+        Assert.False(leader.SingleSent<PreVoteResponse>(to: 3).Granted);
     }
 
     /// <summary>
@@ -135,7 +135,7 @@ public sealed class PreVoteAndStickinessTests
         var stranded = new ServerUnderTest(3, ServerSetup.InTerm(7));
         var leader = Clusters.LeaderOfThree();
         leader.Tick(ServerUnderTest.Options.HeartbeatTicks);
-        stranded.Receive(1, leader.TheOne<HeartbeatRequest>(to: 3));
+        stranded.Receive(1, leader.SingleSent<HeartbeatRequest>(to: 3));
         leader.Receive(3, Assert.Single(stranded.Sent).Message);
 
         Assert.Equal((RoleKind.Follower, new Term(7)), (leader.Core.Role, leader.Term));
@@ -174,7 +174,7 @@ public sealed class PreVoteAndStickinessTests
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();
         var configuration = Keva.Raft.Membership.ClusterConfiguration.Create(
             members, members[..3].Select(member => member.Id), learners: [members[3].Id]);
-        var leader = new ServerUnderTest(1, new ServerSetup { Configuration = configuration }).Stand();
+        var leader = new ServerUnderTest(1, new ServerSetup { Configuration = configuration }).Campaign();
         leader.Receive(2, new VoteResponse(leader.Term, Granted: true));
         for (var i = 0; i < 30; i++)
         {
@@ -191,7 +191,7 @@ public sealed class PreVoteAndStickinessTests
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));
 
         Assert.Equal(RoleKind.Follower, server.Core.Role);
-        Assert.True(server.TheOne<VoteResponse>(to: 2).Granted);
+        Assert.True(server.SingleSent<VoteResponse>(to: 2).Granted);
     }
 
     [Fact]

@@ -153,7 +153,7 @@ public sealed class ReadIndexTests
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Read();
-        Assert.Equal(new ReadIndexRequest(new Term(1), 1), follower.TheOne<ReadIndexRequest>(to: 2));
+        Assert.Equal(new ReadIndexRequest(new Term(1), 1), follower.SingleSent<ReadIndexRequest>(to: 2));
 
         follower.Receive(2, new ReadIndexResponse(new Term(1), 1, new LogIndex(7), Confirmed: true));
         Assert.Equal([new ConfirmedRead(1, new LogIndex(7))], follower.Reads);
@@ -168,7 +168,7 @@ public sealed class ReadIndexTests
         Assert.Empty(leader.SentOf<ReadIndexResponse>());
 
         leader.AnswerHeartbeats(2);
-        Assert.Equal(new ReadIndexResponse(new Term(1), 42, new LogIndex(1), Confirmed: true), leader.TheOne<ReadIndexResponse>(to: 2));
+        Assert.Equal(new ReadIndexResponse(new Term(1), 42, new LogIndex(1), Confirmed: true), leader.SingleSent<ReadIndexResponse>(to: 2));
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class ReadIndexTests
         var leader = Clusters.LeaderOfThree();
         leader.Receive(2, new ReadIndexRequest(new Term(1), 42));
 
-        Assert.Equal(new ReadIndexResponse(new Term(1), 42, new LogIndex(1), Confirmed: true), leader.TheOne<ReadIndexResponse>(to: 2));
+        Assert.Equal(new ReadIndexResponse(new Term(1), 42, new LogIndex(1), Confirmed: true), leader.SingleSent<ReadIndexResponse>(to: 2));
     }
 
     [Fact]
@@ -188,7 +188,7 @@ public sealed class ReadIndexTests
         Assert.Empty(leader.SentOf<ReadIndexResponse>());
 
         leader.AnswerAppends(2).AnswerHeartbeats(2);
-        Assert.Equal(new LogIndex(2), leader.TheOne<ReadIndexResponse>(to: 2).ReadIndex);
+        Assert.Equal(new LogIndex(2), leader.SingleSent<ReadIndexResponse>(to: 2).ReadIndex);
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class ReadIndexTests
         follower.Read();
         follower.Forget().Receive(3, new HeartbeatRequest(new Term(2), LogIndex.Zero, 1, StateHashMark.None));
 
-        Assert.Equal(new ReadIndexRequest(new Term(2), 1), follower.TheOne<ReadIndexRequest>(to: 3));
+        Assert.Equal(new ReadIndexRequest(new Term(2), 1), follower.SingleSent<ReadIndexRequest>(to: 3));
     }
 
     [Fact]
@@ -268,7 +268,7 @@ public sealed class ReadIndexTests
         follower.Read();
         follower.Forget().Tick(ServerUnderTest.Options.HeartbeatTicks);
 
-        Assert.NotNull(follower.TheOne<ReadIndexRequest>(to: 2));
+        Assert.NotNull(follower.SingleSent<ReadIndexRequest>(to: 2));
     }
 
     [Fact]

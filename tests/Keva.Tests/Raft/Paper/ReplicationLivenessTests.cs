@@ -17,13 +17,13 @@ public sealed class ReplicationLivenessTests
 
         // Both messages get lost, and the window is full.
         leader.Forget().AnswerHeartbeats(from: 2);
-        var question = leader.TheOne<AppendEntriesRequest>(to: 2);
+        var question = leader.SingleSent<AppendEntriesRequest>(to: 2);
         Assert.True(question.Entries.IsEmpty);
         Assert.Equal(new LogIndex(3), question.Previous.Index);
 
         leader.Forget().Receive(
             2, new AppendEntriesRejected(leader.Term, new LogIndex(3), new EntryId(new LogIndex(1), leader.Term), new LogIndex(1)));
-        Assert.Equal("1:a", ServerUnderTest.TextOf(leader.TheOne<AppendEntriesRequest>(to: 2).Entries.Entries.ToArray()[..1]));
+        Assert.Equal("1:a", ServerUnderTest.TextOf(leader.SingleSent<AppendEntriesRequest>(to: 2).Entries.Entries.ToArray()[..1]));
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class ReplicationLivenessTests
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").Forget().AnswerHeartbeats(from: 2);
 
-        Assert.Equal(new LogIndex(2), leader.TheOne<AppendEntriesRequest>(to: 2).Previous.Index);
+        Assert.Equal(new LogIndex(2), leader.SingleSent<AppendEntriesRequest>(to: 2).Previous.Index);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class ReplicationLivenessTests
         leader.Propose("a").Propose("b").Forget();
         leader.Do(driver => driver.OnPeerUnreachable(ServerUnderTest.Node(2)));
 
-        var again = leader.TheOne<AppendEntriesRequest>(to: 2);
+        var again = leader.SingleSent<AppendEntriesRequest>(to: 2);
         Assert.Equal(new LogIndex(1), again.Previous.Index);
         Assert.Equal(new LogIndex(2), again.Entries.First.Index);
         Assert.Equal(ReplicationState.Probe, leader.Core.Followers.First().State);

@@ -23,7 +23,7 @@ public sealed class ReplicationTests
         Assert.Equal("1:- 1:a", leader.LogText);
         foreach (var other in leader.Others())
         {
-            var request = leader.TheOne<AppendEntriesRequest>(other);
+            var request = leader.SingleSent<AppendEntriesRequest>(other);
             Assert.Equal(new EntryId(new LogIndex(1), new Term(1)), request.Previous);
             Assert.Equal("1:a", ServerUnderTest.TextOf(request.Entries.Entries.ToArray()));
         }
@@ -77,7 +77,7 @@ public sealed class ReplicationTests
     {
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(2, "1:a 2:b"));
 
-        Assert.Equal(new EntryId(new LogIndex(2), new Term(2)), leader.TheOne<AppendEntriesRequest>(to: 2).Previous);
+        Assert.Equal(new EntryId(new LogIndex(2), new Term(2)), leader.SingleSent<AppendEntriesRequest>(to: 2).Previous);
     }
 
     /// <summary>
@@ -92,7 +92,7 @@ public sealed class ReplicationTests
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, log));
         follower.Receive(2, Append(previousIndex, previousTerm, "3:x"));
 
-        Assert.Equal(new LogIndex(previousIndex), follower.TheOne<AppendEntriesRejected>(to: 2).RejectedPrevious);
+        Assert.Equal(new LogIndex(previousIndex), follower.SingleSent<AppendEntriesRejected>(to: 2).RejectedPrevious);
         Assert.Equal(log, follower.LogText);
     }
 
@@ -120,7 +120,7 @@ public sealed class ReplicationTests
         Assert.Equal(result, ServerUnderTest.TextOf(follower.Disk.Recover().Entries));
         Assert.Equal(
             new LogIndex(previousIndex + entries.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length),
-            follower.TheOne<AppendEntriesAccepted>(to: 2).MatchIndex);
+            follower.SingleSent<AppendEntriesAccepted>(to: 2).MatchIndex);
     }
 
     /// <summary>§3.5: a delayed request must not shorten the log, because the later entries may have been acknowledged.</summary>
@@ -142,7 +142,7 @@ public sealed class ReplicationTests
         Assert.Empty(follower.SentOf<AppendEntriesAccepted>());
 
         follower.Persist();
-        Assert.Equal(new LogIndex(1), follower.TheOne<AppendEntriesAccepted>(to: 2).MatchIndex);
+        Assert.Equal(new LogIndex(1), follower.SingleSent<AppendEntriesAccepted>(to: 2).MatchIndex);
     }
 
     [Fact]
@@ -203,7 +203,7 @@ public sealed class ReplicationTests
         leader.Forget().Receive(
             2, new AppendEntriesRejected(new Term(4), new LogIndex(4), new EntryId(new LogIndex(2), new Term(1)), new LogIndex(2)));
 
-        var request = leader.TheOne<AppendEntriesRequest>(to: 2);
+        var request = leader.SingleSent<AppendEntriesRequest>(to: 2);
         Assert.Equal(new EntryId(new LogIndex(2), new Term(1)), request.Previous);
         Assert.Equal("2:c", ServerUnderTest.TextOf(request.Entries.Entries.ToArray()[..1]));
     }
@@ -276,7 +276,7 @@ public sealed class ReplicationTests
         follower.Receive(2, new HeartbeatRequest(Three, new LogIndex(3), 1, StateHashMark.None)).Forget();
         follower.Receive(2, Append(1, 1, "1:b"));
 
-        Assert.Equal(new LogIndex(3), follower.TheOne<AppendEntriesAccepted>(to: 2).MatchIndex);
+        Assert.Equal(new LogIndex(3), follower.SingleSent<AppendEntriesAccepted>(to: 2).MatchIndex);
     }
 
     /// <summary>A leader never overwrites or deletes entries in its log (Leader Append-Only, figure 3.2).</summary>

@@ -34,7 +34,7 @@ public sealed class StateHashTests
         server.Machine.TakeCheckpoint();
         server.Restart().Receive(2, Heartbeat(0, 0));
 
-        Assert.Equal(new LogIndex(2), server.TheOne<HeartbeatResponse>().AppliedIndex);
+        Assert.Equal(new LogIndex(2), server.SingleSent<HeartbeatResponse>().AppliedIndex);
     }
 
     private static HeartbeatRequest Heartbeat(long index, ulong hash) =>

@@ -104,11 +104,11 @@ public sealed class ReadIndexQueueTests
     {
         Begin(commit: 1);
         Begin(commit: 1);
-        Assert.Equal(2, queue.RoundsUnderWay);
+        Assert.Equal(2, queue.RoundsInFlight);
 
         queue.OnAnswer(ServerUnderTest.Node(3), 1);
         Assert.Empty(queue.TakeConfirmed(Three));
-        Assert.Equal(1, queue.RoundsUnderWay);
+        Assert.Equal(1, queue.RoundsInFlight);
     }
 
     private static ReadRequester Own(long readId) => new(NodeId.None, readId);

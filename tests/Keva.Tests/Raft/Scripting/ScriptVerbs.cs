@@ -24,7 +24,7 @@ internal sealed class ScriptVerbs
         ["deliver"] = Deliver,
         ["settle"] = Settle,
         ["drop"] = Drop,
-        ["network"] = _ => cluster.OnTheirWay.Select(Line),
+        ["network"] = _ => cluster.InFlight.Select(Line),
         ["cut"] = words => Quietly(() => cluster.Cut(Link(words[0]))),
         ["heal"] = _ => Quietly(cluster.Heal),
         ["unreachable"] = words =>
@@ -247,7 +247,7 @@ internal sealed class ScriptVerbs
                 server.HoldsWrites = holds;
                 break;
             case "pieces":
-                server.Machine.HoldsPieces = holds;
+                server.Machine.HoldsChunks = holds;
                 break;
             case "installation":
                 server.Machine.HoldsInstallation = holds;

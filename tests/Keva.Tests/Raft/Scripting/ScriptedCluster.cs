@@ -10,12 +10,12 @@ internal sealed class ScriptedCluster
     private readonly SortedDictionary<int, ServerUnderTest> servers = [];
     private readonly SortedSet<int> down = [];
     private readonly SortedSet<(int From, int To)> cut = [];
-    private readonly List<(int From, int To, RaftMessage Message)> onTheirWay = [];
+    private readonly List<(int From, int To, RaftMessage Message)> inFlight = [];
     private readonly Dictionary<int, ServerView> lastSeen = [];
 
     public IEnumerable<int> Numbers => servers.Keys;
 
-    public IReadOnlyList<(int From, int To, RaftMessage Message)> OnTheirWay => onTheirWay;
+    public IReadOnlyList<(int From, int To, RaftMessage Message)> InFlight => inFlight;
 
     public void Add(int number, ServerSetup setup)
     {
@@ -32,7 +32,7 @@ internal sealed class ScriptedCluster
     {
         down.Add(number);
         servers[number].Sent.Clear();
-        onTheirWay.RemoveAll(message => message.From == number || message.To == number);
+        inFlight.RemoveAll(message => message.From == number || message.To == number);
     }
 
     public void Restart(int number)
@@ -58,10 +58,10 @@ internal sealed class ScriptedCluster
     /// <summary>Takes the in-flight messages that a script selects.</summary>
     public IReadOnlyList<(int From, int To, RaftMessage Message)> Take(Func<int, int, bool> isMeant, int limit = int.MaxValue)
     {
-        var taken = onTheirWay.Where(message => isMeant(message.From, message.To)).Take(limit).ToArray();
+        var taken = inFlight.Where(message => isMeant(message.From, message.To)).Take(limit).ToArray();
         foreach (var message in taken)
         {
-            onTheirWay.Remove(message);
+            inFlight.Remove(message);
         }
 
         return taken;
@@ -85,7 +85,7 @@ internal sealed class ScriptedCluster
             {
                 if (!cut.Contains((number, (int)to.Value)))
                 {
-                    onTheirWay.Add((number, (int)to.Value, message));
+                    inFlight.Add((number, (int)to.Value, message));
                 }
             }
 

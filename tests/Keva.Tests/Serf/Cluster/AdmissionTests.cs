@@ -58,10 +58,10 @@ public sealed class AdmissionTests
         var other = cluster.Start("other", Of("a"));
         ours.Join(other);
         cluster.RunFor(Soon);
-        var stranger = cluster.StartAt(new IPEndPoint(IPAddress.Parse("10.9.9.9"), 7946), "same", Of("b"));
+        var outsider = cluster.StartAt(new IPEndPoint(IPAddress.Parse("10.9.9.9"), 7946), "same", Of("b"));
 
-        stranger.Join(other);
-        stranger.Join(ours);
+        outsider.Join(other);
+        outsider.Join(ours);
         cluster.RunFor(Soon);
 
         Assert.All(cluster.Nodes, node => Assert.Empty(node.ReportsOf<NameConflict>()));

@@ -154,7 +154,7 @@ public sealed class EventAndQueryTests(ITestOutputHelper output)
     public void Nodes_estimate_their_round_trip_times()
     {
         var cluster = GossipCluster.Of(5, seed: 10);
-        cluster.LeastLatency = cluster.MostLatency = TimeSpan.FromMilliseconds(20);
+        cluster.MinLatency = cluster.MaxLatency = TimeSpan.FromMilliseconds(20);
         cluster.RunFor(TimeSpan.FromMinutes(10));
 
         var estimate = cluster.Nodes[0].Serf.EstimateRoundTrip("n3");

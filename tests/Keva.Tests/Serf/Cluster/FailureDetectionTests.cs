@@ -11,7 +11,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     private const int Seeds = 40;
 
     /// <summary>The default timing of Keva nodes. Serf agents probe each other half as often.</summary>
-    private static readonly GossipTiming NodesTiming = SerfOptionsFrom.Timing(GossipWorld.Settings);
+    private static readonly GossipTiming NodesTiming = SerfOptionsFactory.Timing(GossipWorld.Settings);
 
     private static readonly TimeSpan Promise = TimeSpan.FromSeconds(6);
     private static readonly TimeSpan LongEnoughForAnyVerdict = TimeSpan.FromSeconds(30);

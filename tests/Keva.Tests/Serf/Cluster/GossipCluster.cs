@@ -23,9 +23,9 @@ internal sealed class GossipCluster(int seed)
     /// <summary>The percentage of datagrams that get lost.</summary>
     public int LossPercent { get; set; }
 
-    public TimeSpan LeastLatency { get; set; } = TimeSpan.FromMilliseconds(0.2);
+    public TimeSpan MinLatency { get; set; } = TimeSpan.FromMilliseconds(0.2);
 
-    public TimeSpan MostLatency { get; set; } = TimeSpan.FromMilliseconds(5);
+    public TimeSpan MaxLatency { get; set; } = TimeSpan.FromMilliseconds(5);
 
     public long Datagrams { get; private set; }
 
@@ -120,7 +120,7 @@ internal sealed class GossipCluster(int seed)
         }
 
         var isLost = random.Next(100) < LossPercent;
-        var latency = LeastLatency + (MostLatency - LeastLatency) * random.NextDouble();
+        var latency = MinLatency + (MaxLatency - MinLatency) * random.NextDouble();
         if (!isLost && byAddress.TryGetValue(datagram.To, out var to) && IsConnected(from, to))
         {
             At(Now + latency, () => to.Receive(node => node.OnDatagram(Now, from.Address, datagram.Bytes)));

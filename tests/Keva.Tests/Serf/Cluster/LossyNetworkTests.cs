@@ -13,7 +13,7 @@ public sealed class LossyNetworkTests(ITestOutputHelper output)
     private const int NodeCount = 100;
 
     /// <summary>Push/pull repairs what gossip has missed. It reaches a given pair of nodes within a few push/pull intervals.</summary>
-    private static readonly TimeSpan LongestDoubt = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxSuspicion = TimeSpan.FromMinutes(3);
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
@@ -36,7 +36,7 @@ public sealed class LossyNetworkTests(ITestOutputHelper output)
         var accusations = cluster.Nodes.Sum(node => node.ReportsOf<MemberChanged>().Count(change => change.Kind == MemberEventKind.Failed));
         output.WriteLine(
             $"{minutes} min, {cluster.Datagrams} datagrams, {accusations} false reports of failure, the longest lasted {longest}");
-        Assert.InRange(longest, TimeSpan.Zero, LongestDoubt);
+        Assert.InRange(longest, TimeSpan.Zero, MaxSuspicion);
         Assert.InRange(accusations, 0, NodeCount * minutes / 10);
     }
 

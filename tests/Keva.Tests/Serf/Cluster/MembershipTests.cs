@@ -29,7 +29,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         var took = cluster.RunUntil(cluster.AllSeeAllAlive, TimeSpan.FromSeconds(5));
 
         var (datagrams, longest) = (cluster.Datagrams, cluster.LongestDatagram);
-        Say($"{count} nodes converged in {took.TotalMilliseconds} ms with {datagrams} datagrams, the longest of {longest} bytes");
+        Print($"{count} nodes converged in {took.TotalMilliseconds} ms with {datagrams} datagrams, the longest of {longest} bytes");
         Assert.InRange(cluster.LongestDatagram, 0, 1_400 + 5);
         Assert.All(cluster.Nodes, node => Assert.All(node.Serf.Members, member => Assert.Equal(member.Name, $"n{member.Tags["index"]}")));
         Assert.All(cluster.Nodes.Skip(1), node => Assert.Equal(1, Assert.Single(node.ReportsOf<JoinFinished>()).Contacted));
@@ -49,7 +49,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         victim.Kill();
         var took = cluster.RunUntil(() => cluster.AllSee([victim], MemberStatus.Failed), TimeSpan.FromSeconds(30));
 
-        Say($"of {count} nodes all saw the killed one as failed after {took.TotalSeconds} s");
+        Print($"of {count} nodes all saw the killed one as failed after {took.TotalSeconds} s");
         Assert.InRange(took, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(count < 10 ? 12 : 20));
     }
 
@@ -64,7 +64,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
         leaver.Do(node => node.Leave(cluster.Now));
         var took = cluster.RunUntil(() => !leaver.IsUp, TimeSpan.FromSeconds(12));
-        Say($"leaving a cluster of {count} took {took.TotalSeconds} s");
+        Print($"leaving a cluster of {count} took {took.TotalSeconds} s");
         cluster.RunFor(Minute);
 
         Assert.True(cluster.AllSee([leaver], MemberStatus.Left), cluster.ToString());
@@ -160,7 +160,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         cluster.Nodes[3].Side = cluster.Nodes[4].Side = 0;
         var took = cluster.RunUntil(cluster.AllSeeAllAlive, 5 * Minute);
 
-        Say($"one cluster again {took.TotalSeconds} s after healing");
+        Print($"one cluster again {took.TotalSeconds} s after healing");
     }
 
     [Fact]
@@ -259,7 +259,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
             () => cluster.Nodes.All(node => node.Serf.Members.Single(member => member.Name == "n2").Tags["http"] == "2"),
             TimeSpan.FromSeconds(5));
 
-        Say($"new tags were seen by five after {took.TotalMilliseconds} ms");
+        Print($"new tags were seen by five after {took.TotalMilliseconds} ms");
         Assert.All(cluster.Nodes, node => Assert.Single(node.ReportsOf<MemberChanged>(), change => change.Kind == MemberEventKind.Updated));
     }
 
@@ -326,5 +326,5 @@ public sealed class MembershipTests(ITestOutputHelper output)
     private static Dictionary<string, string> Tags(string name, int value) =>
         new(StringComparer.Ordinal) { [name] = value.ToString(CultureInfo.InvariantCulture) };
 
-    private void Say(FormattableString line) => output.WriteLine(line.ToString(CultureInfo.InvariantCulture));
+    private void Print(FormattableString line) => output.WriteLine(line.ToString(CultureInfo.InvariantCulture));
 }

@@ -19,9 +19,9 @@ public sealed class RealAgentTests
 
         await agent.RunAsync("join", node.Address.ToString());
         node.Do((serf, now) => serf.Join(now, [other.Address]));
-        await agent.UntilSeesAsync("node", "alive", MaxWait.Soon);
-        await agent.UntilSeesAsync("other", "alive", MaxWait.Soon);
-        await other.UntilSeesAsync("node", "alive", MaxWait.Soon);
+        await agent.UntilSeesAsync("node", "alive", InteropWait.Soon);
+        await agent.UntilSeesAsync("other", "alive", InteropWait.Soon);
+        await other.UntilSeesAsync("node", "alive", InteropWait.Soon);
 
         Assert.Equal(new Dictionary<string, string> { ["role"] = "keva", ["http"] = "x" }, (await agent.MemberAsync("node"))!.Value.Tags);
         Assert.Equal("web", node.Serf.Members.Single(member => member.Name == "agent").Tags["role"]);
@@ -29,10 +29,11 @@ public sealed class RealAgentTests
         Assert.Equal(1, Assert.Single(node.ReportsOf<JoinFinished>()).Contacted);
 
         node.Do((serf, now) => serf.SetTags(now, new Dictionary<string, string> { ["role"] = "new" }));
-        await MaxWait.UntilAsync(async () => (await other.MemberAsync("node"))!.Value.Tags["role"] == "new", "new tags", MaxWait.Soon);
+        await InteropWait.UntilAsync(
+            async () => (await other.MemberAsync("node"))!.Value.Tags["role"] == "new", "new tags", InteropWait.Soon);
         await agent.RunAsync("tags", "-set", "role=changed");
-        await MaxWait.UntilAsync(
-            () => node.Serf.Members.Single(member => member.Name == "agent").Tags["role"] == "changed", "new tags", MaxWait.Soon);
+        await InteropWait.UntilAsync(
+            () => node.Serf.Members.Single(member => member.Name == "agent").Tags["role"] == "changed", "new tags", InteropWait.Soon);
         agent.AssertNoProtocolErrors();
         other.AssertNoProtocolErrors();
         Assert.Equal(0, node.Serf.RefusedMessages);
@@ -46,8 +47,8 @@ public sealed class RealAgentTests
         await using var plain = new SocketNode("plain");
         node.Do((serf, now) => serf.Join(now, [agent.Address]));
         plain.Do((serf, now) => serf.Join(now, [agent.Address]));
-        await agent.UntilSeesAsync("node", "alive", MaxWait.Soon);
-        await MaxWait.UntilAsync(() => plain.ReportsOf<JoinFinished>().Count == 1, "the refusal", MaxWait.Soon);
+        await agent.UntilSeesAsync("node", "alive", InteropWait.Soon);
+        await InteropWait.UntilAsync(() => plain.ReportsOf<JoinFinished>().Count == 1, "the refusal", InteropWait.Soon);
         Assert.Equal(0, plain.ReportsOf<JoinFinished>()[0].Contacted);
         Assert.Null(await agent.MemberAsync("plain"));
 
@@ -58,12 +59,13 @@ public sealed class RealAgentTests
         Assert.Contains("[2/2]", await agent.RunAsync("keys", "-list"), StringComparison.Ordinal);
 
         node.Do((serf, now) => serf.InstallKey(now, Key));
-        await MaxWait.UntilAsync(() => node.ReportsOf<KeyOperationFinished>().Count == 1, "our key operation", MaxWait.Soon);
+        await InteropWait.UntilAsync(() => node.ReportsOf<KeyOperationFinished>().Count == 1, "our key operation", InteropWait.Soon);
         Assert.True(node.ReportsOf<KeyOperationFinished>()[0].Result.Succeeded);
         await agent.RunAsync("event", "secret", "x");
-        await MaxWait.UntilAsync(() => node.ReportsOf<UserEventReceived>().Exists(e => e.Name == "secret"), "the event", MaxWait.Soon);
+        await InteropWait.UntilAsync(
+            () => node.ReportsOf<UserEventReceived>().Exists(e => e.Name == "secret"), "the event", InteropWait.Soon);
         node.Do((serf, now) => serf.Leave(now));
-        await agent.UntilSeesAsync("node", "left", MaxWait.Soon);
+        await agent.UntilSeesAsync("node", "left", InteropWait.Soon);
         Assert.Equal(0, node.Serf.RefusedMessages);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class SerfAgent : IAsyncDisposable
     public static async Task<SerfAgent> StartAsync(string name, params string[] arguments)
     {
         var agent = new SerfAgent(name, FreePorts.Next(), FreePorts.Next(), arguments);
-        await MaxWait.UntilAsync(
+        await InteropWait.UntilAsync(
             async () => (await agent.TryRunAsync("members")).ExitCode == 0,
             $"the agent {name} answers\n{agent.LogText()}",
             TimeSpan.FromSeconds(20));
@@ -79,7 +79,7 @@ internal sealed class SerfAgent : IAsyncDisposable
         return null;
     }
 
-    public Task<TimeSpan> UntilSeesAsync(string name, string status, TimeSpan deadline) => MaxWait.UntilAsync(
+    public Task<TimeSpan> UntilSeesAsync(string name, string status, TimeSpan deadline) => InteropWait.UntilAsync(
         async () => (await MemberAsync(name))?.Status == status, $"{Name} sees {name} as {status}", deadline);
 
     public string LogText()

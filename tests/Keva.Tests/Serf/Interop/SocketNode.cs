@@ -59,7 +59,7 @@ internal sealed class SocketNode : IAsyncDisposable
     }
 
     public Task<TimeSpan> UntilSeesAsync(string name, MemberStatus status, TimeSpan deadline) =>
-        MaxWait.UntilAsync(() => StatusOf(name) == status, $"{Serf.Name} sees {name} as {status}", deadline);
+        InteropWait.UntilAsync(() => StatusOf(name) == status, $"{Serf.Name} sees {name} as {status}", deadline);
 
     /// <summary>Hands an input with the time to the node.</summary>
     public void Do(Action<SerfNode, TimeSpan> input) => Do(node => input(node, Now));
@@ -97,14 +97,14 @@ internal sealed class SocketNode : IAsyncDisposable
             input(Serf);
             foreach (var output in Serf.Drain())
             {
-                Carry(output);
+                Execute(output);
             }
         }
 
         wake.Release();
     }
 
-    private void Carry(SerfOutput output)
+    private void Execute(SerfOutput output)
     {
         switch (output)
         {
@@ -126,7 +126,7 @@ internal sealed class SocketNode : IAsyncDisposable
                 Serf.OnKeyringSaved(Now, changed.Query, problem: null);
                 foreach (var answer in Serf.Drain())
                 {
-                    Carry(answer);
+                    Execute(answer);
                 }
 
                 break;
@@ -135,7 +135,7 @@ internal sealed class SocketNode : IAsyncDisposable
                 Serf.Respond(Now, query, payload);
                 foreach (var answer in Serf.Drain())
                 {
-                    Carry(answer);
+                    Execute(answer);
                 }
 
                 break;

@@ -17,7 +17,7 @@ public sealed class OwnIntentTests
     public OwnIntentTests()
     {
         node.Start(TimeSpan.Zero);
-        Hear(new Alive(1, "peer", [10, 0, 0, 99], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
+        Receive(new Alive(1, "peer", [10, 0, 0, 99], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
         node.Drain();
     }
 
@@ -27,12 +27,12 @@ public sealed class OwnIntentTests
     [Fact]
     public void A_node_refutes_a_join_intent_about_itself_with_a_later_Lamport_time()
     {
-        Hear(new UserMessage(SerfEncoder.Encode(new JoinIntent(9, "me"))));
+        Receive(new UserMessage(SerfEncoder.Encode(new JoinIntent(9, "me"))));
 
         Assert.InRange(JoinTimeInGossip(), 10ul, 20ul);
     }
 
-    private void Hear(MemberlistMessage message) => node.OnDatagram(TimeSpan.Zero, Peer, MemberlistEncoder.Encode(message));
+    private void Receive(MemberlistMessage message) => node.OnDatagram(TimeSpan.Zero, Peer, MemberlistEncoder.Encode(message));
 
     private ulong JoinTimeInGossip()
     {

@@ -20,11 +20,11 @@ public sealed class BroadcastQueueTests
         for (var i = 0; i < times; i++)
         {
             Assert.False(hasFinished);
-            Assert.Single(queue.Take(overhead: 2, budget: 100, most: 10));
+            Assert.Single(queue.Take(overhead: 2, budget: 100, max: 10));
         }
 
         Assert.True(hasFinished);
-        Assert.Empty(queue.Take(overhead: 2, budget: 100, most: 10));
+        Assert.Empty(queue.Take(overhead: 2, budget: 100, max: 10));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class BroadcastQueueTests
         queue.Add(new byte[50]);
         queue.Add([1]);
 
-        Assert.Equal([1], Assert.Single(queue.Take(overhead: 2, budget: 40, most: 10)));
+        Assert.Equal([1], Assert.Single(queue.Take(overhead: 2, budget: 40, max: 10)));
         Assert.Equal(2, queue.Count);
     }
 
@@ -72,7 +72,7 @@ public sealed class BroadcastQueueTests
         queue.Take(0, 100, 10);
         queue.Add([2]);
 
-        queue.Prune(most: 1);
+        queue.Prune(max: 1);
         queue.Add([3], "old");
 
         Assert.Equal([3, 2], queue.Take(0, 100, 10).Select(message => message[0]));

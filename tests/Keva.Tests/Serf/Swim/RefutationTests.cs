@@ -17,7 +17,7 @@ public sealed class RefutationTests
     public RefutationTests()
     {
         node.Start(TimeSpan.Zero);
-        Hear(new Alive(1, "peer", [10, 0, 0, 99], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
+        Receive(new Alive(1, "peer", [10, 0, 0, 99], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
         node.Drain();
     }
 
@@ -26,7 +26,7 @@ public sealed class RefutationTests
     [InlineData(7u)]
     public void A_suspected_node_refutes_with_a_higher_incarnation(uint accused)
     {
-        Hear(new Suspect(accused, "me", "peer"));
+        Receive(new Suspect(accused, "me", "peer"));
 
         Assert.Equal(accused + 1, IncarnationInGossip());
         Assert.Equal(1, node.HealthScore);
@@ -35,7 +35,7 @@ public sealed class RefutationTests
     [Fact]
     public void A_node_that_is_declared_dead_refutes_with_a_higher_incarnation()
     {
-        Hear(new Dead(3, "me", "peer"));
+        Receive(new Dead(3, "me", "peer"));
 
         Assert.Equal(4u, IncarnationInGossip());
         Assert.Equal(MemberStatus.Alive, StatusOf("me"));
@@ -44,8 +44,8 @@ public sealed class RefutationTests
     [Fact]
     public void An_accusation_of_an_earlier_incarnation_is_ignored()
     {
-        Hear(new Alive(5, "peer", [10, 0, 0, 99], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
-        Hear(new Dead(4, "peer", "other"));
+        Receive(new Alive(5, "peer", [10, 0, 0, 99], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
+        Receive(new Dead(4, "peer", "other"));
 
         Assert.Equal(MemberStatus.Alive, StatusOf("peer"));
     }
@@ -53,7 +53,7 @@ public sealed class RefutationTests
     [Fact]
     public void A_stale_suspicion_makes_the_node_repeat_its_refutation()
     {
-        Hear(new Suspect(1, "me", "peer"));
+        Receive(new Suspect(1, "me", "peer"));
         Assert.Equal(2u, IncarnationInGossip());
         for (var i = 2; i < 10; i++)
         {
@@ -69,7 +69,7 @@ public sealed class RefutationTests
     [Fact]
     public void A_new_node_with_incarnation_zero_is_ignored()
     {
-        Hear(new Alive(0, "new", [10, 0, 0, 5], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
+        Receive(new Alive(0, "new", [10, 0, 0, 5], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
 
         Assert.Equal(MemberStatus.None, StatusOf("new"));
     }
@@ -81,7 +81,7 @@ public sealed class RefutationTests
     [InlineData("060502020505")]
     public void A_node_with_invalid_protocol_versions_is_ignored(string version)
     {
-        Hear(new Alive(1, "new", [10, 0, 0, 5], 7946, [0xff, 0x80], Convert.FromHexString(version)));
+        Receive(new Alive(1, "new", [10, 0, 0, 5], 7946, [0xff, 0x80], Convert.FromHexString(version)));
 
         Assert.Equal(MemberStatus.None, StatusOf("new"));
     }
@@ -90,7 +90,7 @@ public sealed class RefutationTests
     public void An_IPv4_mapped_form_of_the_same_address_is_a_name_conflict()
     {
         byte[] mapped = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 0, 0, 99];
-        Hear(new Alive(2, "peer", mapped, 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
+        Receive(new Alive(2, "peer", mapped, 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
 
         Assert.Equal("peer", Assert.Single(node.Drain().OfType<NameConflict>()).Name);
     }
@@ -98,17 +98,17 @@ public sealed class RefutationTests
     [Fact]
     public void A_ping_for_another_node_is_not_answered()
     {
-        Hear(new Ping(1, "someone else", null, 0, ""));
+        Receive(new Ping(1, "someone else", null, 0, ""));
         Assert.Empty(node.Drain().OfType<SendDatagram>());
 
-        Hear(new Ping(2, "me", null, 0, ""));
+        Receive(new Ping(2, "me", null, 0, ""));
         Assert.Equal(Peer, Assert.Single(node.Drain().OfType<SendDatagram>()).To);
     }
 
     [Fact]
     public void An_ack_goes_to_the_source_address_in_the_ping()
     {
-        Hear(new Ping(9, "me", [10, 0, 0, 7], 7777, "asker"));
+        Receive(new Ping(9, "me", [10, 0, 0, 7], 7777, "asker"));
 
         var ack = Assert.Single(node.Drain().OfType<SendDatagram>());
         Assert.Equal(new IPEndPoint(IPAddress.Parse("10.0.0.7"), 7777), ack.To);
@@ -120,12 +120,12 @@ public sealed class RefutationTests
     [Fact]
     public void A_dead_member_counts_as_left_only_after_a_leave_intent()
     {
-        Hear(new Alive(1, "polite", [10, 0, 0, 5], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
-        Hear(new UserMessage(SerfEncoder.Encode(new LeaveIntent(9, "polite", Prune: false))));
+        Receive(new Alive(1, "polite", [10, 0, 0, 5], 7946, [0xff, 0x80], VersionVector.Ours.ToBytes()));
+        Receive(new UserMessage(SerfEncoder.Encode(new LeaveIntent(9, "polite", Prune: false))));
         Assert.Equal(MemberStatus.Leaving, StatusOf("polite"));
 
-        Hear(new Dead(1, "polite", "polite"));
-        Hear(new Dead(1, "peer", "peer"));
+        Receive(new Dead(1, "polite", "polite"));
+        Receive(new Dead(1, "peer", "peer"));
 
         Assert.Equal(MemberStatus.Left, StatusOf("polite"));
         Assert.Equal(MemberStatus.Failed, StatusOf("peer"));
@@ -134,7 +134,7 @@ public sealed class RefutationTests
     [Fact]
     public void An_event_with_the_maximum_Lamport_time_is_ignored()
     {
-        Hear(new UserMessage(SerfEncoder.Encode(new UserEventMessage(ulong.MaxValue, "evil", null, Coalesce: false))));
+        Receive(new UserMessage(SerfEncoder.Encode(new UserEventMessage(ulong.MaxValue, "evil", null, Coalesce: false))));
         Assert.Empty(node.Drain().OfType<UserEventReceived>());
 
         node.SendEvent(TimeSpan.Zero, "good", []);
@@ -144,10 +144,10 @@ public sealed class RefutationTests
     [Fact]
     public void A_query_with_a_reply_address_of_a_non_member_gets_no_reply()
     {
-        Hear(Query(1, [10, 0, 0, 200]));
+        Receive(Query(1, [10, 0, 0, 200]));
         Assert.Empty(node.Drain().OfType<SendDatagram>());
 
-        Hear(Query(2, [10, 0, 0, 99]));
+        Receive(Query(2, [10, 0, 0, 99]));
         Assert.Equal(Peer, Assert.Single(node.Drain().OfType<SendDatagram>()).To);
 
         static UserMessage Query(uint id, byte[] address) => new(SerfEncoder.Encode(
@@ -186,7 +186,7 @@ public sealed class RefutationTests
             .Select(vector => vector.Bytes[0] == (byte)MessageType.HasCrc ? vector.Bytes[5..] : vector.Bytes);
     }
 
-    private void Hear(MemberlistMessage message) => node.OnDatagram(TimeSpan.Zero, Peer, MemberlistEncoder.Encode(message));
+    private void Receive(MemberlistMessage message) => node.OnDatagram(TimeSpan.Zero, Peer, MemberlistEncoder.Encode(message));
 
     private MemberStatus StatusOf(string name) => node.Members.SingleOrDefault(member => member.Name == name)?.Status ?? MemberStatus.None;
 

@@ -21,7 +21,7 @@ public static class ByteSizeFormat
     public static bool TryParse(string text, out long bytes, out bool hasUnit)
     {
         bytes = 0;
-        if (!UnitText.TrySplit(text, out var number, out var unit))
+        if (!UnitParser.TrySplit(text, out var number, out var unit))
         {
             hasUnit = false;
             return false;

@@ -15,7 +15,7 @@ public static class DurationFormat
     public static bool TryParse(string text, out TimeSpan duration, out bool hasUnit)
     {
         duration = default;
-        if (!UnitText.TrySplit(text, out var number, out var unit))
+        if (!UnitParser.TrySplit(text, out var number, out var unit))
         {
             hasUnit = false;
             return false;

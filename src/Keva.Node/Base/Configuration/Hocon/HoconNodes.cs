@@ -53,9 +53,9 @@ internal sealed class SubstitutionNode(
 }
 
 /// <summary>Several values on one line. They are joined into one value when their substitutions are resolved.</summary>
-internal sealed class ConcatenationNode(SourcePosition position, IReadOnlyList<ConcatenationPiece> pieces) : HoconNode(position)
+internal sealed class ConcatenationNode(SourcePosition position, IReadOnlyList<ConcatenationPart> parts) : HoconNode(position)
 {
-    public IReadOnlyList<ConcatenationPiece> Pieces { get; } = pieces;
+    public IReadOnlyList<ConcatenationPart> Parts { get; } = parts;
 
     public override string KindName => "a concatenation";
 }
@@ -63,7 +63,7 @@ internal sealed class ConcatenationNode(SourcePosition position, IReadOnlyList<C
 /// <summary>One part of a concatenation.</summary>
 /// <param name="Space">The white space between this part and the one before.</param>
 /// <param name="Node">The value.</param>
-internal readonly record struct ConcatenationPiece(string Space, HoconNode Node);
+internal readonly record struct ConcatenationPart(string Space, HoconNode Node);
 
 /// <summary>The value of <c>key += element</c>: the former value of the key, with one more element.</summary>
 internal sealed class AppendNode(SourcePosition position, HoconNode element) : HoconNode(position)

@@ -16,7 +16,7 @@ internal sealed class HoconParser
 
     private HoconParser(HoconSource source, HoconIncludes includes, IReadOnlyList<string> includedAt)
     {
-        cursor = TextCursor.Over(source.Name, source.Utf8.Span);
+        cursor = TextCursor.FromBytes(source.Name, source.Utf8.Span);
         this.source = source;
         this.includes = includes;
         this.includedAt = includedAt;
@@ -31,18 +31,18 @@ internal sealed class HoconParser
 
     private ObjectNode ParseFile()
     {
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         var root = new ObjectNode(cursor.Position);
         if (cursor.Peek() == '[')
         {
             throw cursor.Error("this file holds an array; settings need an object");
         }
 
-        var place = new Place([], IsAddressable: true, Depth: 0);
+        var location = new TreeLocation([], IsAddressable: true, Depth: 0);
         if (cursor.TryTake('{'))
         {
-            ParseFields(root, place, isClosedByBrace: true);
-            HoconText.SkipBlank(cursor);
+            ParseFields(root, location, isClosedByBrace: true);
+            HoconLexer.SkipBlank(cursor);
             if (!cursor.AtEnd)
             {
                 throw cursor.Error($"nothing can follow the closing brace of the file, but {cursor.DescribeNext()} does");
@@ -50,24 +50,24 @@ internal sealed class HoconParser
         }
         else
         {
-            ParseFields(root, place, isClosedByBrace: false);
+            ParseFields(root, location, isClosedByBrace: false);
         }
 
         return root;
     }
 
     /// <summary>Parses fields and includes up to and including the closing brace, or to the end of the file.</summary>
-    private void ParseFields(ObjectNode target, Place place, bool isClosedByBrace)
+    private void ParseFields(ObjectNode target, TreeLocation location, bool isClosedByBrace)
     {
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         while (!TryEndFields(target, isClosedByBrace))
         {
-            ParseField(target, place);
-            var isSeparated = HoconText.SkipBlank(cursor);
+            ParseField(target, location);
+            var isSeparated = HoconLexer.SkipBlank(cursor);
             if (cursor.TryTake(','))
             {
                 isSeparated = true;
-                HoconText.SkipBlank(cursor);
+                HoconLexer.SkipBlank(cursor);
             }
 
             if (!isSeparated && !cursor.AtEnd && cursor.Peek() != '}')
@@ -94,16 +94,16 @@ internal sealed class HoconParser
         return cursor.TryTake('}');
     }
 
-    private void ParseField(ObjectNode target, Place place)
+    private void ParseField(ObjectNode target, TreeLocation location)
     {
         var position = cursor.Position;
         if (AtInclude())
         {
-            ParseInclude(target, place);
+            ParseInclude(target, location);
             return;
         }
 
-        var path = HoconText.ReadPath(cursor);
+        var path = HoconLexer.ReadPath(cursor);
         if (path.Count == 0)
         {
             throw cursor.Error(cursor.Peek() switch
@@ -114,9 +114,9 @@ internal sealed class HoconParser
             });
         }
 
-        var inner = place.Below(path);
+        var inner = location.Child(path);
         RequireDepth(inner.Depth, position);
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         var isAppend = cursor.StartsWith("+=");
         if (isAppend)
         {
@@ -130,7 +130,7 @@ internal sealed class HoconParser
                     + (path[0] is [>= '0' and <= '9', ..] ? TextCursor.CommaInNumber : ""));
         }
 
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         var value = ParseValue(isAppend ? inner.InsideArray() : inner, $"the key '{HoconPath.Render(path)}'");
         for (var i = 0; i < path.Count - 1; i++)
         {
@@ -140,73 +140,73 @@ internal sealed class HoconParser
         target.Assign(path[^1], isAppend ? new AppendNode(value.Position, value) : value);
     }
 
-    private HoconNode ParseValue(Place place, string owner)
+    private HoconNode ParseValue(TreeLocation location, string owner)
     {
         var position = cursor.Position;
-        var pieces = new List<ConcatenationPiece>();
+        var parts = new List<ConcatenationPart>();
         while (true)
         {
-            var space = HoconText.TakeSpaces(cursor);
-            if (ParsePiece(place) is not { } piece)
+            var space = HoconLexer.TakeSpaces(cursor);
+            if (ParsePart(location) is not { } part)
             {
                 break;
             }
 
-            pieces.Add(new ConcatenationPiece(pieces.Count == 0 ? "" : space, piece));
+            parts.Add(new ConcatenationPart(parts.Count == 0 ? "" : space, part));
         }
 
-        if (!cursor.AtEnd && cursor.Peek() is not ('\n' or ',' or '}' or ']') && !HoconText.AtComment(cursor))
+        if (!cursor.AtEnd && cursor.Peek() is not ('\n' or ',' or '}' or ']') && !HoconLexer.AtComment(cursor))
         {
             throw cursor.Error($"{cursor.DescribeNext()} must stand in quotes to be part of a value");
         }
 
-        return pieces.Count switch
+        return parts.Count switch
         {
             0 => throw new ConfigurationSyntaxException(position, $"{owner} has no value"),
-            1 => pieces[0].Node,
-            _ when pieces.TrueForAll(piece => piece.Node is ScalarNode) => Join(pieces, position),
-            _ => new ConcatenationNode(position, pieces),
+            1 => parts[0].Node,
+            _ when parts.TrueForAll(part => part.Node is ScalarNode) => Join(parts, position),
+            _ => new ConcatenationNode(position, parts),
         };
     }
 
-    private static ScalarNode Join(List<ConcatenationPiece> pieces, SourcePosition position)
+    private static ScalarNode Join(List<ConcatenationPart> parts, SourcePosition position)
     {
-        var text = string.Concat(pieces.Select(piece => piece.Space + ((ScalarNode)piece.Node).Value.Text));
+        var text = string.Concat(parts.Select(part => part.Space + ((ScalarNode)part.Node).Value.Text));
         return new ScalarNode(new HoconScalar(HoconScalarKind.String, text, position));
     }
 
     /// <summary>Parses one part of a value. Returns null if the next character does not begin a part.</summary>
-    private HoconNode? ParsePiece(Place place)
+    private HoconNode? ParsePart(TreeLocation location)
     {
         var position = cursor.Position;
         switch (cursor.Peek())
         {
             case '"':
-                return new ScalarNode(new HoconScalar(HoconScalarKind.String, HoconText.ReadQuoted(cursor), position));
+                return new ScalarNode(new HoconScalar(HoconScalarKind.String, HoconLexer.ReadQuoted(cursor), position));
             case '{':
-                var inner = place.Inside();
+                var inner = location.Inside();
                 RequireDepth(inner.Depth, position);
                 cursor.Advance();
                 var parsed = new ObjectNode(position);
                 ParseFields(parsed, inner, isClosedByBrace: true);
                 return parsed;
             case '[':
-                return ParseArray(place.InsideArray());
+                return ParseArray(location.InsideArray());
             case '$':
                 return ParseSubstitution();
             default:
-                var text = HoconText.TakeUnquoted(cursor);
+                var text = HoconLexer.TakeUnquoted(cursor);
                 return text.Length == 0 ? null : new ScalarNode(new HoconScalar(KindOf(text), text, position));
         }
     }
 
-    private ArrayNode ParseArray(Place place)
+    private ArrayNode ParseArray(TreeLocation location)
     {
         var position = cursor.Position;
-        RequireDepth(place.Depth, position);
+        RequireDepth(location.Depth, position);
         cursor.Advance();
         var items = new List<HoconNode>();
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         while (!cursor.TryTake(']'))
         {
             if (cursor.AtEnd)
@@ -214,12 +214,12 @@ internal sealed class HoconParser
                 throw new ConfigurationSyntaxException(position, "this array is not closed: ] is missing");
             }
 
-            items.Add(ParseValue(place, "an element of this array"));
-            var isSeparated = HoconText.SkipBlank(cursor);
+            items.Add(ParseValue(location, "an element of this array"));
+            var isSeparated = HoconLexer.SkipBlank(cursor);
             if (cursor.TryTake(','))
             {
                 isSeparated = true;
-                HoconText.SkipBlank(cursor);
+                HoconLexer.SkipBlank(cursor);
             }
 
             if (!isSeparated && !cursor.AtEnd && cursor.Peek() != ']')
@@ -241,8 +241,8 @@ internal sealed class HoconParser
         }
 
         var isOptional = cursor.TryTake('?');
-        HoconText.TakeSpaces(cursor);
-        var path = HoconText.ReadPath(cursor);
+        HoconLexer.TakeSpaces(cursor);
+        var path = HoconLexer.ReadPath(cursor);
         if (path.Count == 0 || cursor.Peek() != '}')
         {
             throw cursor.Error(cursor.Peek() == '$'
@@ -258,21 +258,21 @@ internal sealed class HoconParser
     private bool AtInclude()
     {
         const string Word = "include";
-        return cursor.StartsWith(Word) && !HoconText.IsUnquotedCharacter(cursor.Peek(Word.Length));
+        return cursor.StartsWith(Word) && !HoconLexer.IsUnquotedCharacter(cursor.Peek(Word.Length));
     }
 
-    private void ParseInclude(ObjectNode target, Place place)
+    private void ParseInclude(ObjectNode target, TreeLocation location)
     {
         var position = cursor.Position;
         cursor.Advance("include".Length);
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         var name = ParseIncludeName(position, isInsideRequired: false);
-        if (!place.IsAddressable)
+        if (!location.IsAddressable)
         {
             throw new ConfigurationSyntaxException(position, "include is not supported inside an array");
         }
 
-        target.MergeFrom(includes.Include(source, name, [.. includedAt, .. place.Path], position));
+        target.MergeFrom(includes.Include(source, name, [.. includedAt, .. location.Path], position));
     }
 
     /// <summary>Parses <c>"name"</c>, <c>file("name")</c>, <c>required("name")</c> or <c>required(file("name"))</c>.</summary>
@@ -280,7 +280,7 @@ internal sealed class HoconParser
     {
         if (cursor.Peek() == '"')
         {
-            return HoconText.ReadQuoted(cursor);
+            return HoconLexer.ReadQuoted(cursor);
         }
 
         if (cursor.StartsWith("url(") || cursor.StartsWith("classpath("))
@@ -298,14 +298,14 @@ internal sealed class HoconParser
         }
 
         cursor.Advance(isRequired ? "required(".Length : "file(".Length);
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         if (!isRequired && cursor.Peek() != '"')
         {
             throw cursor.Error($"the name of a file in quotes must stand here, not {cursor.DescribeNext()}");
         }
 
         var name = ParseIncludeName(position, isInsideRequired: true);
-        HoconText.SkipBlank(cursor);
+        HoconLexer.SkipBlank(cursor);
         return cursor.TryTake(')') ? name : throw cursor.Error($") must close the include, not {cursor.DescribeNext()}");
     }
 
@@ -370,13 +370,13 @@ internal sealed class HoconParser
     /// <param name="Path">The keys that lead from the root of this file to the value.</param>
     /// <param name="IsAddressable">False inside an array, because no path leads into an array.</param>
     /// <param name="Depth">The number of levels above the value.</param>
-    private readonly record struct Place(IReadOnlyList<string> Path, bool IsAddressable, int Depth)
+    private readonly record struct TreeLocation(IReadOnlyList<string> Path, bool IsAddressable, int Depth)
     {
-        public Place Below(IReadOnlyList<string> path) =>
+        public TreeLocation Child(IReadOnlyList<string> path) =>
             new(IsAddressable && Depth + path.Count <= HoconReader.MaxDepth ? [.. Path, .. path] : Path, IsAddressable, Depth + path.Count);
 
-        public Place Inside() => this with { Depth = Depth + 1 };
+        public TreeLocation Inside() => this with { Depth = Depth + 1 };
 
-        public Place InsideArray() => new(Path, IsAddressable: false, Depth + 1);
+        public TreeLocation InsideArray() => new(Path, IsAddressable: false, Depth + 1);
     }
 }

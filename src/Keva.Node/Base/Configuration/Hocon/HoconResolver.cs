@@ -129,8 +129,8 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
                 case ObjectNode obj:
                     objects.Add(obj);
                     break;
-                case var hiding:
-                    result = hiding;
+                case var overriding:
+                    result = overriding;
                     break;
             }
         }
@@ -150,7 +150,7 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
     {
         if (inProgress.Count > 0)
         {
-            Spend(levels, stack[0]);
+            ChargeWork(levels, stack[0]);
             for (var level = 0; level < levels; level++)
             {
                 if (inProgress.Contains(stack[level]))
@@ -190,7 +190,7 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
             items.Add(((AppendNode)stack[i]).Element);
         }
 
-        Spend(items.Count, stack[level]);
+        ChargeWork(items.Count, stack[level]);
         return new ArrayNode(stack[level].Position, items);
     }
 
@@ -269,17 +269,17 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
 
     private HoconNode? Concatenate(ConcatenationNode concatenation)
     {
-        var values = new HoconNode?[concatenation.Pieces.Count];
+        var values = new HoconNode?[concatenation.Parts.Count];
         HoconNode? first = null;
         for (var i = 0; i < values.Length; i++)
         {
-            var value = Evaluate(concatenation.Pieces[i].Node);
+            var value = Evaluate(concatenation.Parts[i].Node);
             values[i] = value;
             first ??= value;
             if (value is not null && !CanJoin(first!, value))
             {
                 throw new ConfigurationSyntaxException(
-                    concatenation.Pieces[i].Node.Position,
+                    concatenation.Parts[i].Node.Position,
                     $"{first!.KindName} and {value.KindName} cannot be joined into one value");
             }
         }
@@ -299,7 +299,7 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
     private ArrayNode JoinArrays(ConcatenationNode concatenation, HoconNode?[] values)
     {
         var items = values.OfType<ArrayNode>().SelectMany(array => array.Items).ToList();
-        Spend(items.Count, concatenation);
+        ChargeWork(items.Count, concatenation);
         return new ArrayNode(concatenation.Position, items);
     }
 
@@ -312,10 +312,10 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
         var text = new StringBuilder();
         for (var i = 0; i < values.Length; i++)
         {
-            var piece = ((ScalarNode?)values[i])?.Value.Text ?? "";
-            var space = concatenation.Pieces[i].Space;
-            Spend(space.Length + piece.Length, concatenation);
-            text.Append(space).Append(piece);
+            var part = ((ScalarNode?)values[i])?.Value.Text ?? "";
+            var space = concatenation.Parts[i].Space;
+            ChargeWork(space.Length + part.Length, concatenation);
+            text.Append(space).Append(part);
         }
 
         return new ScalarNode(new HoconScalar(HoconScalarKind.String, text.ToString(), concatenation.Position));
@@ -334,7 +334,7 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
         {
             foreach (var (key, stack) in obj.Fields)
             {
-                Spend(stack.Count, obj);
+                ChargeWork(stack.Count, obj);
                 merged.Stack(key).PushAll(stack);
             }
         }
@@ -342,7 +342,7 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
         return merged;
     }
 
-    private void Spend(long work, HoconNode node)
+    private void ChargeWork(long work, HoconNode node)
     {
         this.work += 1 + work;
         if (this.work > MaxWork)
@@ -353,7 +353,7 @@ internal sealed class HoconResolver(ObjectNode root, IReadOnlyDictionary<string,
 
     private void Enter(HoconNode node)
     {
-        Spend(0, node);
+        ChargeWork(0, node);
         if (++recursion > MaxRecursion)
         {
             throw new ConfigurationSyntaxException(node.Position, "substitutions are nested too deeply here");

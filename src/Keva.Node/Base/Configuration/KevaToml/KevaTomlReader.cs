@@ -22,7 +22,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     /// </summary>
     private const string GossipKey = "security.gossip_key";
 
-    private static readonly string[] Files = ["security.certificate", "security.key", "security.ca"];
+    private static readonly string[] PathSettings = ["security.certificate", "security.key", "security.ca"];
 
     private readonly List<ConfiguredNode> nodes = [];
     private readonly List<SettingValue> settings = [];
@@ -75,7 +75,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
                     ReadSettings(member);
                     break;
                 default:
-                    Report(member.KeyPosition, $"unknown key '{member.Key}'{NearMiss.Suggest(member.Key, TopLevelKeys)}");
+                    Report(member.KeyPosition, $"unknown key '{member.Key}'{NameSuggestion.Suggest(member.Key, TopLevelKeys)}");
                     break;
             }
         }
@@ -126,7 +126,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
             }
             else
             {
-                Report(setting.KeyPosition, $"unknown key '{setting.Key}' in [cluster]{NearMiss.Suggest(setting.Key, ClusterKeys)}");
+                Report(setting.KeyPosition, $"unknown key '{setting.Key}' in [cluster]{NameSuggestion.Suggest(setting.Key, ClusterKeys)}");
             }
         }
     }
@@ -153,7 +153,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
                     $"'{setting.Key}' is the same setting as '{seen[path].Key}' in line {seen[path].KeyPosition.Line}");
             }
 
-            settings.Add(InFolderOfFile(ToSetting(path, writtenAs, setting)));
+            settings.Add(ResolvePath(ToSetting(path, writtenAs, setting)));
         }
     }
 
@@ -172,8 +172,8 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     /// A relative path in keva.toml is relative to the directory that contains keva.toml. So it does not matter in which directory the node
     /// is started.
     /// </summary>
-    private SettingValue InFolderOfFile(SettingValue setting) =>
-        setting is { NotSimple: null, Text.Length: > 0 } && Files.Contains(setting.Path, StringComparer.Ordinal)
+    private SettingValue ResolvePath(SettingValue setting) =>
+        setting is { NotSimple: null, Text.Length: > 0 } && PathSettings.Contains(setting.Path, StringComparer.Ordinal)
             ? setting with { Text = Path.Combine(folder, setting.Text) }
             : setting;
 

@@ -17,10 +17,10 @@ internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, st
     {
         foreach (var unknown in table.Members.Where(entry => !Keys.Contains(entry.Key, StringComparer.Ordinal)))
         {
-            report(unknown.KeyPosition, $"unknown key '{unknown.Key}' in [[node]]{NearMiss.Suggest(unknown.Key, Keys)}");
+            report(unknown.KeyPosition, $"unknown key '{unknown.Key}' in [[node]]{NameSuggestion.Suggest(unknown.Key, Keys)}");
         }
 
-        var identity = ReadText("identity", NodeName.ProblemWith);
+        var identity = ReadText("identity", NodeName.Validate);
         var address = ReadText("address", HostAndPort.ProblemWithHost);
         var kevaPort = ReadPort("keva_port");
         var userPort = ReadPort("user_port");
@@ -85,7 +85,7 @@ internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, st
         }
 
         var text = member.Value is TomlString or TomlInteger or TomlFloat ? member.Value.ToString()! : "";
-        if (NumberText.TryParse<decimal>(text, NumberStyles.AllowDecimalPoint, out var seconds) && seconds > 0)
+        if (NumberParser.TryParse<decimal>(text, NumberStyles.AllowDecimalPoint, out var seconds) && seconds > 0)
         {
             text = seconds.ToString(CultureInfo.InvariantCulture) + "s";
         }

@@ -13,7 +13,7 @@ internal static class CommandLineLayer
         {
             var separator = assignment.IndexOf('=', StringComparison.Ordinal);
             var path = separator < 0 ? assignment : assignment[..separator].Trim();
-            var origin = new ConfigurationOrigin(OriginKind.CommandLine, OneLine.Of($"--set {path}"));
+            var origin = new ConfigurationOrigin(OriginKind.CommandLine, OneLine.Format($"--set {path}"));
             if (separator < 0 || path.Length == 0)
             {
                 problems.Add(new ConfigurationProblem(origin, "--set takes path=value, for example --set raft.election-timeout=800ms"));

@@ -14,7 +14,7 @@ internal static class SettingDescriptions
     private static readonly Lazy<ImmutableDictionary<string, ImmutableArray<string>>> All = new(Read);
 
     /// <summary>The lines of the comment above a setting; empty if <c>reference.conf</c> does not contain the setting.</summary>
-    public static ImmutableArray<string> Of(string path) => All.Value.GetValueOrDefault(path, []);
+    public static ImmutableArray<string> Get(string path) => All.Value.GetValueOrDefault(path, []);
 
     private static ImmutableDictionary<string, ImmutableArray<string>> Read()
     {

@@ -110,14 +110,14 @@ internal sealed class SettingsBinder
         var parent = known.FirstOrDefault(known => value.Path.StartsWith(known + ".", StringComparison.Ordinal));
         Report(value, parent is not null
             ? $"unknown setting '{value.WrittenAs}': {parent} is a setting itself, not a group"
-            : $"unknown setting '{value.WrittenAs}'{NearMiss.Suggest(value.WrittenAs, Spellings(value))}");
+            : $"unknown setting '{value.WrittenAs}'{NameSuggestion.Suggest(value.WrittenAs, Spellings(value))}");
     }
 
     /// <summary>The values of all known settings, for <c>keva config show</c>.</summary>
     public ImmutableArray<EffectiveValue> Effective() =>
-        [.. known.Select(path => new EffectiveValue(path, Shown(path), values[path].Origin))];
+        [.. known.Select(path => new EffectiveValue(path, Redact(path), values[path].Origin))];
 
-    private string Shown(string path) =>
+    private string Redact(string path) =>
         secrets.Contains(path) && values[path].Text.Length > 0 ? "(secret)" : values[path].Text;
 
     private bool IsGroup(string path) => known.Any(known => known.StartsWith(path + ".", StringComparison.Ordinal));

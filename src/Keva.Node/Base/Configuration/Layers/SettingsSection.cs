@@ -19,21 +19,21 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     /// <param name="max">The highest valid value.</param>
     public TimeSpan Duration(string key, string min, string max)
     {
-        var least = Constant(min);
+        var minimum = Constant(min);
         var value = Take(key);
         if (value.NotSimple is not null || !DurationFormat.TryParse(value.Text, out var duration, out var hasUnit))
         {
-            return Refuse(value, $"must be a time such as {min} (units: us, ms, s, m, h)", least);
+            return Refuse(value, $"must be a time such as {min} (units: us, ms, s, m, h)", minimum);
         }
 
         // In keva.toml, a plain number for wait_time means seconds, but in HOCON a plain number means milliseconds. So other durations in
         // keva.toml must have a unit, and nobody has to guess which is meant.
         if (!hasUnit && value.Origin.Kind == OriginKind.Toml)
         {
-            return Refuse(value, $"needs a unit, as in '{value.Text}s' or '{value.Text}ms'", least);
+            return Refuse(value, $"needs a unit, as in '{value.Text}s' or '{value.Text}ms'", minimum);
         }
 
-        return duration < least || duration > Constant(max) ? RefuseRange(value, min, max, least) : duration;
+        return duration < minimum || duration > Constant(max) ? RefuseRange(value, min, max, minimum) : duration;
 
         static TimeSpan Constant(string text) => DurationFormat.TryParse(text, out var parsed, out _)
             ? parsed
@@ -42,14 +42,14 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
 
     public long ByteSize(string key, string min, string max)
     {
-        var least = Constant(min);
+        var minimum = Constant(min);
         var value = Take(key);
         if (value.NotSimple is not null || !ByteSizeFormat.TryParse(value.Text, out var bytes, out _))
         {
-            return Refuse(value, "must be a size such as 64KiB (units: B, KiB, MiB, GiB, kB, MB, GB)", least);
+            return Refuse(value, "must be a size such as 64KiB (units: B, KiB, MiB, GiB, kB, MB, GB)", minimum);
         }
 
-        return bytes < least || bytes > Constant(max) ? RefuseRange(value, min, max, least) : bytes;
+        return bytes < minimum || bytes > Constant(max) ? RefuseRange(value, min, max, minimum) : bytes;
 
         static long Constant(string text) => ByteSizeFormat.TryParse(text, out var parsed, out _)
             ? parsed
@@ -91,7 +91,7 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     {
         var value = Take(key);
         if (value.NotSimple is not null
-            || !NumberText.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out var count))
+            || !NumberParser.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out var count))
         {
             return Refuse(value, "must be a whole number", min);
         }
@@ -105,7 +105,7 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     public long VersionOrLatest(string key, long min, long latest) => Take(key) switch
     {
         { NotSimple: null, Text: "latest" } => latest,
-        var value when value.NotSimple is not null || !NumberText.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out _) =>
+        var value when value.NotSimple is not null || !NumberParser.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out _) =>
             Refuse(value, "must be latest, or a whole number", latest),
         _ => Count(key, min, latest),
     };
@@ -114,7 +114,7 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     {
         const NumberStyles Style = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint;
         var value = Take(key);
-        if (value.NotSimple is not null || !NumberText.TryParse<double>(value.Text, Style, out var fraction))
+        if (value.NotSimple is not null || !NumberParser.TryParse<double>(value.Text, Style, out var fraction))
         {
             return Refuse(value, "must be a number such as 0.1", min);
         }
@@ -178,16 +178,16 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     public string Name(string key)
     {
         var value = Take(key);
-        return value.NotSimple is null && NodeName.ProblemWith(value.Text) is null
+        return value.NotSimple is null && NodeName.Validate(value.Text) is null
             ? value.Text
             : Refuse(value, $"must be {NodeName.Rule}", "");
     }
 
     /// <summary>Like <see cref="Name"/>, but the value may also be empty.</summary>
-    public string NameOrNothing(string key)
+    public string OptionalName(string key)
     {
         var value = binder.TakeText($"{name}.{key}");
-        return value.NotSimple is null && (value.Text.Length == 0 || NodeName.ProblemWith(value.Text) is null)
+        return value.NotSimple is null && (value.Text.Length == 0 || NodeName.Validate(value.Text) is null)
             ? value.Text
             : Refuse(value, $"must be empty, or {NodeName.Rule}", "");
     }
@@ -231,14 +231,14 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
 
     private SettingValue Take(string key) => binder.Take($"{name}.{key}");
 
-    private T RefuseRange<T>(SettingValue value, string min, string max, T instead) =>
-        Refuse(value, $"must be from {min} to {max}", instead);
+    private T RefuseRange<T>(SettingValue value, string min, string max, T fallback) =>
+        Refuse(value, $"must be from {min} to {max}", fallback);
 
-    private T Refuse<T>(SettingValue value, string rule, T instead)
+    private T Refuse<T>(SettingValue value, string rule, T fallback)
     {
         // In keva.toml, single quotes delimit a string. In HOCON, they become part of the value.
         var advice = value is { Origin.Kind: OriginKind.Hocon, Text: ['\'', .., '\''] } ? "; write double quotes, or none" : "";
         binder.Report(value, $"{value.WrittenAs} {rule}; it is {value.NotSimple ?? $"'{value.Text}'"}{advice}");
-        return instead;
+        return fallback;
     }
 }

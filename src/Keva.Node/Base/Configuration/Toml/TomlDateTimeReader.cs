@@ -12,7 +12,7 @@ internal static class TomlDateTimeReader
     private const int NanosecondDigits = 9;
 
     /// <summary>Whether the token begins like a date or a time. Such a token cannot be a number.</summary>
-    public static bool LooksLikeOne(ReadOnlySpan<char> token) => IsDateFirst(token) || IsTimeFirst(token);
+    public static bool IsDateOrTime(ReadOnlySpan<char> token) => IsDateFirst(token) || IsTimeFirst(token);
 
     /// <summary>
     /// Whether the token has exactly the length of a date. Such a token may be only the first part of the value, because a space and a time

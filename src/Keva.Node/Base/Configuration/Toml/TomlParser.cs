@@ -27,7 +27,7 @@ public sealed class TomlParser
     /// <param name="file">The file name to show in error messages and source positions.</param>
     /// <param name="utf8">The content of the file. A byte order mark is skipped.</param>
     /// <exception cref="ConfigurationSyntaxException">The document is not valid.</exception>
-    public static TomlTable Parse(string file, ReadOnlySpan<byte> utf8) => new TomlParser(TextCursor.Over(file, utf8)).ParseDocument();
+    public static TomlTable Parse(string file, ReadOnlySpan<byte> utf8) => new TomlParser(TextCursor.FromBytes(file, utf8)).ParseDocument();
 
     /// <inheritdoc cref="Parse(string, ReadOnlySpan{byte})"/>
     public static TomlTable Parse(string file, string text) => Parse(file, Encoding.UTF8.GetBytes(text));
@@ -37,20 +37,20 @@ public sealed class TomlParser
         var section = new Section(root, Depth: 0);
         while (!cursor.AtEnd)
         {
-            TomlText.SkipSpaces(cursor);
+            TomlLexer.SkipSpaces(cursor);
             if (cursor.Peek() == '[')
             {
                 section = ParseHeader();
-                TomlText.EndLine(cursor, "a table's header");
+                TomlLexer.EndLine(cursor, "a table's header");
             }
             else if (cursor.Peek() is not ('#' or '\r' or '\n' or TextCursor.End))
             {
                 ParseKeyValue(section.Table, section.Depth);
-                TomlText.EndLine(cursor, "a value");
+                TomlLexer.EndLine(cursor, "a value");
             }
             else
             {
-                TomlText.EndLine(cursor, "white space");
+                TomlLexer.EndLine(cursor, "white space");
             }
         }
 
@@ -62,7 +62,7 @@ public sealed class TomlParser
         var position = cursor.Position;
         cursor.Advance();
         var isArray = cursor.TryTake('[');
-        var key = TomlText.ReadKey(cursor);
+        var key = TomlLexer.ReadKey(cursor);
         if (!cursor.TryTake(']') || (isArray && !cursor.TryTake(']')))
         {
             throw cursor.Error($"{(isArray ? "]]" : "]")} must close the table's header here, not {cursor.DescribeNext()}");
@@ -78,13 +78,13 @@ public sealed class TomlParser
 
     private void ParseKeyValue(TomlTable table, int depth)
     {
-        var key = TomlText.ReadKey(cursor);
+        var key = TomlLexer.ReadKey(cursor);
         if (!cursor.TryTake('='))
         {
             throw cursor.Error($"= must follow the key '{key[^1].Name}' here, not {cursor.DescribeNext()}");
         }
 
-        TomlText.SkipSpaces(cursor);
+        TomlLexer.SkipSpaces(cursor);
         var innermost = depth + key.Count;
         RequireDepth(innermost, key[0].Position);
         TomlDefinitions.Define(table, key, ParseValue(innermost));
@@ -103,7 +103,7 @@ public sealed class TomlParser
         var array = new TomlArray(cursor.Position, isOfTables: false);
         RequireDepth(depth, array.Position);
         cursor.Advance();
-        TomlText.SkipBlankLines(cursor);
+        TomlLexer.SkipBlankLines(cursor);
         while (!cursor.TryTake(']'))
         {
             if (cursor.AtEnd)
@@ -112,10 +112,10 @@ public sealed class TomlParser
             }
 
             array.Add(ParseValue(depth));
-            TomlText.SkipBlankLines(cursor);
+            TomlLexer.SkipBlankLines(cursor);
             if (cursor.TryTake(','))
             {
-                TomlText.SkipBlankLines(cursor);
+                TomlLexer.SkipBlankLines(cursor);
             }
             else if (cursor.Peek() != ']')
             {
@@ -133,20 +133,20 @@ public sealed class TomlParser
         var table = new TomlTable(cursor.Position, TomlTableDefinition.Header);
         RequireDepth(depth, table.Position);
         cursor.Advance();
-        TomlText.SkipSpaces(cursor);
+        TomlLexer.SkipSpaces(cursor);
         if (!cursor.TryTake('}'))
         {
             do
             {
-                TomlText.SkipSpaces(cursor);
+                TomlLexer.SkipSpaces(cursor);
                 RequireMember(table);
                 ParseKeyValue(table, depth);
-                TomlText.SkipSpaces(cursor);
+                TomlLexer.SkipSpaces(cursor);
             }
             while (cursor.TryTake(','));
             if (!cursor.TryTake('}'))
             {
-                throw cursor.AtEnd || TomlText.IsNewline(cursor) || cursor.Peek() == '#'
+                throw cursor.AtEnd || TomlLexer.IsNewline(cursor) || cursor.Peek() == '#'
                     ? NotClosed(table, '}')
                     : cursor.Error($", or }} must follow an inline table's value, not {cursor.DescribeNext()}");
             }
@@ -163,7 +163,7 @@ public sealed class TomlParser
             throw cursor.Error("an inline table must not end with a comma");
         }
 
-        if (cursor.AtEnd || TomlText.IsNewline(cursor) || cursor.Peek() == '#')
+        if (cursor.AtEnd || TomlLexer.IsNewline(cursor) || cursor.Peek() == '#')
         {
             throw NotClosed(table, '}');
         }
@@ -192,7 +192,7 @@ public sealed class TomlParser
         {
             "true" => new TomlBoolean(true, position),
             "false" => new TomlBoolean(false, position),
-            _ when TomlDateTimeReader.LooksLikeOne(token) => TomlDateTimeReader.Read(token, position),
+            _ when TomlDateTimeReader.IsDateOrTime(token) => TomlDateTimeReader.Read(token, position),
             _ => TomlNumberReader.Read(token, position),
         };
     }

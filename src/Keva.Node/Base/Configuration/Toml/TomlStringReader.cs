@@ -17,7 +17,7 @@ internal static class TomlStringReader
         var text = new StringBuilder();
         while (!cursor.TryTake((char)quote))
         {
-            if (cursor.AtEnd || TomlText.IsNewline(cursor))
+            if (cursor.AtEnd || TomlLexer.IsNewline(cursor))
             {
                 throw new ConfigurationSyntaxException(start, $"this string is not closed: {(char)quote} is missing at the end of it");
             }
@@ -41,7 +41,7 @@ internal static class TomlStringReader
         var start = cursor.Position;
         var quote = (char)cursor.Peek();
         cursor.Advance(3);
-        TomlText.TryTakeNewline(cursor);
+        TomlLexer.TryTakeNewline(cursor);
         var text = new StringBuilder();
         while (!TryClose(cursor, quote, text))
         {
@@ -51,7 +51,7 @@ internal static class TomlStringReader
                     start, $"this string is not closed: {new string(quote, 3)} is missing at the end of it");
             }
 
-            if (TomlText.TryTakeNewline(cursor))
+            if (TomlLexer.TryTakeNewline(cursor))
             {
                 // The specification lets the parser normalize line endings. Always use '\n', so that the value does not depend on the
                 // file's line endings.
@@ -102,7 +102,7 @@ internal static class TomlStringReader
         }
 
         cursor.Advance(ahead);
-        while (cursor.TryTake(' ') || cursor.TryTake('\t') || TomlText.TryTakeNewline(cursor))
+        while (cursor.TryTake(' ') || cursor.TryTake('\t') || TomlLexer.TryTakeNewline(cursor))
         {
         }
 
@@ -117,7 +117,7 @@ internal static class TomlStringReader
             return;
         }
 
-        TomlText.RefuseControlCharacter(cursor, "a string");
+        TomlLexer.RefuseControlCharacter(cursor, "a string");
         text.Append((char)cursor.Peek());
         cursor.Advance();
     }

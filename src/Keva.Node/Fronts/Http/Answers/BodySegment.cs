@@ -3,7 +3,7 @@ using System.Text.Encodings.Web;
 
 namespace Keva.Node.Fronts.Http.Answers;
 
-internal enum SegmentForm
+internal enum SegmentFormat
 {
     /// <summary>The bytes are sent as they are.</summary>
     Plain,
@@ -15,19 +15,19 @@ internal enum SegmentForm
 }
 
 /// <summary>A segment of a response body. It is encoded only while it is sent, so that a long value needs no second copy.</summary>
-internal readonly record struct BodySegment(ReadOnlyMemory<byte> Bytes, SegmentForm Form)
+internal readonly record struct BodySegment(ReadOnlyMemory<byte> Bytes, SegmentFormat Format)
 {
     /// <summary><see cref="Encode"/> needs this much room for any one character.</summary>
-    public const int MinRoom = 16;
+    public const int MinBufferBytes = 16;
 
     /// <summary>Answers are sent as JSON and never as segment of a page, so characters such as "é" and "&lt;" need no escaping.</summary>
     public static JavaScriptEncoder Escaping => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
 
     public long EncodedLength()
     {
-        if (Form != SegmentForm.Text)
+        if (Format != SegmentFormat.Text)
         {
-            return Form == SegmentForm.Plain ? Bytes.Length : Base64.GetMaxEncodedToUtf8Length(Bytes.Length);
+            return Format == SegmentFormat.Plain ? Bytes.Length : Base64.GetMaxEncodedToUtf8Length(Bytes.Length);
         }
 
         Span<byte> scratch = stackalloc byte[4096];
@@ -42,20 +42,20 @@ internal readonly record struct BodySegment(ReadOnlyMemory<byte> Bytes, SegmentF
     }
 
     /// <summary>Encodes as much as fits, and returns the rest of the segment.</summary>
-    public BodySegment Encode(Span<byte> room, out int written)
+    public BodySegment Encode(Span<byte> buffer, out int written)
     {
         int read;
-        switch (Form)
+        switch (Format)
         {
-            case SegmentForm.Text:
-                Escaping.EncodeUtf8(Bytes.Span, room, out read, out written);
+            case SegmentFormat.Text:
+                Escaping.EncodeUtf8(Bytes.Span, buffer, out read, out written);
                 break;
-            case SegmentForm.Base64:
-                Base64.EncodeToUtf8(Bytes.Span, room, out read, out written);
+            case SegmentFormat.Base64:
+                Base64.EncodeToUtf8(Bytes.Span, buffer, out read, out written);
                 break;
             default:
-                read = written = Math.Min(Bytes.Length, room.Length);
-                Bytes.Span[..read].CopyTo(room);
+                read = written = Math.Min(Bytes.Length, buffer.Length);
+                Bytes.Span[..read].CopyTo(buffer);
                 break;
         }
 

@@ -34,7 +34,7 @@ internal sealed class BodySender(long maxUnreadBytes)
     private readonly Lock gate = new();
 
     /// <summary>Whether the node should begin an answer of this length.</summary>
-    public bool HasRoomFor(long length) => length <= LargeSliceBytes || unread.Bytes < maxUnreadBytes;
+    public bool HasCapacityFor(long length) => length <= LargeSliceBytes || unread.Bytes < maxUnreadBytes;
 
     /// <summary>Sends events, whose source limits their memory. Returns false if the client is gone.</summary>
     public async ValueTask<bool> SendEventsAsync(PipeWriter writer, List<BodySegment> segments)
@@ -131,11 +131,11 @@ internal sealed class BodySender(long maxUnreadBytes)
         /// <summary>Encodes about this many bytes into the writer.</summary>
         public void CopyTo(PipeWriter writer, int bytes)
         {
-            while (bytes >= BodySegment.MinRoom && !IsAtEnd)
+            while (bytes >= BodySegment.MinBufferBytes && !IsAtEnd)
             {
                 rest = rest.Bytes.IsEmpty ? segments[next++] : rest;
-                var room = writer.GetSpan(BodySegment.MinRoom);
-                rest = rest.Encode(room[..Math.Min(room.Length, bytes)], out var written);
+                var buffer = writer.GetSpan(BodySegment.MinBufferBytes);
+                rest = rest.Encode(buffer[..Math.Min(buffer.Length, bytes)], out var written);
                 writer.Advance(written);
                 bytes -= written;
             }

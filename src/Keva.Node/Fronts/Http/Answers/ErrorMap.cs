@@ -34,7 +34,7 @@ public static class ErrorMap
         foreach (var error in errors)
         {
             var (status, retryAfterSeconds) = StatusOf(error);
-            rows[(int)error] = new ErrorRow(status, ErrorCodes.Of(error), retryAfterSeconds);
+            rows[(int)error] = new ErrorRow(status, ErrorCodes.CodeOf(error), retryAfterSeconds);
         }
 
         return rows;

@@ -55,7 +55,7 @@ public static class ErrorResponse
             return exchange.SendErrorAsync(KevaError.NoLeader, "There is no leader at the moment; nothing was done, try again.");
         }
 
-        var leaderUrl = MemberUrl.Of(leader, exchange.IsSecured);
+        var leaderUrl = MemberUrl.Format(leader, exchange.IsSecured);
         if (!redirect)
         {
             return SendAsync(exchange, ErrorMap.Of(failure.Error), failure, leaderUrl);

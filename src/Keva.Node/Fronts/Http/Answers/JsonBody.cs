@@ -14,7 +14,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
     private const int MaxCopiedBytes = 32 * 1024;
 
     private const int MaxEncodedBytes = 256 * 1024;
-    private const int MaxEncodedBytesOfStream = 1024;
+    private const int MaxEncodedStreamBytes = 1024;
     private const int MaxPooledBytes = 128 * 1024;
 
     private static readonly JsonWriterOptions Options = new() { Encoder = BodySegment.Escaping };
@@ -26,7 +26,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
     private int length;
 
     /// <summary>Whether the body belongs to a stream of events. A node has thousands, so their buffers must stay small.</summary>
-    public bool IsOfStream { get; set; }
+    public bool IsStreaming { get; set; }
 
     /// <summary>About how long the body is.</summary>
     public long Length { get; private set; }
@@ -49,7 +49,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
     public void WriteStoredValue(ReadOnlyMemory<byte> value)
     {
         var isText = Utf8.IsValid(value.Span);
-        WriteProperty(isText ? "val"u8 : "val64"u8, new BodySegment(value, isText ? SegmentForm.Text : SegmentForm.Base64));
+        WriteProperty(isText ? "val"u8 : "val64"u8, new BodySegment(value, isText ? SegmentFormat.Text : SegmentFormat.Base64));
     }
 
     /// <summary>
@@ -58,10 +58,10 @@ internal sealed class JsonBody : IBufferWriter<byte>
     /// </summary>
     public void WriteKey(ReadOnlySpan<byte> name, ReadOnlyMemory<byte> key)
     {
-        WriteProperty(name, new BodySegment(key, SegmentForm.Text));
+        WriteProperty(name, new BodySegment(key, SegmentFormat.Text));
         if (!Utf8.IsValid(key.Span))
         {
-            WriteProperty([.. name, .. "64"u8], new BodySegment(key, SegmentForm.Base64));
+            WriteProperty([.. name, .. "64"u8], new BodySegment(key, SegmentFormat.Base64));
         }
     }
 
@@ -71,12 +71,12 @@ internal sealed class JsonBody : IBufferWriter<byte>
         var from = 0;
         foreach (var (at, copiedLength, outside) in deferred ?? [])
         {
-            segments.Add(new BodySegment(bytes.AsMemory(from..at), SegmentForm.Plain));
+            segments.Add(new BodySegment(bytes.AsMemory(from..at), SegmentFormat.Plain));
             segments.Add(copiedLength > 0 ? outside with { Bytes = bytes.AsMemory(at, copiedLength) } : outside);
             from = at + copiedLength;
         }
 
-        segments.Add(new BodySegment(bytes.AsMemory(from..length), SegmentForm.Plain));
+        segments.Add(new BodySegment(bytes.AsMemory(from..length), SegmentFormat.Plain));
         return segments;
     }
 
@@ -120,8 +120,8 @@ internal sealed class JsonBody : IBufferWriter<byte>
     private void WriteProperty(ReadOnlySpan<byte> name, BodySegment value)
     {
         var size = value.Bytes.Length;
-        var isEncodedNow = IsOfStream ? size <= MaxEncodedBytesOfStream : size <= MaxCopiedBytes && length + size <= MaxEncodedBytes;
-        if (isEncodedNow && value.Form == SegmentForm.Base64)
+        var isEncodedNow = IsStreaming ? size <= MaxEncodedStreamBytes : size <= MaxCopiedBytes && length + size <= MaxEncodedBytes;
+        if (isEncodedNow && value.Format == SegmentFormat.Base64)
         {
             json!.WriteBase64String(name, value.Bytes.Span);
         }
@@ -131,7 +131,7 @@ internal sealed class JsonBody : IBufferWriter<byte>
         }
         else
         {
-            Defer(name, value, isCopied: !IsOfStream && size <= MaxCopiedBytes);
+            Defer(name, value, isCopied: !IsStreaming && size <= MaxCopiedBytes);
         }
     }
 

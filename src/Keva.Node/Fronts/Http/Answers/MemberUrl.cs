@@ -10,12 +10,12 @@ internal static class MemberUrl
 {
     /// <param name="member">The member.</param>
     /// <param name="isSecured">Whether the client uses HTTPS now. If so, it should continue with HTTPS wherever possible.</param>
-    public static string Of(MemberView member, bool isSecured) => SchemeOf(member.Tls, isSecured) + member.HttpAddress;
+    public static string Format(MemberView member, bool isSecured) => SchemeOf(member.Tls, isSecured) + member.HttpAddress;
 
     /// <summary>
     /// Returns the scheme of the URL. If the member is unreachable, its TLS mode is unknown. The scheme that the client uses now is then
     /// the best guess.
     /// </summary>
     public static string SchemeOf(TlsMode? member, bool isSecured) =>
-        (member?.TakesSecured() ?? isSecured) && (isSecured || member?.TakesClear() == false) ? "https://" : "http://";
+        (member?.AcceptsTls() ?? isSecured) && (isSecured || member?.AcceptsPlaintext() == false) ? "https://" : "http://";
 }

@@ -14,7 +14,7 @@ namespace Keva.Node.Fronts.Http.Answers;
 /// </remarks>
 internal sealed class ServerSentEvents(HttpExchange exchange)
 {
-    private const int BytesWorthSending = 2 * 1024;
+    private const int FlushThreshold = 2 * 1024;
 
     private PipeWriter? writer;
 
@@ -22,7 +22,7 @@ internal sealed class ServerSentEvents(HttpExchange exchange)
     public JsonBody Unsent => exchange.Body;
 
     /// <summary>Whether the caller should call <see cref="FlushAsync"/> before it adds another event.</summary>
-    public bool IsFull => Unsent.Length >= BytesWorthSending;
+    public bool IsFull => Unsent.Length >= FlushThreshold;
 
     /// <summary>Sends a comment. Clients ignore it, but it shows them that the connection works.</summary>
     public ValueTask SendCommentAsync(string comment)
@@ -72,7 +72,7 @@ internal sealed class ServerSentEvents(HttpExchange exchange)
 
     private Utf8JsonWriter BeginEvent(string? id, string name)
     {
-        Unsent.IsOfStream = true;
+        Unsent.IsStreaming = true;
         if (id is not null)
         {
             Write($"id: {id}\n");

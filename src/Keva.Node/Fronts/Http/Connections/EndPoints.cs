@@ -18,7 +18,7 @@ internal static class EndPoints
         {
             throw new IOException("a port of 0 needs an IP address, because every address would get a port of its own");
         }
-        else if (options.Host == KevaHttpOptions.Everywhere)
+        else if (options.Host == KevaHttpOptions.AnyHost)
         {
             kestrelOptions.ListenAnyIP(options.Port);
         }
@@ -28,7 +28,7 @@ internal static class EndPoints
         }
         else
         {
-            foreach (var resolved in await Task.Run(() => ListeningAddresses.Of(options.Host), cancellation))
+            foreach (var resolved in await Task.Run(() => ListeningAddresses.ForHost(options.Host), cancellation))
             {
                 kestrelOptions.Listen(resolved, options.Port);
             }

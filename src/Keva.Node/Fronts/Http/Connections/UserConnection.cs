@@ -8,7 +8,7 @@ namespace Keva.Node.Fronts.Http.Connections;
 /// <summary>A user's connection. It counts towards the connection limit until its socket is closed.</summary>
 internal sealed class UserConnection(ConnectionContext inner, UserConnections connections) : ConnectionContext
 {
-    private int hasLeft;
+    private int isReleased;
 
     public override IDuplexPipe Transport { get => inner.Transport; set => inner.Transport = value; }
 
@@ -29,9 +29,9 @@ internal sealed class UserConnection(ConnectionContext inner, UserConnections co
     public override async ValueTask DisposeAsync()
     {
         await inner.DisposeAsync();
-        if (Interlocked.Exchange(ref hasLeft, 1) == 0)
+        if (Interlocked.Exchange(ref isReleased, 1) == 0)
         {
-            connections.Leave();
+            connections.Release();
         }
     }
 }

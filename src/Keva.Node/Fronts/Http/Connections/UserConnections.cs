@@ -21,13 +21,13 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// The maximum number of file descriptors that are reserved for connections to other nodes, for snapshots, and for other files that the
     /// node opens later.
     /// </summary>
-    private const int MaxKeptFiles = 192;
+    private const int MaxReservedFiles = 192;
 
     /// <summary>
     /// This many users may connect even if their connections use file descriptors that are reserved for the node. If the process has very
     /// few descriptors, the node itself may use up all unreserved ones. Without this exception, no user could then reach the node.
     /// </summary>
-    private const int FewestUsers = 3;
+    private const int MinConnections = 3;
 
     private const int MaxUnexaminedBytes = 16 * 1024;
 
@@ -35,31 +35,32 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// If the server closes a connection while the client sends a request, the client cannot know what became of the request. So when the
     /// server shuts down, it closes each connection only after an answer, or after the client has sent no request for this long.
     /// </summary>
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly SocketConnectionContextFactory factory;
     private readonly RejectionLog rejections;
     private readonly RequestMetrics? metrics;
-    private readonly int most;
-    private readonly int? limitOfFiles;
-    private readonly string whyNoMore;
-    private int firstKeptFile = int.MaxValue;
-    private readonly TaskCompletionSource allLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly int maxConnections;
+    private readonly int? fileLimit;
+    private readonly string limitReason;
+    private int firstReservedFile = int.MaxValue;
+    private readonly TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool areClosing;
     private int open;
 
-    /// <param name="most">The maximum number of connections.</param>
-    /// <param name="limitOfFiles">The maximum number of files that the process may have open; null if there is no limit.</param>
+    /// <param name="maxConnections">The maximum number of connections.</param>
+    /// <param name="fileLimit">The maximum number of files that the process may have open; null if there is no limit.</param>
     /// <param name="loggers">Creates the logger that periodically reports refused connections.</param>
     /// <param name="metrics">Counts refused connections; null for no metrics.</param>
-    public UserConnections(int most, int? limitOfFiles, ILoggerFactory loggers, RequestMetrics? metrics = null)
+    public UserConnections(int maxConnections, int? fileLimit, ILoggerFactory loggers, RequestMetrics? metrics = null)
     {
-        this.most = most;
-        this.limitOfFiles = limitOfFiles;
+        this.maxConnections = maxConnections;
+        this.fileLimit = fileLimit;
         this.metrics = metrics;
         rejections = new RejectionLog(loggers.CreateLogger("Keva.Http"), TimeProvider.System);
-        whyNoMore = string.Create(CultureInfo.InvariantCulture, $"there are too many connections of users (http.max-connections is {most}");
-        whyNoMore += limitOfFiles is { } files
+        limitReason = string.Create(
+            CultureInfo.InvariantCulture, $"there are too many connections of users (http.max-connections is {maxConnections}");
+        limitReason += fileLimit is { } files
             ? string.Create(CultureInfo.InvariantCulture, $", and the process may open {files} files)")
             : ")";
 
@@ -83,17 +84,17 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// Reserves file descriptors for the node. Call this once the node has opened everything that it needs at the start. If the remaining
     /// descriptors allow fewer connections than the settings do, returns the number of connections that they allow; otherwise null.
     /// </summary>
-    public int? KeepFiles(int nextFile)
+    public int? ReserveFiles(int nextFile)
     {
-        if (limitOfFiles is not { } limit)
+        if (fileLimit is not { } limit)
         {
             return null;
         }
 
         var left = Math.Max(limit - nextFile, 0);
-        var kept = Math.Min(MaxKeptFiles, (left + 1) / 2);
-        firstKeptFile = limit - kept;
-        return left - kept < most ? left - kept : null;
+        var reserved = Math.Min(MaxReservedFiles, (left + 1) / 2);
+        firstReservedFile = limit - reserved;
+        return left - reserved < maxConnections ? left - reserved : null;
     }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
@@ -129,16 +130,16 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     {
         // The operating system gives each new socket the lowest free file descriptor. So a high descriptor number means that few
         // descriptors are left.
-        var file = limitOfFiles is null ? 0 : (int)socket.Handle;
+        var file = fileLimit is null ? 0 : (int)socket.Handle;
         var users = Interlocked.Increment(ref open);
-        if (users <= most && (file < firstKeptFile || users <= FewestUsers))
+        if (users <= maxConnections && (file < firstReservedFile || users <= MinConnections))
         {
             socket.NoDelay = true;
             return new UserConnection(contexts.Create(socket), this);
         }
 
         Interlocked.Decrement(ref open);
-        Refuse(socket.RemoteEndPoint, whyNoMore);
+        Refuse(socket.RemoteEndPoint, limitReason);
         socket.Dispose();
         return null;
     }
@@ -151,11 +152,11 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     }
 
     /// <summary>An accepted connection was closed.</summary>
-    internal void Leave()
+    internal void Release()
     {
         if (Interlocked.Decrement(ref open) == 0 && areClosing)
         {
-            allLeft.TrySetResult();
+            drained.TrySetResult();
         }
     }
 
@@ -163,12 +164,12 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// Called after the server has stopped accepting connections. From now on, each response tells its client that the server will close
     /// the connection. Returns when all clients have disconnected, or after a short timeout.
     /// </summary>
-    internal async Task WaitForClientsToLeaveAsync(CancellationToken cancellation)
+    internal async Task DrainAsync(CancellationToken cancellation)
     {
         areClosing = true;
         if (Interlocked.CompareExchange(ref open, 0, 0) > 0)
         {
-            await allLeft.Task.WaitAsync(MaxPause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await drained.Task.WaitAsync(DrainTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

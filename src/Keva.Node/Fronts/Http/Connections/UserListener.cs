@@ -12,7 +12,7 @@ internal sealed class UserListener(Socket socket, UserConnections connections, S
     : IConnectionListener
 {
     // If the process has no free file descriptors, retrying at once would only waste processor time.
-    private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ErrorBackoff = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource unbound = new();
 
@@ -43,7 +43,7 @@ internal sealed class UserListener(Socket socket, UserConnections connections, S
             catch (SocketException exception)
             {
                 connections.Refuse(EndPoint, $"cannot accept a connection: {exception.Message}");
-                await Task.Delay(PauseAfterError, unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(ErrorBackoff, unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 
@@ -54,7 +54,7 @@ internal sealed class UserListener(Socket socket, UserConnections connections, S
     public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {
         await DisposeAsync();
-        await connections.WaitForClientsToLeaveAsync(cancellationToken);
+        await connections.DrainAsync(cancellationToken);
     }
 
     public ValueTask DisposeAsync()

@@ -75,7 +75,7 @@ internal sealed class UserSocketStream(PipeReader input, Socket socket) : Unseek
                 buffer = buffer[await socket.SendAsync(buffer, SocketFlags.None, cancellation)..];
             }
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             // The client has disconnected, and the reader of this stream notices the disconnect anyway. If this write threw an exception,
             // the server would log that exception as a bug.

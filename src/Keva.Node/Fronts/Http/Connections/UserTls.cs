@@ -33,7 +33,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     // requests.
     private static readonly TimeSpan FirstByteTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Changes the options of each handshake, for a port that needs other protocols or the clients' certificates.</summary>
     public Action<ConnectionContext, SslServerAuthenticationOptions>? BeforeHandshake { get; init; }
@@ -41,7 +41,7 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     public Action<ConnectionContext, SslStream>? AfterHandshake { get; init; }
 
     /// <summary>Makes each connection pass through this class before <paramref name="next"/> gets it.</summary>
-    public ConnectionDelegate Before(ConnectionDelegate next) => connection => ServeAsync(connection, next);
+    public ConnectionDelegate Wrap(ConnectionDelegate next) => connection => ServeAsync(connection, next);
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
@@ -57,16 +57,16 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         if (FirstByte.Classify(first) == ConnectionKind.Tls)
         {
             deadline.CancelAfter(HandshakeTimeout);
-            await ServeSecuredAsync(connection, next, deadline);
+            await ServeTlsAsync(connection, next, deadline);
         }
-        else if (certificates.Mode.TakesClear())
+        else if (certificates.Mode.AcceptsPlaintext())
         {
             await next(connection);
         }
         else
         {
             refuse(connection, "it uses HTTP without TLS, and this node takes only HTTPS");
-            await RefuseClearAsync(connection.Transport);
+            await RefusePlaintextAsync(connection.Transport);
         }
     }
 
@@ -80,26 +80,26 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
             input.AdvanceTo(read.Buffer.Start);
             return first;
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             return null;
         }
     }
 
-    private async Task ServeSecuredAsync(ConnectionContext connection, ConnectionDelegate next, CancellationTokenSource deadline)
+    private async Task ServeTlsAsync(ConnectionContext connection, ConnectionDelegate next, CancellationTokenSource deadline)
     {
         var clear = connection.Transport;
         await using var stream = new SslStream(
             new UserSocketStream(clear.Input, connection.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket));
-        if (await WhyNoTlsAsync(connection, stream, deadline) is { } problem)
+        if (await TryHandshakeAsync(connection, stream, deadline) is { } problem)
         {
             refuse(connection, problem);
             return;
         }
 
-        var secured = new SecuredPipes(stream);
+        var secured = new TlsPipes(stream);
         connection.Transport = secured;
-        connection.Features.Set<ITlsConnectionFeature>(Anonymous.Instance);
+        connection.Features.Set<ITlsConnectionFeature>(TlsFeature.Instance);
         AfterHandshake?.Invoke(connection, stream);
         try
         {
@@ -112,11 +112,11 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
             await secured.Input.CompleteAsync();
             await secured.Output.CompleteAsync();
             connection.Transport = clear;
-            await SayFarewellAsync(stream);
+            await ShutdownAsync(stream);
         }
     }
 
-    private async Task<string?> WhyNoTlsAsync(ConnectionContext connection, SslStream stream, CancellationTokenSource deadline)
+    private async Task<string?> TryHandshakeAsync(ConnectionContext connection, SslStream stream, CancellationTokenSource deadline)
     {
         try
         {
@@ -141,20 +141,21 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
         {
             return $"TLS was not agreed on within {HandshakeTimeout.TotalSeconds:0} s";
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             return "it ended the connection in the middle of the TLS handshake: perhaps it does not trust the certificate";
         }
     }
 
     // Shuts TLS down in an orderly way, which tells the client that it has received all data.
-    private static async Task SayFarewellAsync(SslStream stream)
+    private static async Task ShutdownAsync(SslStream stream)
     {
         try
         {
-            await stream.ShutdownAsync().WaitAsync(FarewellTimeout);
+            await stream.ShutdownAsync().WaitAsync(ShutdownTimeout);
         }
-        catch (Exception exception) when (exception is TimeoutException or InvalidOperationException || ConnectionErrors.Include(exception))
+        catch (Exception exception)
+            when (exception is TimeoutException or InvalidOperationException || ConnectionErrors.IsDisconnect(exception))
         {
             // The client has disconnected.
         }
@@ -164,13 +165,13 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     /// Tells a client that connected without TLS to use HTTPS. The answer contains the node's name, which shows the client that a node has
     /// answered.
     /// </summary>
-    private async Task RefuseClearAsync(IDuplexPipe transport)
+    private async Task RefusePlaintextAsync(IDuplexPipe transport)
     {
         const string Body = """{"error":"This node takes only HTTPS: use its address with https://.","code":"bad_request"}""";
         var answer =
             $"HTTP/1.1 400 Bad Request\r\n{KevaHeaders.Node}: {nodeName()}\r\nContent-Type: application/json\r\n"
             + $"Content-Length: {Body.Length}\r\nConnection: close\r\n\r\n{Body}";
-        using var deadline = new CancellationTokenSource(FarewellTimeout);
+        using var deadline = new CancellationTokenSource(ShutdownTimeout);
         try
         {
             await transport.Output.WriteAsync(Encoding.ASCII.GetBytes(answer), deadline.Token);
@@ -184,13 +185,13 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
                 transport.Input.AdvanceTo(read.Buffer.End);
             }
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             // Ignore the error: the client is refused anyway.
         }
     }
 
-    private sealed class SecuredPipes(SslStream stream) : IDuplexPipe
+    private sealed class TlsPipes(SslStream stream) : IDuplexPipe
     {
         public PipeReader Input { get; } = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true, useZeroByteReads: true));
 
@@ -198,9 +199,9 @@ internal sealed class UserTls(CertificateStore certificates, Action<ConnectionCo
     }
 
     /// <summary>Tells the HTTP server that the connection uses TLS.</summary>
-    private sealed class Anonymous : ITlsConnectionFeature
+    private sealed class TlsFeature : ITlsConnectionFeature
     {
-        public static readonly Anonymous Instance = new();
+        public static readonly TlsFeature Instance = new();
 
         public X509Certificate2? ClientCertificate { get => null; set => throw new NotSupportedException(); }
 

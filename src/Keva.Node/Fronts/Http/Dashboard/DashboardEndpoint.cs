@@ -19,7 +19,7 @@ internal sealed class DashboardEndpoint(DashboardFeed feed, IClusterEvents event
     private static readonly string[] Parameters = ["since"];
 
     private static readonly KevaFailure TooMany = new(
-        KevaError.Busy, $"{DashboardFeed.MaxWatchers} dashboards watch this node already; open the dashboard of another node.");
+        KevaError.Busy, $"{DashboardFeed.MaxViewers} dashboards watch this node already; open the dashboard of another node.");
 
     public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
@@ -34,31 +34,31 @@ internal sealed class DashboardEndpoint(DashboardFeed feed, IClusterEvents event
             return null;
         }
 
-        using var pictures = feed.TryWatch();
-        using var happenings = pictures is null ? null : await events.WatchAsync(since, exchange.Aborted);
-        if (happenings is null)
+        using var samples = feed.TrySubscribe();
+        using var eventWatch = samples is null ? null : await events.WatchAsync(since, exchange.Aborted);
+        if (eventWatch is null)
         {
             return TooMany;
         }
 
-        await SendAsync(exchange, pictures!, happenings);
+        await SendAsync(exchange, samples!, eventWatch);
         return null;
     }
 
-    private static async Task SendAsync(HttpExchange exchange, DashboardWatch pictures, ClusterEventWatch happenings)
+    private static async Task SendAsync(HttpExchange exchange, DashboardSubscription samples, ClusterEventWatch eventWatch)
     {
         var stream = new ServerSentEvents(exchange);
-        var news = new List<ClusterEvent>(happenings.Missed.Events);
+        var newEvents = new List<ClusterEvent>(eventWatch.Missed.Events);
         while (true)
         {
-            var picture = await pictures.NextAsync(exchange.Aborted);
-            while (happenings.Events.TryRead(out var happening))
+            var sample = await samples.NextAsync(exchange.Aborted);
+            while (eventWatch.Events.TryRead(out var clusterEvent))
             {
-                news.Add(happening);
+                newEvents.Add(clusterEvent);
             }
 
-            await stream.SendAsync(id: null, "picture", json => DashboardJson.Write(json, picture, news));
-            news.Clear();
+            await stream.SendAsync(id: null, "picture", json => DashboardJson.Write(json, sample, newEvents));
+            newEvents.Clear();
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class DashboardEndpoint(DashboardFeed feed, IClusterEvents event
             return false;
         }
 
-        if (parameters.Last("since") is { } text && !NumberText.TryParse(text, NumberStyles.None, out since))
+        if (parameters.Last("since") is { } text && !NumberParser.TryParse(text, NumberStyles.None, out since))
         {
             failure = new KevaFailure(KevaError.BadRequest, "'since' must be the id of an event, or 0 for all events that the node keeps.");
         }

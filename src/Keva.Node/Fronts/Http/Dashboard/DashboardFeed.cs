@@ -1,71 +1,71 @@
 namespace Keva.Node.Fronts.Http.Dashboard;
 
 /// <summary>
-/// Captures the node's state in a <see cref="DashboardPicture"/> every second, and shares this picture between all viewers of the
+/// Captures the node's state in a <see cref="DashboardSample"/> every second, and shares this picture between all viewers of the
 /// dashboard. While there is no viewer, it takes no pictures and runs no timer.
 /// </summary>
 /// <param name="openSource">Opens the source of the pictures. Called when the first viewer connects.</param>
 /// <param name="clock">Times the one-second interval between pictures.</param>
 internal sealed class DashboardFeed(Func<IDashboardSource> openSource, TimeProvider clock)
 {
-    public const int MaxWatchers = 64;
+    public const int MaxViewers = 64;
 
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
-    private int watchers;
-    private DashboardSession? session;
+    private int viewers;
+    private DashboardSampler? sampler;
 
-    /// <summary>Adds a viewer. Returns null if there are <see cref="MaxWatchers"/> already.</summary>
-    public DashboardWatch? TryWatch()
+    /// <summary>Adds a viewer. Returns null if there are <see cref="MaxViewers"/> already.</summary>
+    public DashboardSubscription? TrySubscribe()
     {
         lock (gate)
         {
-            if (watchers == MaxWatchers)
+            if (viewers == MaxViewers)
             {
                 return null;
             }
 
-            watchers++;
-            session ??= new DashboardSession(openSource, clock);
-            return new DashboardWatch(session, Leave);
+            viewers++;
+            sampler ??= new DashboardSampler(openSource, clock);
+            return new DashboardSubscription(sampler, Unsubscribe);
         }
     }
 
-    private void Leave()
+    private void Unsubscribe()
     {
         lock (gate)
         {
-            if (--watchers == 0)
+            if (--viewers == 0)
             {
-                session!.Stop();
-                session = null;
+                sampler!.Stop();
+                sampler = null;
             }
         }
     }
 }
 
 /// <summary>One viewer's subscription to the feed. Dispose it to unsubscribe. Only one thread at a time may use it.</summary>
-internal sealed class DashboardWatch : IDisposable
+internal sealed class DashboardSubscription : IDisposable
 {
-    private readonly DashboardSession session;
-    private readonly Action leave;
+    private readonly DashboardSampler sampler;
+    private readonly Action unsubscribe;
     private long seen;
     private bool isDisposed;
 
-    public DashboardWatch(DashboardSession session, Action leave)
+    public DashboardSubscription(DashboardSampler sampler, Action unsubscribe)
     {
-        this.session = session;
-        this.leave = leave;
+        this.sampler = sampler;
+        this.unsubscribe = unsubscribe;
     }
 
     /// <summary>
     /// Waits for a picture that this viewer has not seen yet, and returns the latest one. A slow viewer misses some pictures.
     /// </summary>
-    public async Task<DashboardPicture> NextAsync(CancellationToken cancellation)
+    public async Task<DashboardSample> NextAsync(CancellationToken cancellation)
     {
-        (var picture, seen) = await session.AfterAsync(seen, cancellation);
-        return picture;
+        (var sample, seen) = await sampler.NextAsync(seen, cancellation);
+        return sample;
     }
 
     public void Dispose()
@@ -73,7 +73,7 @@ internal sealed class DashboardWatch : IDisposable
         if (!isDisposed)
         {
             isDisposed = true;
-            leave();
+            unsubscribe();
         }
     }
 }

@@ -10,46 +10,46 @@ using Keva.Node.Platform.Telemetry.Measuring;
 namespace Keva.Node.Fronts.Http.Dashboard;
 
 /// <summary>
-/// Writes a <see cref="DashboardPicture"/> in the format that the dashboard's page reads. Sizes are in bytes, times in milliseconds.
+/// Writes a <see cref="DashboardSample"/> in the format that the dashboard's page reads. Sizes are in bytes, times in milliseconds.
 /// </summary>
 internal static class DashboardJson
 {
     /// <summary>Writes the properties of the picture.</summary>
     /// <param name="json">The writer. It must be inside an object.</param>
-    /// <param name="picture">The state of the node.</param>
-    /// <param name="news">The events of the cluster since the previous picture.</param>
-    public static void Write(Utf8JsonWriter json, DashboardPicture picture, IReadOnlyList<ClusterEvent> news)
+    /// <param name="sample">The state of the node.</param>
+    /// <param name="newEvents">The events of the cluster since the previous picture.</param>
+    public static void Write(Utf8JsonWriter json, DashboardSample sample, IReadOnlyList<ClusterEvent> newEvents)
     {
-        json.WriteNumber("at"u8, picture.At.ToUnixTimeMilliseconds());
-        json.WriteString("version"u8, picture.Version);
-        WriteCluster(json, picture.View, picture.LeaderContactAge);
+        json.WriteNumber("at"u8, sample.At.ToUnixTimeMilliseconds());
+        json.WriteString("version"u8, sample.Version);
+        WriteCluster(json, sample.View, sample.LeaderContactAge);
         json.WritePropertyName("store"u8);
-        Write(json, picture.Store);
-        if (picture.Disk is { } disk)
+        Write(json, sample.Store);
+        if (sample.Disk is { } disk)
         {
             json.WritePropertyName("disk"u8);
             Write(json, disk);
         }
 
-        if (picture.Journal is { } journal)
+        if (sample.Journal is { } journal)
         {
             json.WritePropertyName("journal"u8);
             Write(json, journal);
         }
 
         json.WritePropertyName("traffic"u8);
-        Write(json, picture.Traffic);
+        Write(json, sample.Traffic);
         json.WriteStartArray("warnings"u8);
-        foreach (var warning in picture.Warnings)
+        foreach (var warning in sample.Warnings)
         {
-            JsonSerializer.Serialize(json, WarningsEndpoint.ModelOf(warning), ApiJson.Default.WarningModel);
+            JsonSerializer.Serialize(json, WarningsEndpoint.ToModel(warning), ApiJson.Default.WarningModel);
         }
 
         json.WriteEndArray();
         json.WriteStartArray("events"u8);
-        foreach (var happening in news)
+        foreach (var clusterEvent in newEvents)
         {
-            JsonSerializer.Serialize(json, ClusterEventsEndpoint.ModelOf(happening), ApiJson.Default.ClusterEventModel);
+            JsonSerializer.Serialize(json, ClusterEventsEndpoint.ToModel(clusterEvent), ApiJson.Default.ClusterEventModel);
         }
 
         json.WriteEndArray();
@@ -73,15 +73,15 @@ internal static class DashboardJson
             json.WriteNumber("leader_contact_ms"u8, Milliseconds(age));
         }
 
-        var spaces = view.JudgeSpaces();
-        var health = HealthModels.Of(view.JudgeAll(spaces));
+        var spaces = view.EvaluateSpaces();
+        var health = HealthModels.ToModel(view.EvaluateAll(spaces));
         json.WritePropertyName("health"u8);
         JsonSerializer.Serialize(json, health, ApiJson.Default.HealthModel);
         WriteSizes(json, spaces);
         json.WriteStartArray("members"u8);
         foreach (var member in view.Members)
         {
-            JsonSerializer.Serialize(json, ClusterEndpoint.ModelOf(member), ApiJson.Default.ClusterMemberModel);
+            JsonSerializer.Serialize(json, ClusterEndpoint.ToModel(member), ApiJson.Default.ClusterMemberModel);
         }
 
         json.WriteEndArray();

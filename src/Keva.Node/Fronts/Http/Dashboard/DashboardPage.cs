@@ -17,7 +17,7 @@ internal sealed class DashboardPage
     private const string PageName = "index.html";
 
     /// <summary>The placeholder in the page for the origins to which the page may connect.</summary>
-    private const string MembersMark = "{{members}}";
+    private const string MembersPlaceholder = "{{members}}";
 
     private static readonly StringValues Html = "text/html; charset=utf-8";
 
@@ -40,7 +40,7 @@ internal sealed class DashboardPage
     /// <summary>
     /// Whether the request comes from a browser that wants a page to display. Other clients ask for JSON, or accept any content type.
     /// </summary>
-    public static bool IsWanted(IHeaderDictionary headers)
+    public static bool AcceptsHtml(IHeaderDictionary headers)
     {
         foreach (var accept in headers.Accept)
         {
@@ -55,8 +55,8 @@ internal sealed class DashboardPage
 
     public ValueTask HandleAsync(HttpExchange exchange)
     {
-        var origins = string.Join(' ', members.Nameable(exchange.IsSecured));
-        var page = Encoding.UTF8.GetBytes(text.Replace(MembersMark, WebUtility.HtmlEncode(origins), StringComparison.Ordinal));
+        var origins = string.Join(' ', members.CspOrigins(exchange.IsSecured));
+        var page = Encoding.UTF8.GetBytes(text.Replace(MembersPlaceholder, WebUtility.HtmlEncode(origins), StringComparison.Ordinal));
         var headers = exchange.ResponseHeaders;
         headers.ContentSecurityPolicy = PolicyFor(origins);
         headers["Cross-Origin-Opener-Policy"] = "same-origin";

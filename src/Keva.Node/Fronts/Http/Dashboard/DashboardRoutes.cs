@@ -9,10 +9,10 @@ namespace Keva.Node.Fronts.Http.Dashboard;
 /// <summary>The routes that only the dashboard's page uses. A node answers them even if the cluster has no leader.</summary>
 internal static class DashboardRoutes
 {
-    public static IReadOnlyList<HttpRoute> Of(
+    public static IReadOnlyList<HttpRoute> Create(
         DashboardFeed feed, IClusterEvents events, Func<KeyRange, Task<ListOutcome>> listKeys, IKeyValueService service) =>
     [
-        new(MemberSharing.DashboardPath, RouteAccess.Operators, ("GET", new DashboardEndpoint(feed, events).HandleAsync)),
-        new($"{MemberSharing.DashboardPath}/keys", RouteAccess.Clients, ("GET", new KeyListEndpoint(listKeys, service).HandleAsync)),
+        new(MemberCors.DashboardPath, RouteAccess.Operators, ("GET", new DashboardEndpoint(feed, events).HandleAsync)),
+        new($"{MemberCors.DashboardPath}/keys", RouteAccess.Clients, ("GET", new KeyListEndpoint(listKeys, service).HandleAsync)),
     ];
 }

@@ -1,10 +1,10 @@
 namespace Keva.Node.Fronts.Http.Dashboard;
 
 /// <summary>
-/// Captures a node's state as a <see cref="DashboardPicture"/>. Until disposed, it also counts the requests that the node serves between
+/// Captures a node's state as a <see cref="DashboardSample"/>. Until disposed, it also counts the requests that the node serves between
 /// one picture and the next.
 /// </summary>
 internal interface IDashboardSource : IDisposable
 {
-    DashboardPicture Take();
+    DashboardSample Capture();
 }

@@ -5,7 +5,7 @@ using Keva.Node.Platform.Telemetry;
 namespace Keva.Node.Fronts.Http.Dashboard;
 
 /// <summary>
-/// Builds each <see cref="DashboardPicture"/> from the statistics that the node's actors publish. It never has to wait for an actor.
+/// Builds each <see cref="DashboardSample"/> from the statistics that the node's actors publish. It never has to wait for an actor.
 /// </summary>
 /// <param name="views">The cluster as the node sees it.</param>
 /// <param name="telemetry">The statistics of the node.</param>
@@ -16,12 +16,12 @@ internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry
 {
     private readonly TrafficMeter traffic = new(telemetry.Meter, clock);
 
-    public DashboardPicture Take() => new(
+    public DashboardSample Capture() => new(
         clock.GetUtcNow(),
         NodeVersion.Text,
         view(),
         views.AgeAt(clock.GetElapsedTime(0)),
-        StoreSize.Of(telemetry.Statistics.Store),
+        StoreSize.FromStatistics(telemetry.Statistics.Store),
         telemetry.Disk,
         telemetry.Journal,
         traffic.Take(),

@@ -26,7 +26,7 @@ internal static class BodyReader
     /// If more than this many bytes of a request body are unread, the node closes the connection, because that is cheaper than reading the
     /// rest.
     /// </summary>
-    private const int SkippedBytes = 64 * 1024;
+    private const int MaxDrainBytes = 64 * 1024;
 
     private static readonly KevaFailure Busy = new(
         KevaError.Busy,
@@ -48,7 +48,7 @@ internal static class BodyReader
             return ReadChunkedAsync(exchange, limit, tooLarge);
         }
 
-        if (length > limit || !exchange.TryTakeBytes(length))
+        if (length > limit || !exchange.TryReserveBytes(length))
         {
             CloseIfLong(exchange, length);
             return new ValueTask<BodyOutcome>(length > limit ? tooLarge : Busy);
@@ -71,7 +71,7 @@ internal static class BodyReader
         }
         else if (exchange.RequestHeaders.TransferEncoding.Count > 0)
         {
-            exchange.CloseAfterwards();
+            exchange.CloseAfterAnswer();
         }
     }
 
@@ -82,9 +82,9 @@ internal static class BodyReader
 
     private static void CloseIfLong(HttpExchange exchange, long length)
     {
-        if (length > SkippedBytes)
+        if (length > MaxDrainBytes)
         {
-            exchange.CloseAfterwards();
+            exchange.CloseAfterAnswer();
         }
     }
 
@@ -130,7 +130,7 @@ internal static class BodyReader
                 if (more > limit - filled)
                 {
                     reader.AdvanceTo(result.Buffer.End);
-                    exchange.CloseAfterwards();
+                    exchange.CloseAfterAnswer();
                     return tooLarge;
                 }
 
@@ -138,15 +138,15 @@ internal static class BodyReader
                 if (needed > capacity)
                 {
                     var grown = Math.Min(limit, Math.Max(needed, Math.Max(FirstChunkedBytes, 2 * (long)capacity)));
-                    if (!exchange.TryTakeBytes(grown - capacity))
+                    if (!exchange.TryReserveBytes(grown - capacity))
                     {
                         reader.AdvanceTo(result.Buffer.End);
-                        exchange.CloseAfterwards();
+                        exchange.CloseAfterAnswer();
                         return Busy;
                     }
 
                     capacity = (int)grown;
-                    buffer = Enlarge(buffer, filled, capacity);
+                    buffer = Grow(buffer, filled, capacity);
                 }
 
                 result.Buffer.CopyTo(buffer.AsSpan(filled));
@@ -171,11 +171,11 @@ internal static class BodyReader
     /// <summary>The server reported that the body is malformed, incomplete or too slow.</summary>
     private static KevaFailure RefuseBroken(HttpExchange exchange, IOException exception)
     {
-        exchange.CloseAfterwards();
+        exchange.CloseAfterAnswer();
         return exception is BadHttpRequestException { StatusCode: StatusCodes.Status408RequestTimeout } ? TooSlow : Broken;
     }
 
-    private static byte[] Enlarge(byte[] buffer, int filled, int capacity)
+    private static byte[] Grow(byte[] buffer, int filled, int capacity)
     {
         var larger = ArrayPool<byte>.Shared.Rent(capacity);
         buffer.AsSpan(0, filled).CopyTo(larger);

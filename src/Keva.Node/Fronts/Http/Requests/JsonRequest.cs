@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Keva.Node.Fronts.Http.Requests;
 
 /// <summary>Which bodies a route takes.</summary>
-internal sealed record JsonForm(int MaxBytes)
+internal sealed record JsonBodyRules(int MaxBytes)
 {
     public KevaFailure TooLong { get; init; } = new(KevaError.BadRequest, $"The body has at most {MaxBytes} bytes.");
 
@@ -28,19 +28,19 @@ internal sealed record JsonForm(int MaxBytes)
 /// </summary>
 internal sealed class JsonRequest
 {
-    private const int ShownCharacters = 64;
+    private const int MaxQuotedLength = 64;
 
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 4 };
 
     private readonly Dictionary<string, JsonElement> properties;
     private readonly List<string> known = [];
     private readonly List<JsonRequest> nested = [];
-    private readonly JsonForm form;
+    private readonly JsonBodyRules rules;
     private KevaFailure? problem;
 
-    private JsonRequest(JsonForm form, JsonElement? root = null)
+    private JsonRequest(JsonBodyRules rules, JsonElement? root = null)
     {
-        this.form = form;
+        this.rules = rules;
         properties = root?.EnumerateObject().ToDictionary(one => one.Name, one => one.Value, StringComparer.Ordinal) ?? [];
     }
 
@@ -52,24 +52,25 @@ internal sealed class JsonRequest
             var unknown = properties.Keys.FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal));
             return unknown is null
                 ? problem ?? nested.Select(one => one.Failure).FirstOrDefault(failure => failure is not null)
-                : Bad(
-                    $"There is no property '{Shorten(unknown)}'; this request has {string.Join(", ", known.Select(name => $"'{name}'"))}.");
+                : BadRequest(
+                    $"There is no property '{Truncate(unknown)}'; "
+                    + $"this request has {string.Join(", ", known.Select(name => $"'{name}'"))}.");
         }
     }
 
     /// <summary>If the request is refused as a whole, the result has a <see cref="Failure"/> and no properties.</summary>
-    public static async ValueTask<JsonRequest> ReadAsync(HttpExchange exchange, JsonForm form)
+    public static async ValueTask<JsonRequest> ReadAsync(HttpExchange exchange, JsonBodyRules rules)
     {
-        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? form.CheckHeaders(exchange.RequestHeaders)) is { } refusal)
+        if ((ReadParameters.RefuseAny(exchange.Target.Query) ?? rules.CheckHeaders(exchange.RequestHeaders)) is { } refusal)
         {
             BodyReader.LeaveUnread(exchange);
-            return new JsonRequest(form) { problem = refusal };
+            return new JsonRequest(rules) { problem = refusal };
         }
 
-        var body = await BodyReader.ReadAsync(exchange, form.MaxBytes, form.TooLong);
-        return body.Failure is not null || (body.Bytes is [] && form.MayBeEmpty)
-            ? new JsonRequest(form) { problem = body.Failure }
-            : Parse(body.Bytes, form);
+        var body = await BodyReader.ReadAsync(exchange, rules.MaxBytes, rules.TooLong);
+        return body.Failure is not null || (body.Bytes is [] && rules.MayBeEmpty)
+            ? new JsonRequest(rules) { problem = body.Failure }
+            : Parse(body.Bytes, rules);
     }
 
     /// <summary>Returns the object in the property; null if the property is missing or invalid.</summary>
@@ -78,16 +79,16 @@ internal sealed class JsonRequest
         var value = Find(name);
         if (value is not { ValueKind: JsonValueKind.Object })
         {
-            problem ??= value is null ? null : Bad($"The property '{name}' must be an object.");
+            problem ??= value is null ? null : BadRequest($"The property '{name}' must be an object.");
             return null;
         }
 
-        nested.Add(new JsonRequest(form, value));
+        nested.Add(new JsonRequest(rules, value));
         return nested[^1];
     }
 
     /// <summary>Sets <see cref="Failure"/> unless the condition holds.</summary>
-    public void Require(bool condition, string sentence) => problem ??= condition ? null : Bad(sentence);
+    public void Require(bool condition, string sentence) => problem ??= condition ? null : BadRequest(sentence);
 
     /// <summary>Returns the property's text; null if the property is missing.</summary>
     public string? Text(string name) => Find(name) is { } value ? TextOf(name, value) : null;
@@ -98,7 +99,7 @@ internal sealed class JsonRequest
         var text = Text(name);
         if (string.IsNullOrEmpty(text))
         {
-            problem ??= Bad($"The property '{name}' is missing or empty.");
+            problem ??= BadRequest($"The property '{name}' is missing or empty.");
         }
 
         return text ?? "";
@@ -109,26 +110,26 @@ internal sealed class JsonRequest
         var value = Find(name);
         if (value is { ValueKind: not (JsonValueKind.True or JsonValueKind.False) })
         {
-            problem ??= Bad($"The property '{name}' must be true or false.");
+            problem ??= BadRequest($"The property '{name}' must be true or false.");
         }
 
         return value is { ValueKind: JsonValueKind.True };
     }
 
     /// <summary>Returns the property's integer; null if the property is missing or invalid.</summary>
-    public int? Number(string name, int least, int most)
+    public int? Number(string name, int min, int max)
     {
         if (Find(name) is not { } value)
         {
             return null;
         }
 
-        if (value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) && number >= least && number <= most)
+        if (value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) && number >= min && number <= max)
         {
             return number;
         }
 
-        problem ??= Bad($"The property '{name}' must be a whole number from {least} to {most}.");
+        problem ??= BadRequest($"The property '{name}' must be a whole number from {min} to {max}.");
         return null;
     }
 
@@ -141,7 +142,7 @@ internal sealed class JsonRequest
         var bytes = Base64(base64Name);
         if (text is not null && bytes is not null)
         {
-            problem ??= Bad($"The request has both '{textName}' and '{base64Name}'.");
+            problem ??= BadRequest($"The request has both '{textName}' and '{base64Name}'.");
         }
 
         return bytes ?? System.Text.Encoding.UTF8.GetBytes(text ?? "");
@@ -163,7 +164,7 @@ internal sealed class JsonRequest
             return bytes;
         }
 
-        problem ??= Bad($"The property '{name}' must be a string in base 64.");
+        problem ??= BadRequest($"The property '{name}' must be a string in base 64.");
         return null;
     }
 
@@ -180,7 +181,7 @@ internal sealed class JsonRequest
             return [.. value.EnumerateArray().Select(item => TextOf(name, item))];
         }
 
-        problem ??= Bad($"The property '{name}' must be a list of strings.");
+        problem ??= BadRequest($"The property '{name}' must be a list of strings.");
         return [];
     }
 
@@ -194,7 +195,7 @@ internal sealed class JsonRequest
 
         if (value.ValueKind != JsonValueKind.Object)
         {
-            problem ??= Bad($"The property '{name}' must be an object of strings.");
+            problem ??= BadRequest($"The property '{name}' must be an object of strings.");
             return map;
         }
 
@@ -206,19 +207,20 @@ internal sealed class JsonRequest
         return map;
     }
 
-    public static JsonRequest Parse(byte[]? body, JsonForm form)
+    public static JsonRequest Parse(byte[]? body, JsonBodyRules rules)
     {
-        var refused = new JsonRequest(form);
+        var refused = new JsonRequest(rules);
         try
         {
             using var document = JsonDocument.Parse(body, Strict);
             refused.Require(document.RootElement.ValueKind == JsonValueKind.Object, "The body must be a JSON object.");
             refused.Require(Utf8.IsValid(body), "The body must be UTF-8.");
-            return refused.problem is null ? new JsonRequest(form, document.RootElement.Clone()) : refused;
+            return refused.problem is null ? new JsonRequest(rules, document.RootElement.Clone()) : refused;
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
         {
-            refused.problem = refused.Bad("The body must be one JSON object, without duplicate properties and without deep nesting.");
+            refused.problem =
+                refused.BadRequest("The body must be one JSON object, without duplicate properties and without deep nesting.");
             return refused;
         }
     }
@@ -243,12 +245,13 @@ internal sealed class JsonRequest
             // The string contains half of a surrogate pair.
         }
 
-        problem ??= Bad($"The property '{name}' must contain only strings of whole characters.");
+        problem ??= BadRequest($"The property '{name}' must contain only strings of whole characters.");
         return "";
     }
 
-    private KevaFailure Bad(string sentence) => new(KevaError.BadRequest, form.Usage is { } usage ? $"{sentence} {usage}" : sentence);
+    private KevaFailure BadRequest(string sentence) =>
+        new(KevaError.BadRequest, rules.Usage is { } usage ? $"{sentence} {usage}" : sentence);
 
-    private static string Shorten(string text) =>
-        text.Length <= ShownCharacters ? text : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");
+    private static string Truncate(string text) =>
+        text.Length <= MaxQuotedLength ? text : string.Concat(TextTruncation.Truncate(text, MaxQuotedLength), "…");
 }

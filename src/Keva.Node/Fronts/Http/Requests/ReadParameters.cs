@@ -7,7 +7,7 @@ namespace Keva.Node.Gateway.Http;
 /// <summary>Reads the query of a URL. If a parameter is unknown, the error names it: a misspelt parameter must not be ignored.</summary>
 public static class ReadParameters
 {
-    private const int ShownCharacters = 64;
+    private const int MaxQuotedLength = 64;
 
     /// <summary>Reads <c>consistency=linearizable|lease|stale</c>. If it is missing, <paramref name="consistency"/> is null.</summary>
     public static bool TryParse(
@@ -21,7 +21,7 @@ public static class ReadParameters
         {
             failure = name is "consistency"
                 ? SetConsistency(value, ref consistency)
-                : new KevaFailure(KevaError.BadRequest, $"There is no query parameter '{Shorten(name)}'; a read takes 'consistency'.");
+                : new KevaFailure(KevaError.BadRequest, $"There is no query parameter '{Truncate(name)}'; a read takes 'consistency'.");
         }
 
         return failure is null;
@@ -43,9 +43,9 @@ public static class ReadParameters
             {
                 "consistency" => SetConsistency(value, ref consistency),
                 "wait" when wait is not null => GivenTwice("wait"),
-                "wait" => TimeText.Read("wait", value, TimeText.MaxWait, out wait),
+                "wait" => DurationParser.Read("wait", value, DurationParser.MaxWait, out wait),
                 _ => new KevaFailure(
-                    KevaError.BadRequest, $"There is no query parameter '{Shorten(name)}'; a read takes 'consistency' and 'wait'."),
+                    KevaError.BadRequest, $"There is no query parameter '{Truncate(name)}'; a read takes 'consistency' and 'wait'."),
             };
         }
 
@@ -64,7 +64,7 @@ public static class ReadParameters
         var end = name.IndexOfAny('=', '&');
         return new KevaFailure(
             KevaError.BadRequest,
-            $"This request takes no query parameter '{Shorten(end < 0 ? name : name[..end])}'.");
+            $"This request takes no query parameter '{Truncate(end < 0 ? name : name[..end])}'.");
     }
 
     /// <summary>
@@ -101,13 +101,13 @@ public static class ReadParameters
             ? null
             : new KevaFailure(
                 KevaError.BadRequest,
-                $"'{Shorten(value)}' is not a consistency; it is one of linearizable, lease and stale.");
+                $"'{Truncate(value)}' is not a consistency; it is one of linearizable, lease and stale.");
     }
 
     internal static KevaFailure GivenTwice(ReadOnlySpan<char> name) =>
         new(KevaError.BadRequest, $"The query parameter '{name}' is given twice.");
 
     /// <summary>Truncates a string from a request, so that an error message can quote it.</summary>
-    internal static string Shorten(ReadOnlySpan<char> text) =>
-        text.Length <= ShownCharacters ? text.ToString() : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");
+    internal static string Truncate(ReadOnlySpan<char> text) =>
+        text.Length <= MaxQuotedLength ? text.ToString() : string.Concat(TextTruncation.Truncate(text, MaxQuotedLength), "…");
 }

@@ -8,7 +8,7 @@ namespace Keva.Node.Fronts.Http.Requests;
 internal sealed class UrlParameters
 {
     private const int MaxCount = 32;
-    private const int ShownCharacters = 64;
+    private const int MaxQuotedLength = 64;
     private readonly List<(string Name, string Value)> given = [];
 
     private UrlParameters()
@@ -41,7 +41,7 @@ internal sealed class UrlParameters
                     ? new KevaFailure(KevaError.BadRequest, $"There are more than {MaxCount} query parameters.")
                     : new KevaFailure(
                         KevaError.BadRequest,
-                        $"There is no query parameter '{Shorten(name)}'; "
+                        $"There is no query parameter '{Truncate(name)}'; "
                         + $"this request takes {string.Join(", ", known.Select(taken => $"'{taken}'"))}.");
                 return false;
             }
@@ -59,6 +59,6 @@ internal sealed class UrlParameters
     /// <summary>The value of the last parameter with this name; null if there is none.</summary>
     public string? Last(string name) => All(name).LastOrDefault();
 
-    private static string Shorten(string text) =>
-        text.Length <= ShownCharacters ? text : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");
+    private static string Truncate(string text) =>
+        text.Length <= MaxQuotedLength ? text : string.Concat(TextTruncation.Truncate(text, MaxQuotedLength), "…");
 }

@@ -10,7 +10,7 @@ namespace Keva.Node.Fronts.Http.Requests;
 /// </summary>
 internal static class WritePreconditions
 {
-    private static readonly KevaFailure NotHere = new(
+    private static readonly KevaFailure Unsupported = new(
         KevaError.BadRequest,
         "This request takes no If-Match or If-None-Match: only PUT and DELETE /v1/storage/key/… do. "
         + "POST /v1/storage/txn has conditions of its own. Nothing was done.");
@@ -29,7 +29,7 @@ internal static class WritePreconditions
 
     /// <summary>Checks the headers of a write whose endpoint supports neither <c>If-Match</c> nor <c>If-None-Match</c>.</summary>
     public static KevaFailure? Check(IHeaderDictionary headers) =>
-        headers.IfMatch.Count > 0 || headers.IfNoneMatch.Count > 0 ? NotHere : CheckOthers(headers);
+        headers.IfMatch.Count > 0 || headers.IfNoneMatch.Count > 0 ? Unsupported : CheckOthers(headers);
 
     /// <summary>
     /// Checks the headers of a single-key write, except <c>If-Match</c> and <c>If-None-Match</c>. <see cref="KeyPreconditions"/> handles

@@ -13,20 +13,20 @@ namespace Keva.Node.Fronts.Http.Server;
 /// <see cref="Services"/> for its token.
 /// </summary>
 /// <param name="services">The services, without any check of rights.</param>
-/// <param name="book">The tokens.</param>
+/// <param name="registry">The tokens.</param>
 /// <param name="memory">Knows the bootstrap secret, and whether an operator may create another token with the right <c>admin</c>.</param>
 /// <param name="clients">Counts the requests without a token.</param>
 /// <param name="logger">Logs who changes the cluster.</param>
 /// <param name="timeout">How long a request waits for the node to learn which tokens the cluster has.</param>
 internal sealed class AccessGuard(
-    Services services, TokenBook book, IAccessMemory memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
+    Services services, TokenRegistry registry, IAccessState memory, AnonymousClients clients, TimeSpan timeout, ILogger logger)
 {
     /// <summary>
     /// While a request waits for the node to learn the cluster's tokens, the node checks this many times whether it should refuse the
     /// request. A refusal makes the client try another node. One check is not enough: until the node has loaded its data, it may not know
     /// that other nodes exist.
     /// </summary>
-    private const int Looks = 10;
+    private const int MaxPolls = 10;
 
     private static readonly KevaFailure NoToken = new(
         KevaError.Unauthenticated,
@@ -39,7 +39,7 @@ internal sealed class AccessGuard(
     private static readonly KevaFailure WrongToken = new(
         KevaError.Unauthenticated, "There is no such token: it is misspelt, was revoked, or has expired.");
 
-    private static readonly KevaFailure NotKnown = new(
+    private static readonly KevaFailure TokensUnknown = new(
         KevaError.NotReady, "This node does not know yet which tokens the cluster has; nothing was done, try again.");
 
     private static readonly KevaFailure NoLeader = new(KevaError.NoLeader, "no leader was found in time; nothing was done");
@@ -49,15 +49,15 @@ internal sealed class AccessGuard(
         "To create the first token, "
         + "run 'keva token create NAME --allow admin --bootstrap --working-directory DIR' with the working directory of this node.");
 
-    private static readonly AccessToken Nobody = new("nobody", "", new AccessRights([]), default, CreatedBy: null, EndsAt: null);
+    private static readonly AccessToken Nobody = new("nobody", "", new AccessRights([]), default, CreatedBy: null, ExpiresAt: null);
 
-    private readonly Services nothing = services.For(Nobody);
+    private readonly Services noRights = services.For(Nobody);
 
     /// <summary>
     /// Whether the node knows enough to decide about the request at once. If not, the caller must first call <see cref="WaitAsync"/>.
     /// </summary>
     public bool CanDecide(HttpExchange exchange, RouteAccess access) =>
-        book.IsKnown || (IsOfNode(exchange, access) && !DependsOnAnonymousRights(exchange, access));
+        registry.IsKnown || (IsLocalRequest(exchange, access) && !DependsOnAnonymousRights(exchange, access));
 
     /// <summary>
     /// Waits until a node that has just started knows the cluster's tokens. Returns null if the request may proceed, and an error
@@ -70,15 +70,15 @@ internal sealed class AccessGuard(
             return new KevaFailure(KevaError.Joining, view.NotReadyReason ?? "this node is not yet part of a cluster");
         }
 
-        var needsCluster = access == RouteAccess.Keys && !IsOfNode(exchange, access);
-        for (var look = 0; look < Looks; look++)
+        var needsCluster = access == RouteAccess.Keys && !IsLocalRequest(exchange, access);
+        for (var poll = 0; poll < MaxPolls; poll++)
         {
-            if (needsCluster && services.View.WhyStarting is { } refusal)
+            if (needsCluster && services.View.StartingFailure is { } refusal)
             {
                 return refusal;
             }
 
-            if (await book.WaitAsync(timeout / Looks, exchange.Aborted))
+            if (await registry.WaitAsync(timeout / MaxPolls, exchange.Aborted))
             {
                 return null;
             }
@@ -87,7 +87,7 @@ internal sealed class AccessGuard(
         // Without a leader, the node still serves its own status, and still accepts requests to the gossip API.
         if (services.View.LeaderMember is not null)
         {
-            return NotKnown;
+            return TokensUnknown;
         }
 
         return needsCluster ? NoLeader : null;
@@ -96,35 +96,35 @@ internal sealed class AccessGuard(
     /// <summary>Returns null if the request may proceed. The exchange then holds the services with the rights of the request.</summary>
     public KevaFailure? Admit(HttpExchange exchange, RouteAccess access)
     {
-        var tokens = book.Current;
-        if (access == RouteAccess.Anyone || (!tokens.AreAsked && access != RouteAccess.Founders))
+        var tokens = registry.Current;
+        if (access == RouteAccess.Anyone || (!tokens.AreRequired && access != RouteAccess.Founders))
         {
-            exchange.Enter(tokens.AreAsked ? null : tokens.Anonymous, tokens.AreAsked ? nothing : services);
+            exchange.SetCaller(tokens.AreRequired ? null : tokens.Anonymous, tokens.AreRequired ? noRights : services);
             return null;
         }
 
         var header = exchange.RequestHeaders.Authorization;
-        if (header.Count == 0 && tokens.AreAsked)
+        if (header.Count == 0 && tokens.AreRequired)
         {
             return AdmitAnonymous(exchange, access, tokens);
         }
 
         if (header.Count != 1 || !TokenSecret.TryRead(header.ToString(), out var secret))
         {
-            return tokens.AreAsked ? NoTokenInHeader : NoFounder;
+            return tokens.AreRequired ? NoTokenInHeader : NoFounder;
         }
 
         // A token may have been revoked while this node was stopped. This node forwards writes to the leader, which does not check the
         // request's token again. So refuse the request until the cluster has confirmed this node's list of tokens.
-        if (!tokens.AreCertain && !IsOfNode(exchange, access))
+        if (!tokens.AreConfirmed && !IsLocalRequest(exchange, access))
         {
-            return NotKnown;
+            return TokensUnknown;
         }
 
         // Most requests on a connection carry the same token as the request before.
         if (exchange.Token is { } known && !known.Revoked.IsCancellationRequested && exchange.Secret == secret)
         {
-            return Decide(exchange, known, access);
+            return Authorize(exchange, known, access);
         }
 
         if (tokens.WithSecret(secret) is not { } token)
@@ -133,31 +133,31 @@ internal sealed class AccessGuard(
             {
                 // A client that is told that its token is wrong may discard the token. So report a wrong token only if the cluster has
                 // confirmed this node's list of tokens.
-                if (!tokens.AreCertain)
+                if (!tokens.AreConfirmed)
                 {
-                    return NotKnown;
+                    return TokensUnknown;
                 }
 
-                return tokens.AreAsked ? WrongToken : NoFounder;
+                return tokens.AreRequired ? WrongToken : NoFounder;
             }
 
-            exchange.Enter(token: null, nothing);
+            exchange.SetCaller(token: null, noRights);
 
-            return tokens.HasAdmin && !(exchange.Method == "POST" && memory.IsFounderWanted) ? TokenService.AnotherIsAdmin : null;
+            return tokens.HasAdmin && !(exchange.Method == "POST" && memory.IsBootstrapRequested) ? TokenService.AnotherIsAdmin : null;
         }
 
-        exchange.Enter(token, services.For(token), secret);
-        return Decide(exchange, token, access);
+        exchange.SetCaller(token, services.For(token), secret);
+        return Authorize(exchange, token, access);
     }
 
     private KevaFailure? AdmitAnonymous(HttpExchange exchange, RouteAccess access, Tokens tokens)
     {
         // Anybody can send a request without a token, and the rights of such requests may have been reduced while this node was stopped. So
         // do not rely on the rights stored on this node's disk until the cluster has confirmed them.
-        var mayBeLoading = !book.IsLoaded && services.View.ClusterId is not null;
-        if (!tokens.AreCertain && (mayBeLoading || tokens.Anonymous is not null))
+        var mayBeLoading = !registry.IsLoaded && services.View.ClusterId is not null;
+        if (!tokens.AreConfirmed && (mayBeLoading || tokens.Anonymous is not null))
         {
-            return NotKnown;
+            return TokensUnknown;
         }
 
         if (tokens.Anonymous is not { } anonymous)
@@ -165,26 +165,26 @@ internal sealed class AccessGuard(
             return NoToken;
         }
 
-        clients.Note(exchange.ClientAddress);
+        clients.Record(exchange.ClientAddress);
         if (!ReferenceEquals(exchange.Token, anonymous))
         {
-            exchange.Enter(anonymous, services.For(anonymous));
+            exchange.SetCaller(anonymous, services.For(anonymous));
         }
 
-        return Decide(exchange, anonymous, access);
+        return Authorize(exchange, anonymous, access);
     }
 
     // After a restart, a node must first ask the cluster what requests without a token may do. A node that belongs to no cluster skips this
     // step, because it has nobody to ask.
     private bool DependsOnAnonymousRights(HttpExchange exchange, RouteAccess access) =>
         access != RouteAccess.Anyone
-        && book.Current.AreAsked
+        && registry.Current.AreRequired
         && exchange.RequestHeaders.Authorization.Count == 0
         && services.View.ClusterId is not null;
 
     // Whether the node can serve the request without a leader. That is true for reads of the node's own data and status. While the node
     // belongs to no cluster, it is also true for requests that tell the node which cluster to join.
-    private bool IsOfNode(HttpExchange exchange, RouteAccess access)
+    private bool IsLocalRequest(HttpExchange exchange, RouteAccess access)
     {
         var isRead = exchange.Method is "GET" or "HEAD";
         return access switch
@@ -195,24 +195,24 @@ internal sealed class AccessGuard(
         };
     }
 
-    private KevaFailure? Decide(HttpExchange exchange, AccessToken token, RouteAccess access)
+    private KevaFailure? Authorize(HttpExchange exchange, AccessToken token, RouteAccess access)
     {
-        var refusal = WhyNot(token, access);
+        var refusal = CheckRights(token, access);
         if (refusal is null && access is (RouteAccess.Operators or RouteAccess.Admins) && exchange.Method is not ("GET" or "HEAD"))
         {
-            var who = token.IsAnonymous ? $"somebody without a token at {exchange.ClientAddress}" : token.Name;
-            AccessLog.Commanded(logger, exchange.Method, exchange.Route, who);
+            var caller = token.IsAnonymous ? $"somebody without a token at {exchange.ClientAddress}" : token.Name;
+            AccessLog.Commanded(logger, exchange.Method, exchange.Route, caller);
         }
 
         return refusal;
     }
 
-    private static KevaFailure? WhyNot(AccessToken token, RouteAccess access)
+    private static KevaFailure? CheckRights(AccessToken token, RouteAccess access)
     {
         var rights = token.Rights;
         return access switch
         {
-            RouteAccess.Clients or RouteAccess.Keys => MissingRight.OfClient(token),
+            RouteAccess.Clients or RouteAccess.Keys => MissingRight.ForClient(token),
             RouteAccess.Metrics => rights.MayReadMetrics ? null : MissingRight.Named(token, "metrics"),
             RouteAccess.Operators => rights.MayOperate ? null : MissingRight.Named(token, "operate"),
             _ => rights.IsAdmin ? null : MissingRight.Named(token, "admin"),

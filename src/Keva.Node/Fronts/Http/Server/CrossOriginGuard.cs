@@ -8,7 +8,7 @@ namespace Keva.Node.Fronts.Http.Server;
 /// Refuses writes that a browser sends for a page of another site. Browsers send some of these requests without a CORS preflight. A page
 /// may post a form, or text without a content type, to any address that the browser can reach, even to a node on localhost. The headers
 /// show which site the page is from: <c>Sec-Fetch-Site</c> (which newer browsers send to trustworthy addresses) or <c>Origin</c>. Clients
-/// other than browsers send neither header. Requests that <see cref="MemberSharing"/> allows are not checked here.
+/// other than browsers send neither header. Requests that <see cref="MemberCors"/> allows are not checked here.
 /// </summary>
 internal static class CrossOriginGuard
 {

@@ -32,13 +32,13 @@ public sealed class HttpExchange
     private IFeatureCollection features = null!;
     private IHttpRequestFeature request = null!;
     private IHttpResponseFeature response = null!;
-    private long takenBytes;
+    private long reservedBytes;
     private MemberView? spaceLeader;
     private Activity? trace;
     private long startedAt;
     private long waitingSince;
     private bool isAnswered;
-    private bool isUnderWay;
+    private bool isInFlight;
     private CancellationTokenRegistration revocation;
     private CancellationTokenRegistration closing;
     private NumberHeader revision = new(quoted: false);
@@ -121,7 +121,7 @@ public sealed class HttpExchange
     /// </summary>
     internal void AllowSlowBody()
     {
-        GoWhenRevoked();
+        AbortWhenRevoked();
         features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = new MinDataRate(64 * 1024, TimeSpan.FromSeconds(30));
     }
 
@@ -130,11 +130,11 @@ public sealed class HttpExchange
         startedAt = Stopwatch.GetTimestamp();
         isAnswered = false;
         spaceLeader = null;
-        isUnderWay = true;
+        isInFlight = true;
         requests.Begin();
         Number++;
         Route = RequestMetrics.NoRoute;
-        metrics?.Began();
+        metrics?.Started();
         this.features = features;
         request = features.GetRequiredFeature<IHttpRequestFeature>();
         trace = KevaActivity.HasListeners ? RequestTrace.Begin(request.Method, request.Headers) : null;
@@ -144,7 +144,7 @@ public sealed class HttpExchange
     }
 
     /// <summary>Records who sent the request, and the services with that sender's rights.</summary>
-    internal void Enter(AccessToken? token, Services services, string? secret = null)
+    internal void SetCaller(AccessToken? token, Services services, string? secret = null)
     {
         Token = token;
         Services = services;
@@ -155,28 +155,28 @@ public sealed class HttpExchange
     {
         revocation.Dispose();
         closing.Dispose();
-        GiveBytesBack();
+        ReleaseBytes();
         CountAnswer(RequestMetrics.ClientGone);
-        LeaveThoseUnderWay();
+        EndInFlight();
         metrics?.Ended();
         trace?.Dispose();
         trace = null;
         Body.Clear();
-        Body.IsOfStream = false;
+        Body.IsStreaming = false;
     }
 
     /// <summary>
     /// Reserves bytes from the memory quota that all requests share, until this request is answered. Returns false if the quota would be
     /// exceeded.
     /// </summary>
-    internal bool TryTakeBytes(long bytes)
+    internal bool TryReserveBytes(long bytes)
     {
         if (!quota.TryTake(bytes))
         {
             return false;
         }
 
-        takenBytes += bytes;
+        reservedBytes += bytes;
         return true;
     }
 
@@ -203,25 +203,25 @@ public sealed class HttpExchange
     /// </summary>
     internal void BeginWait()
     {
-        LeaveThoseUnderWay();
-        GoWhenRevoked();
+        EndInFlight();
+        AbortWhenRevoked();
         waitingSince = Stopwatch.GetTimestamp();
     }
 
     internal void EndWait() => startedAt += Stopwatch.GetTimestamp() - waitingSince;
 
     // The sender's token may be revoked while the request lasts. In that case, close the connection.
-    private void GoWhenRevoked()
+    private void AbortWhenRevoked()
     {
         revocation.Dispose();
         revocation = Token?.Revoked.UnsafeRegister(static exchange => ((HttpExchange)exchange!).Abort(), this) ?? default;
     }
 
-    private void LeaveThoseUnderWay()
+    private void EndInFlight()
     {
-        if (isUnderWay)
+        if (isInFlight)
         {
-            isUnderWay = false;
+            isInFlight = false;
             requests.End();
         }
     }
@@ -230,17 +230,17 @@ public sealed class HttpExchange
     /// Gives this request's reserved bytes back to the shared memory quota. Call this before sending the answer: a client that has its
     /// answer may send the next request at once, and that request may need these bytes.
     /// </summary>
-    private void GiveBytesBack()
+    private void ReleaseBytes()
     {
-        if (takenBytes > 0)
+        if (reservedBytes > 0)
         {
-            quota.GiveBack(takenBytes);
-            takenBytes = 0;
+            quota.GiveBack(reservedBytes);
+            reservedBytes = 0;
         }
     }
 
     /// <summary>Closes the connection after the response, so that the client does not send a body that nobody reads.</summary>
-    internal void CloseAfterwards() => ResponseHeaders.Connection = KevaHeaders.Close;
+    internal void CloseAfterAnswer() => ResponseHeaders.Connection = KevaHeaders.Close;
 
     /// <summary>
     /// If the Raft group of a space has served the request, the response names that group's leader instead of the cluster's leader.
@@ -268,13 +268,13 @@ public sealed class HttpExchange
     /// <summary>
     /// Whether the node has memory for an answer of this length. An answer stays in memory for as long as the client does not read it.
     /// </summary>
-    internal bool HasRoomForAnswer(long length) => sender.HasRoomFor(length);
+    internal bool HasCapacityFor(long length) => sender.HasCapacityFor(length);
 
     /// <summary>Like <see cref="SendJsonAsync"/>, for a request that has changed nothing, and so may still be refused.</summary>
-    internal ValueTask SendJsonOfReadAsync()
+    internal ValueTask SendReadJsonAsync()
     {
         Body.EndValue();
-        return HasRoomForAnswer(Body.Length) ? SendJsonAsync() : this.SendErrorAsync(BodySender.Busy);
+        return HasCapacityFor(Body.Length) ? SendJsonAsync() : this.SendErrorAsync(BodySender.Busy);
     }
 
     internal ValueTask SendJsonAsync<T>(T answer, JsonTypeInfo<T> type, int status = StatusCodes.Status200OK)
@@ -305,12 +305,12 @@ public sealed class HttpExchange
             closing = Closing.UnsafeRegister(static exchange => ((HttpExchange)exchange!).Abort(), this);
         }
 
-        GiveBytesBack();
+        ReleaseBytes();
         CountAnswer(StatusCodes.Status200OK);
 
         // A stream may last for days, and is idle most of the time. So it does not count in RequestsUnderWay, which measures the load.
-        LeaveThoseUnderWay();
-        GoWhenRevoked();
+        EndInFlight();
+        AbortWhenRevoked();
         response.StatusCode = StatusCodes.Status200OK;
         response.Headers.ContentType = contentType;
         response.Headers.CacheControl = KevaHeaders.NoStoreNoTransform;
@@ -336,7 +336,7 @@ public sealed class HttpExchange
     {
         if (Body.Whole is { Length: <= BodySender.SmallSliceBytes } whole)
         {
-            await WritePieceAsync(stream, whole);
+            await WriteChunkAsync(stream, whole);
         }
         else if (!await sender.SendEventsAsync(stream, Body.ToSegments()))
         {
@@ -348,9 +348,9 @@ public sealed class HttpExchange
 
     /// <summary>Sends a piece of a body that <see cref="StartStream"/> has begun.</summary>
     /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
-    internal async ValueTask WritePieceAsync(PipeWriter body, ReadOnlyMemory<byte> piece)
+    internal async ValueTask WriteChunkAsync(PipeWriter body, ReadOnlyMemory<byte> chunk)
     {
-        var flushed = await body.WriteAsync(piece, Aborted);
+        var flushed = await body.WriteAsync(chunk, Aborted);
         if (flushed.IsCompleted)
         {
             // The connection has ended, but Kestrel does not cancel the token Aborted until a moment later. Until then, only the type of
@@ -362,7 +362,7 @@ public sealed class HttpExchange
     /// <summary>Sends a status without a body, such as 204.</summary>
     public ValueTask SendStatusAsync(int status)
     {
-        GiveBytesBack();
+        ReleaseBytes();
         CountAnswer(status);
         response.StatusCode = status;
         return ValueTask.CompletedTask;
@@ -373,7 +373,7 @@ public sealed class HttpExchange
     {
         if (body.Length > BodySender.ShortBodyBytes)
         {
-            return SendSegmentsAsync(status, contentType, [new BodySegment(body, SegmentForm.Plain)]);
+            return SendSegmentsAsync(status, contentType, [new BodySegment(body, SegmentFormat.Plain)]);
         }
 
         SetHeaders(status, contentType, body.Length);
@@ -396,7 +396,7 @@ public sealed class HttpExchange
 
     private void SetHeaders(int status, StringValues contentType, long length)
     {
-        GiveBytesBack();
+        ReleaseBytes();
         CountAnswer(status);
         response.StatusCode = status;
         var headers = response.Headers;

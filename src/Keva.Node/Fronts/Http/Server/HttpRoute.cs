@@ -10,7 +10,7 @@ public sealed class HttpRoute
 {
     private readonly (string Method, Func<HttpExchange, ValueTask> Handler)[] handlers;
 
-    private readonly string? beginning;
+    private readonly string? prefix;
 
     /// <param name="path">The path, exactly as clients send it, such as <c>/v1/cluster</c>.</param>
     /// <param name="access">Who may use the route.</param>
@@ -21,7 +21,7 @@ public sealed class HttpRoute
     {
         Path = path;
         Access = access;
-        beginning = path.IndexOf('{', StringComparison.Ordinal) is > 0 and var name ? path[..name] : null;
+        prefix = path.IndexOf('{', StringComparison.Ordinal) is > 0 and var name ? path[..name] : null;
         this.handlers = handlers;
         Allow = string.Join(", ", handlers.SelectMany(handler => handler.Method == "GET" ? ["GET", "HEAD"] : new[] { handler.Method }));
     }
@@ -41,13 +41,13 @@ public sealed class HttpRoute
     public string Allow { get; }
 
     /// <summary>Whether the path ends with a placeholder in braces, such as <c>{name}</c>.</summary>
-    internal bool HasName => beginning is not null;
+    internal bool HasParameter => prefix is not null;
 
-    internal bool IsFor(ReadOnlySpan<char> path) =>
-        beginning is not null && path.Length > beginning.Length && path.StartsWith(beginning, StringComparison.Ordinal);
+    internal bool Matches(ReadOnlySpan<char> path) =>
+        prefix is not null && path.Length > prefix.Length && path.StartsWith(prefix, StringComparison.Ordinal);
 
     /// <summary>Returns the part of a request's path that fills the placeholder, still percent-encoded.</summary>
-    internal ReadOnlySpan<char> NameIn(ReadOnlySpan<char> path) => path[beginning!.Length..];
+    internal ReadOnlySpan<char> ParameterIn(ReadOnlySpan<char> path) => path[prefix!.Length..];
 
     /// <summary>Returns the handler for the method; null if there is none.</summary>
     internal Func<HttpExchange, ValueTask>? HandlerOf(string method)

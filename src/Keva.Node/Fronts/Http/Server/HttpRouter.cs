@@ -18,9 +18,9 @@ internal sealed class HttpRouter
     private readonly AccessGuard? guard;
     private readonly StorageEndpoint storage;
     private readonly MemberOrigins members;
-    private readonly MemberSharing sharing;
+    private readonly MemberCors cors;
     private readonly FrozenDictionary<string, HttpRoute>.AlternateLookup<ReadOnlySpan<char>> routes;
-    private readonly HttpRoute[] routesBelow;
+    private readonly HttpRoute[] prefixRoutes;
     private readonly SortedDictionary<string, string> listed = new(StringComparer.Ordinal);
 
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
@@ -29,9 +29,9 @@ internal sealed class HttpRouter
         this.services = services;
         this.guard = guard;
         var service = services.Keys;
-        storage = new StorageEndpoint(options, new KeyWaiter(service));
+        storage = new StorageEndpoint(options, new KeyLongPoll(service));
         members = new MemberOrigins(service);
-        sharing = new MemberSharing(members);
+        cors = new MemberCors(members);
         var page = new DashboardPage(members);
         var health = new HealthEndpoint(service);
         HttpRoute[] own =
@@ -57,7 +57,7 @@ internal sealed class HttpRouter
             listed[path] = allow;
         }
         HttpRoute[] all = [.. given, .. page.Files];
-        routesBelow = [.. all.Where(route => route.HasName)];
+        prefixRoutes = [.. all.Where(route => route.HasParameter)];
         routes = all
             .ToDictionary(route => route.Path, StringComparer.Ordinal) // throws if two routes have the same path
             .ToFrozenDictionary(StringComparer.Ordinal)
@@ -68,7 +68,7 @@ internal sealed class HttpRouter
     /// All paths and their HTTP methods. A variable part of a path appears as a name in braces. The methods are formatted for the
     /// <c>Allow</c> header.
     /// </summary>
-    public IEnumerable<(string Path, string Allow)> Served => WithKeys(routes.Dictionary.Values);
+    public IEnumerable<(string Path, string Allow)> ServedRoutes => WithKeys(routes.Dictionary.Values);
 
     public ValueTask DispatchAsync(HttpExchange exchange)
     {
@@ -85,14 +85,14 @@ internal sealed class HttpRouter
         }
         else
         {
-            route = Array.Find(routesBelow, below => below.IsFor(exchange.Target.Path));
+            route = Array.Find(prefixRoutes, below => below.Matches(exchange.Target.Path));
             exchange.Route = route?.Path ?? exchange.Route;
         }
 
-        var isShared = exchange.RequestHeaders.Origin.Count > 0 && sharing.TryShare(exchange);
-        if (isShared && MemberSharing.IsPreflight(exchange))
+        var isShared = exchange.RequestHeaders.Origin.Count > 0 && cors.TryAllowOrigin(exchange);
+        if (isShared && MemberCors.IsPreflight(exchange))
         {
-            return MemberSharing.AllowAsync(exchange);
+            return MemberCors.AnswerPreflightAsync(exchange);
         }
 
         if (!isShared
@@ -106,13 +106,13 @@ internal sealed class HttpRouter
         var access = isKey ? RouteAccess.Keys : AccessTo(route, exchange);
         if (guard is null)
         {
-            exchange.Enter(token: null, services);
+            exchange.SetCaller(token: null, services);
             return ServeAsync(exchange, route, isKey);
         }
 
         return guard.CanDecide(exchange, access)
-            ? DecideAsync(exchange, access, route, isKey)
-            : WaitAndDecideAsync(guard, exchange, access, route, isKey);
+            ? AuthorizeAsync(exchange, access, route, isKey)
+            : WaitAndAuthorizeAsync(guard, exchange, access, route, isKey);
     }
 
     private static IEnumerable<(string Path, string Allow)> WithKeys(IEnumerable<HttpRoute> routes) =>
@@ -131,10 +131,11 @@ internal sealed class HttpRouter
             return route.Access;
         }
 
-        return DashboardPage.IsWanted(exchange.RequestHeaders) ? RouteAccess.Anyone : RouteAccess.Clients;
+        return DashboardPage.AcceptsHtml(exchange.RequestHeaders) ? RouteAccess.Anyone : RouteAccess.Clients;
     }
 
-    private async ValueTask WaitAndDecideAsync(AccessGuard guard, HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
+    private async ValueTask WaitAndAuthorizeAsync(
+        AccessGuard guard, HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
     {
         if (await guard.WaitAsync(exchange, access) is { } refusal)
         {
@@ -143,10 +144,10 @@ internal sealed class HttpRouter
             return;
         }
 
-        await DecideAsync(exchange, access, route, isKey);
+        await AuthorizeAsync(exchange, access, route, isKey);
     }
 
-    private ValueTask DecideAsync(HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
+    private ValueTask AuthorizeAsync(HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
     {
         if (guard!.Admit(exchange, access) is { } refusal)
         {

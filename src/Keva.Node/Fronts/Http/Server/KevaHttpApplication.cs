@@ -51,7 +51,7 @@ internal sealed class KevaHttpApplication(
 
             nodeHeaders.AddTo(context.ResponseHeaders);
             ValueTask answered;
-            using (requests.AreFew ? Turns.BeginTurn() : default)
+            using (requests.IsLowLoad ? Turns.BeginTurn() : default)
             {
                 answered = router.DispatchAsync(context);
             }

@@ -5,7 +5,7 @@ namespace Keva.Node.Gateway.Http;
 /// <summary>The address of a <see cref="KevaHttpServer"/>, and its limits.</summary>
 public sealed record KevaHttpOptions
 {
-    internal const string Everywhere = "*";
+    internal const string AnyHost = "*";
 
     /// <summary>
     /// Where to listen: an IP address, <c>localhost</c> (127.0.0.1 and ::1), <c>*</c> (all addresses of the machine), or a host name, which

@@ -28,7 +28,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
 
     // Keeps the server from being stopped while it is starting. If Kestrel is disposed during its start, its timeout thread is left without
     // an object that it needs, and the whole process crashes.
-    private readonly SemaphoreSlim startOrEnd = new(1);
+    private readonly SemaphoreSlim lifecycleGate = new(1);
     private readonly CancellationTokenSource closing = new();
     private bool hasEnded;
 
@@ -49,7 +49,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
         options.Validate();
         this.options = options;
         logger = loggerFactory.CreateLogger("Keva.Http");
-        connections = new UserConnections(options.Settings.MaxConnections, OpenFiles.Limit, loggerFactory, metrics);
+        connections = new UserConnections(options.Settings.MaxConnections, FileDescriptors.Limit, loggerFactory, metrics);
         var tls = options.Certificates is { } certificates
             ? new UserTls(
                 certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => services.View.SelfName)
@@ -57,7 +57,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
         kestrelOptions = CreateKestrelOptions(options, tls);
         kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);
         var router = new HttpRouter(options, services, moreRoutes ?? [], guard);
-        Served = [.. router.Served];
+        ServedRoutes = [.. router.ServedRoutes];
         locks = services.LockRequests;
         RequestBytes = new ByteQuota(options.Settings.MaxQueuedBytes);
         application = new KevaHttpApplication(
@@ -75,7 +75,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
     public IReadOnlyList<Uri> Addresses { get; private set; } = [];
 
     /// <summary>All paths that the server serves, and their methods.</summary>
-    internal IReadOnlyList<(string Path, string Allow)> Served { get; }
+    internal IReadOnlyList<(string Path, string Allow)> ServedRoutes { get; }
 
     internal UserConnections Connections => connections;
 
@@ -87,12 +87,12 @@ public sealed class KevaHttpServer : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The server has already been stopped.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
-        await startOrEnd.WaitAsync(cancellation);
+        await lifecycleGate.WaitAsync(cancellation);
         try
         {
             ObjectDisposedException.ThrowIf(hasEnded, this);
             await EndPoints.AddAsync(kestrelOptions, options, cancellation);
-            KeepFiles();
+            ReserveFiles();
             await kestrel.StartAsync(application, cancellation);
             var addresses = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.Select(UrlOf).ToList();
             Addresses = [.. addresses.Select(address => new Uri(address))];
@@ -105,7 +105,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
         }
         finally
         {
-            startOrEnd.Release();
+            lifecycleGate.Release();
         }
     }
 
@@ -115,7 +115,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
     /// </summary>
     public async Task StopAsync(CancellationToken cancellation = default)
     {
-        await startOrEnd.WaitAsync(CancellationToken.None);
+        await lifecycleGate.WaitAsync(CancellationToken.None);
         try
         {
             hasEnded = true;
@@ -129,7 +129,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
         }
         finally
         {
-            startOrEnd.Release();
+            lifecycleGate.Release();
         }
     }
 
@@ -155,7 +155,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
             endPoint.Protocols = HttpProtocols.Http1;
             if (tls is not null)
             {
-                endPoint.Use(tls.Before);
+                endPoint.Use(tls.Wrap);
             }
         });
         server.Limits.MaxRequestLineSize = options.MaxRequestLineBytes;
@@ -172,12 +172,12 @@ public sealed class KevaHttpServer : IAsyncDisposable
         return server;
     }
 
-    private void KeepFiles()
+    private void ReserveFiles()
     {
         LateAssemblies.Load();
-        if (OpenFiles.Limit is { } limit && connections.KeepFiles(OpenFiles.NextNumber) is { } room)
+        if (FileDescriptors.Limit is { } limit && connections.ReserveFiles(FileDescriptors.NextNumber) is { } capacity)
         {
-            HttpLog.FewFiles(logger, room, options.Settings.MaxConnections, limit);
+            HttpLog.FewFiles(logger, capacity, options.Settings.MaxConnections, limit);
         }
     }
 }

@@ -11,16 +11,16 @@ namespace Keva.Node.Fronts.Http.Server;
 /// </summary>
 internal sealed class MemberOrigins(IKeyValueService service)
 {
-    private const string Clear = "http://";
-    private const string Secured = "https://";
+    private const string HttpPrefix = "http://";
+    private const string HttpsPrefix = "https://";
 
-    private Known? known;
+    private CachedOrigins? cached;
 
     /// <summary>
     /// Returns the origins that a content security policy can list. A policy cannot list IPv6 addresses (CSP Level 3 §2.3.1).
     /// </summary>
     /// <param name="isSecured">Whether the page that connects to these origins was loaded over HTTPS.</param>
-    public IReadOnlyList<string> Nameable(bool isSecured) => isSecured ? Current().NameableSecured : Current().NameableClear;
+    public IReadOnlyList<string> CspOrigins(bool isSecured) => isSecured ? Current().HttpsOrigins : Current().HttpOrigins;
 
     /// <summary>
     /// Returns whether the origin has the address of a member and a scheme that this member accepts. All names of the loopback interface
@@ -28,41 +28,41 @@ internal sealed class MemberOrigins(IKeyValueService service)
     /// </summary>
     public bool Contains(string origin)
     {
-        var isSecured = origin.StartsWith(Secured, StringComparison.Ordinal);
-        if (!isSecured && !origin.StartsWith(Clear, StringComparison.Ordinal))
+        var isSecured = origin.StartsWith(HttpsPrefix, StringComparison.Ordinal);
+        if (!isSecured && !origin.StartsWith(HttpPrefix, StringComparison.Ordinal))
         {
             return false;
         }
 
         // Browsers leave out the default port.
-        var authority = origin[(isSecured ? Secured : Clear).Length..];
+        var authority = origin[(isSecured ? HttpsPrefix : HttpPrefix).Length..];
         var defaultPort = isSecured ? ":443" : ":80";
         return (HostAndPort.TryParse(authority, out var address, out _)
             || HostAndPort.TryParse(authority + defaultPort, out address, out _))
             && Current().SocketNames.Contains((isSecured, address.SocketName));
     }
 
-    private Known Current()
+    private CachedOrigins Current()
     {
         var view = service.View;
-        var current = Volatile.Read(ref known);
+        var current = Volatile.Read(ref cached);
         if (current is null || !ReferenceEquals(current.View, view))
         {
             current = Read(view);
-            Volatile.Write(ref known, current);
+            Volatile.Write(ref cached, current);
         }
 
         return current;
     }
 
-    private static Known Read(ClusterView view)
+    private static CachedOrigins Read(ClusterView view)
     {
         // If a member does not answer, assume that it accepts the same schemes as this node.
         var own = view.Members.FirstOrDefault(member => member.Id == view.Self)?.Tls ?? TlsMode.Off;
         var seen = new HashSet<string>(StringComparer.Ordinal);
         var socketNames = new HashSet<(bool IsSecured, string Name)>();
-        var nameableClear = new List<string>();
-        var nameableSecured = new List<string>();
+        var httpOrigins = new List<string>();
+        var httpsOrigins = new List<string>();
         foreach (var member in view.Members)
         {
             // Skip joining nodes: the cluster has not accepted them yet, so their addresses cannot be trusted.
@@ -74,29 +74,29 @@ internal sealed class MemberOrigins(IKeyValueService service)
             }
 
             var tls = member.Tls ?? own;
-            if (tls.TakesClear())
+            if (tls.AcceptsPlaintext())
             {
                 socketNames.Add((false, address.SocketName));
             }
 
-            if (tls.TakesSecured())
+            if (tls.AcceptsTls())
             {
                 socketNames.Add((true, address.SocketName));
             }
 
             if (!address.Host.Contains(':', StringComparison.Ordinal))
             {
-                nameableClear.Add(MemberUrl.SchemeOf(tls, isSecured: false) + address);
-                nameableSecured.Add(MemberUrl.SchemeOf(tls, isSecured: true) + address);
+                httpOrigins.Add(MemberUrl.SchemeOf(tls, isSecured: false) + address);
+                httpsOrigins.Add(MemberUrl.SchemeOf(tls, isSecured: true) + address);
             }
         }
 
-        return new Known(view, socketNames, nameableClear, nameableSecured);
+        return new CachedOrigins(view, socketNames, httpOrigins, httpsOrigins);
     }
 
-    private sealed record Known(
+    private sealed record CachedOrigins(
         ClusterView View,
         HashSet<(bool IsSecured, string Name)> SocketNames,
-        IReadOnlyList<string> NameableClear,
-        IReadOnlyList<string> NameableSecured);
+        IReadOnlyList<string> HttpOrigins,
+        IReadOnlyList<string> HttpsOrigins);
 }

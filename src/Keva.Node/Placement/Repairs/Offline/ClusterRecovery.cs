@@ -50,7 +50,7 @@ public sealed class ClusterRecovery
     /// copies of a slice stay, because they may be the only ones.
     /// </summary>
     public IEnumerable<KeyValueRecord> Records => State.From(default).Select(record => record.KeySpan.SequenceEqual(SystemKeys.Layout.Span)
-        ? LayoutRecord.Of("", State.Spaces.Layout.InDoubt(), record.ModRevision)
+        ? LayoutRecord.Create("", State.Spaces.Layout.InDoubt(), record.ModRevision)
         : record);
 
     /// <summary>The journal write that resets the log for the new cluster. It must be atomic.</summary>
@@ -64,7 +64,7 @@ public sealed class ClusterRecovery
     public static ClusterRecovery Plan(NodeIdentity identity, RecoveredLog journal, CheckpointLoaded checkpoint)
     {
         ClusterConfigurationCodec.TryDecode(identity.FirstConfiguration.Span, out var first);
-        var group = StoredGroup.Of(journal, checkpoint, first);
+        var group = StoredGroup.Recover(journal, checkpoint, first);
         var server = group.Server;
         var configurations = ConfigurationsOf(server);
         var survivor = new Survivor(
@@ -102,7 +102,7 @@ public sealed class ClusterRecovery
 
         // Later orders may be lost, so only the spaces' leaders know the possible voters.
         steps.AddRange(State.Spaces.All.Select(space =>
-            TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { EarlierOrders = null }).Encode())));
+            TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { EarlierTargets = null }).Encode())));
         steps.AddRange(State.Spaces.Leaving.Select(member => TransactionStep.Delete(SystemKeys.LeavingMember(member))));
 
         // The counter's record would raise the command version of a cluster that does not know spaces.

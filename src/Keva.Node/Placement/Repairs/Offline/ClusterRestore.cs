@@ -120,7 +120,7 @@ public sealed class ClusterRestore
         INodeFiles files, RestoredSpaces spaces, PrefixFilter without, Action? progress, CancellationToken cancellation)
     {
         using var checkpoints = files.OpenCheckpoints(GroupId.Zero);
-        using var restored = await NewCheckpoint.BeginAsync(checkpoints);
+        using var restored = await CheckpointBuilder.BeginAsync(checkpoints);
         while (await backup.ReadAsync(cancellation) is { } records)
         {
             await restored.AddAsync(await spaces.TakeAsync(Copy(records, without)));

@@ -26,10 +26,10 @@ internal interface IStoppedDirectory : INodeFiles, IDisposable
     bool HasCheckpoint(GroupId group);
 
     /// <inheritdoc cref="WorkingDirectory.FoundAnew"/>
-    void FoundAnew(ulong cluster, ReadOnlyMemory<byte> firstConfiguration);
+    void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration);
 
-    /// <inheritdoc cref="WorkingDirectory.JoinAnew"/>
-    void JoinAnew(ulong cluster);
+    /// <inheritdoc cref="WorkingDirectory.SwitchCluster"/>
+    void JoinNewCluster(ulong cluster);
 
     /// <inheritdoc cref="WorkingDirectory.SetAdmitted"/>
     void SetAdmitted(bool isAdmitted);

@@ -19,7 +19,7 @@ internal sealed class RestoredSpaces : IDisposable
 
     // A backup has its keys in order, so only one checkpoint is open at a time.
     private int current;
-    private (ICheckpointStore Store, NewCheckpoint Checkpoint)? open;
+    private (ICheckpointStore Store, CheckpointBuilder Checkpoint)? open;
 
     /// <param name="files">The files of the restored node.</param>
     /// <param name="listed">The spaces of the backup, in order.</param>
@@ -116,7 +116,7 @@ internal sealed class RestoredSpaces : IDisposable
             var store = files.OpenCheckpoints(spaces[current].Group);
             try
             {
-                open = (store, await NewCheckpoint.BeginAsync(store));
+                open = (store, await CheckpointBuilder.BeginAsync(store));
             }
             catch
             {

@@ -25,9 +25,9 @@ internal sealed class StoppedDirectory(WorkingDirectory held, Func<string, IJour
 
     public bool HasCheckpoint(GroupId group) => File.Exists(CheckpointPathOf(group));
 
-    public void FoundAnew(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) => held.FoundAnew(cluster, firstConfiguration);
+    public void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) => held.FoundAnew(cluster, firstConfiguration);
 
-    public void JoinAnew(ulong cluster) => held.JoinAnew(cluster);
+    public void JoinNewCluster(ulong cluster) => held.SwitchCluster(cluster);
 
     public void SetAdmitted(bool isAdmitted) => held.SetAdmitted(isAdmitted);
 

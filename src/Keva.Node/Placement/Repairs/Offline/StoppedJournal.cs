@@ -10,7 +10,7 @@ namespace Keva.Node.Placement.Repairs.Offline;
 /// <param name="open">Opens the journal, given the path of its file.</param>
 internal sealed class StoppedJournal(string path, Func<string, IJournalEvents, IJournal> open) : IDisposable
 {
-    private readonly JournalAnswers answers = new();
+    private readonly JournalTasks answers = new();
     private readonly Dictionary<GroupId, GroupLedger> ledgers = [];
     private IJournal? journal;
 

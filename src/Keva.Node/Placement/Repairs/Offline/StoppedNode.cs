@@ -27,7 +27,7 @@ namespace Keva.Node.Offline;
 /// </summary>
 public sealed class StoppedNode : IDisposable
 {
-    private const int RecordsAtOnce = 1000;
+    private const int RecordsPerBatch = 1000;
 
     private static readonly RecoveredLog NoLog = new(HardState.Initial, EntryId.Zero, StartConfiguration: null, []);
 
@@ -135,7 +135,7 @@ public sealed class StoppedNode : IDisposable
             whole.Metadata.Revision,
             NodeVersion.Text)
         {
-            Main = OwnReplicas.ModelOf(Survivor.LastEntry),
+            Main = ReplicaInventory.ModelOf(Survivor.LastEntry),
         };
         var listed = ListGroups(layout);
         listed.Sort((one, other) => Encoding.UTF8.GetBytes(one.Prefix).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other.Prefix)));
@@ -166,13 +166,13 @@ public sealed class StoppedNode : IDisposable
     {
         recovery.PrepareState(directory.Identity, time);
         using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
-        using var state = await NewCheckpoint.BeginAsync(checkpoints);
-        foreach (var records in recovery.Records.Chunk(RecordsAtOnce))
+        using var state = await CheckpointBuilder.BeginAsync(checkpoints);
+        foreach (var records in recovery.Records.Chunk(RecordsPerBatch))
         {
             await state.AddAsync(records);
         }
 
-        directory.FoundAnew(cluster.Value, ClusterConfigurationCodec.Encode(recovery.Configuration));
+        directory.FoundNewCluster(cluster.Value, ClusterConfigurationCodec.Encode(recovery.Configuration));
         StepDone?.Invoke();
         try
         {
@@ -201,26 +201,26 @@ public sealed class StoppedNode : IDisposable
         {
             var content = stored is null ? null : ReplicaContent.Of(space, stored.State.Count, stored.State.Spaces);
             var replica = stored is null ? null : ModelOf(stored.Server.Log.LastEntry, stored.Configuration, content!.Keys, content.Layout);
-            var refill = OwnReplicas.RefillOf(space, state.Spaces, node => node == Survivor.Node);
+            var refill = ReplicaInventory.RefillOf(space, state.Spaces, node => node == Survivor.Node);
             groups.Add(new StoredGroupModel(space.Name, space.Group, refill, replica));
         }
 
         var members = cluster.Members.Select(one => new KnownMemberModel(one.Id.ToString(), one.Name, one.PeerAddress, one.HttpAddress));
         var origin = state.TryGet(SystemKeys.RecoveredFrom.Span, out var record) ? RecoveryOrigin.Decode(record.Value.Span) : null;
-        var recoveredFrom = origin is { } entry ? OwnReplicas.ModelOf(entry) : null;
+        var recoveredFrom = origin is { } entry ? ReplicaInventory.ModelOf(entry) : null;
         return new ReplicasModel(Survivor.Name, Survivor.Node.ToString(), Survivor.Cluster.ToString(), [.. members], groups, recoveredFrom)
         {
             FormerClusterIds = FormerClusters.Of(state, directory.Identity),
         };
 
         ReplicaModel ModelOf(EntryId last, ClusterConfiguration voters, long keys, Layout? layout) => new(
-            OwnReplicas.ModelOf(last),
-            OwnReplicas.SetsOf(voters.Voters, voters.OutgoingVoters),
+            ReplicaInventory.ModelOf(last),
+            ReplicaInventory.VoterSetsOf(voters.Voters, voters.OutgoingVoters),
             Leader: null,
             keys,
             Revision: null,
             directory.LastWrite,
-            OwnReplicas.Encode(layout));
+            ReplicaInventory.Encode(layout));
     }
 
     public void Dispose()
@@ -258,11 +258,11 @@ public sealed class StoppedNode : IDisposable
         // data from other members. Here, the checkpoint may be the only copy that is left, so use it even without a log.
         if (stored.IsComplete)
         {
-            return StoredGroup.Of(log, stored.Checkpoint, stored.First);
+            return StoredGroup.Recover(log, stored.Checkpoint, stored.First);
         }
 
         return checkpoint.Configuration is { Members.IsEmpty: false }
-            ? StoredGroup.Of(NoLog, checkpoint, ClusterConfiguration.Empty)
+            ? StoredGroup.Recover(NoLog, checkpoint, ClusterConfiguration.Empty)
             : null;
     }
 
@@ -280,7 +280,7 @@ public sealed class StoppedNode : IDisposable
 
         using var checkpoints = held.OpenCheckpoints(group);
         var loading = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
-        checkpoints.Load(new CheckpointLoading(loading.SetResult));
+        checkpoints.Load(new CheckpointLoader(loading.SetResult));
         return await loading.Task switch
         {
             CheckpointLoaded loaded => loaded,

@@ -37,9 +37,9 @@ internal static class SurvivorAdoption
         var empty = new LogReset(EntryId.Zero, ClusterConfiguration.Empty);
         await journal.WriteAsync(new JournalWrite(GroupId.Zero, Sequence: 1, HardState: null, empty, Entries: null));
         using var checkpoints = directory.OpenCheckpoints(GroupId.Zero);
-        using var checkpoint = await NewCheckpoint.BeginAsync(checkpoints);
+        using var checkpoint = await CheckpointBuilder.BeginAsync(checkpoints);
         await checkpoint.InstallAsync(EntryId.Zero, revision: 0, ClusterConfiguration.Empty);
-        directory.JoinAnew(cluster.Value);
+        directory.JoinNewCluster(cluster.Value);
     }
 
     private static void Require(IStoppedDirectory directory, ClusterId cluster)

@@ -11,7 +11,7 @@ namespace Keva.Node.Platform.Gossip.Sockets;
 /// </summary>
 internal static class AdvertisedAddress
 {
-    public static IPEndPoint Of(IReadOnlyList<IPEndPoint> listening)
+    public static IPEndPoint Choose(IReadOnlyList<IPEndPoint> listening)
     {
         var first = listening[0];
         if (!first.Address.Equals(IPAddress.Any) && !first.Address.Equals(IPAddress.IPv6Any))
@@ -21,8 +21,9 @@ internal static class AdvertisedAddress
         }
 
         var addresses = NetworkInterface.GetAllNetworkInterfaces()
-            .Where(card => card.OperationalStatus == OperationalStatus.Up && card.NetworkInterfaceType != NetworkInterfaceType.Loopback)
-            .SelectMany(card => card.GetIPProperties().UnicastAddresses, (_, address) => address.Address)
+            .Where(adapter => adapter.OperationalStatus == OperationalStatus.Up
+                && adapter.NetworkInterfaceType != NetworkInterfaceType.Loopback)
+            .SelectMany(adapter => adapter.GetIPProperties().UnicastAddresses, (_, address) => address.Address)
             .Where(address => !address.IsIPv6LinkLocal && !IPAddress.IsLoopback(address))
             .ToList();
 

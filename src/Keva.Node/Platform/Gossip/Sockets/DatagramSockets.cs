@@ -9,7 +9,7 @@ namespace Keva.Node.Platform.Gossip.Sockets;
 internal sealed class DatagramSockets : IAsyncDisposable
 {
     private const int MaxDatagram = 65_536;
-    private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ErrorBackoff = TimeSpan.FromMilliseconds(100);
 
     private readonly List<Socket> sockets;
     private readonly CancellationTokenSource stopping = new();
@@ -102,7 +102,7 @@ internal sealed class DatagramSockets : IAsyncDisposable
                 {
                     // On some operating systems, receiving fails if a datagram that this socket sent earlier was not delivered. If the
                     // error persists, the pause keeps this loop from spinning.
-                    await Task.Delay(PauseAfterError, stopping.Token);
+                    await Task.Delay(ErrorBackoff, stopping.Token);
                 }
             }
         }

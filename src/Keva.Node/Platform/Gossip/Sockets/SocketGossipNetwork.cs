@@ -31,7 +31,7 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
     /// <exception cref="IOException">An address is already in use for datagrams.</exception>
     public void Bind(IReadOnlyList<IPEndPoint> listening)
     {
-        advertised = AdvertisedAddress.Of(listening);
+        advertised = AdvertisedAddress.Choose(listening);
         datagrams = DatagramSockets.Bind(listening);
         datagrams.Receive(OnDatagram);
     }
@@ -127,11 +127,11 @@ public sealed class SocketGossipNetwork(GossipNetworkOptions? options = null) : 
         ReadOnlyMemory<byte> first,
         Func<IGossipStream, IGossipStreamEvents> begin,
         ref int count,
-        int most)
+        int max)
     {
         lock (gate)
         {
-            if (isStopped || count >= most)
+            if (isStopped || count >= max)
             {
                 Interlocked.Increment(ref dropped);
                 return false;

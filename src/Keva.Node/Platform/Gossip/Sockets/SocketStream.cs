@@ -72,7 +72,7 @@ internal sealed class SocketStream : IGossipStream, IDisposable
             writing = WriteAllAsync();
             isOrderly = await ReadAllAsync(first, events);
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             // The peer may have crashed, left, or been too slow. Gossip tolerates a broken stream.
         }

@@ -8,21 +8,21 @@ internal static class DatabaseProblem
 {
     // SQLite's result codes (https://sqlite.org/rescode.html).
     private const int ReadOnly = 8;
-    private const int InputOutput = 10;
+    private const int IoError = 10;
     private const int Corrupt = 11;
     private const int Full = 13;
-    private const int NoDatabase = 26;
+    private const int NotADatabase = 26;
 
     /// <param name="journal">The journal's name in error messages.</param>
     /// <param name="cause">The exception from the journal's plugin.</param>
-    public static StorageProblem Of(string journal, Exception cause)
+    public static StorageProblem FromException(string journal, Exception cause)
     {
         var kind = SqliteCodeOf(cause) switch
         {
             Full => StorageProblemKind.DiskFull,
             ReadOnly => StorageProblemKind.ReadOnly,
-            InputOutput => StorageProblemKind.InputOutput,
-            Corrupt or NoDatabase => StorageProblemKind.Corrupt,
+            IoError => StorageProblemKind.InputOutput,
+            Corrupt or NotADatabase => StorageProblemKind.Corrupt,
             _ => StorageProblemKind.Unavailable,
         };
         var advice = kind switch

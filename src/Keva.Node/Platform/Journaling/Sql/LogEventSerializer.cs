@@ -13,12 +13,12 @@ namespace Keva.Node.Journaling.Sql;
 public sealed class LogEventSerializer(ExtendedActorSystem system) : Serializer(system)
 {
     // The database stores this number with each event, so it must never change. Akka.NET reserves 0 to 40.
-    private const int NumberOfThisSerializer = 7431;
+    private const int SerializerId = 7431;
     private const byte Format = 1;
     private const int HeaderSize = 34;
     private const int ChecksumSize = sizeof(uint);
 
-    public override int Identifier => NumberOfThisSerializer;
+    public override int Identifier => SerializerId;
 
     public override bool IncludeManifest => false;
 

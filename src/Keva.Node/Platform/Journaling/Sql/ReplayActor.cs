@@ -10,7 +10,7 @@ namespace Keva.Node.Platform.Journaling.Sql;
 internal sealed class ReplayActor : ReceiveActor
 {
     // The replay fails if the journal sends nothing for this long. A journal does not always report a hung database itself.
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
     private readonly List<IPersistentRepresentation> found = [];
 
@@ -20,7 +20,7 @@ internal sealed class ReplayActor : ReceiveActor
         Receive<RecoverySuccess>(message => End(new Replayed(attempt, found, message.HighestSequenceNr)));
         Receive<ReplayMessagesFailure>(message => End(new ReplayFailed(attempt, message.Cause)));
         Receive<ReceiveTimeout>(_ => End(new ReplayFailed(attempt, new TimeoutException("the database does not answer"))));
-        SetReceiveTimeout(MaxSilence);
+        SetReceiveTimeout(IdleTimeout);
         journal.Tell(new ReplayMessages(range.From, range.To, range.Most, persistenceId, Self));
     }
 

@@ -29,7 +29,7 @@ internal static class SqlJournal
     public static void RequirePackages(SqlJournalSettings settings)
     {
         Require(Plugin, "Akka.Persistence.Sql");
-        if (settings.IsBesideNode)
+        if (settings.IsLocalSqlite)
         {
             Require(SqliteDriver, "Microsoft.Data.Sqlite");
         }
@@ -38,7 +38,7 @@ internal static class SqlJournal
     /// <summary>The configuration that the actor system needs when it is created.</summary>
     /// <param name="settings">The database to use.</param>
     /// <param name="directory">The directory that contains the SQLite database file.</param>
-    public static Config ConfigurationOf(SqlJournalSettings settings, WorkingDirectory directory) => settings.IsBesideNode
+    public static Config ConfigurationOf(SqlJournalSettings settings, WorkingDirectory directory) => settings.IsLocalSqlite
         ? ConfigurationOf(Sqlite, ConnectionTo(directory.JournalPath))
         : ConfigurationOf(settings.Provider, settings.ConnectionString);
 
@@ -83,8 +83,8 @@ internal static class SqlJournal
     public static JournalPlugin Open(
         SqlJournalSettings settings, TimeSpan retryInterval, WorkingDirectory directory, JournalCounters counters)
     {
-        var name = settings.IsBesideNode ? directory.JournalPath : "the database of journal.sql";
-        if (settings.IsBesideNode)
+        var name = settings.IsLocalSqlite ? directory.JournalPath : "the database of journal.sql";
+        if (settings.IsLocalSqlite)
         {
             WriteAhead.Enable(directory.JournalPath);
         }
@@ -93,9 +93,9 @@ internal static class SqlJournal
         var setup = new SqlJournalSetup(
             name, Find, tail, retryInterval, counters, () => TimeProvider.System.GetElapsedTime(0))
         {
-            Files = settings.IsBesideNode ? [directory.JournalTailPath, directory.JournalPath] : [directory.JournalTailPath],
+            Files = settings.IsLocalSqlite ? [directory.JournalTailPath, directory.JournalPath] : [directory.JournalTailPath],
         };
-        return new JournalPlugin(name, ActorProps.Of(() => new SqlJournalActor(setup))) { BusyFor = () => counters.Current.BusyFor };
+        return new JournalPlugin(name, ActorProps.Create(() => new SqlJournalActor(setup))) { BusyFor = () => counters.Current.BusyFor };
     }
 
     /// <summary>Finds the journal of Akka.Persistence in an actor system that was configured for it.</summary>

@@ -19,7 +19,7 @@ namespace Keva.Node.Platform.Journaling.Sql;
 internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 {
     // The timeout for one request to the database. It is longer than the plugin's own timeout (see SqlJournal.ConfigurationOf).
-    private static readonly TimeSpan MaxStep = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(30);
 
     // If there are no writes, this is how often the journal probes the database. A node must know whether its database works before it has
     // to vote.
@@ -28,11 +28,11 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
     private readonly SqlJournalSetup setup;
     private readonly IActorRef journal;
     private readonly SqlJournalQueue queue = new();
-    private SqlStep? underWay;
-    private string? known;
+    private SqlStep? inFlight;
+    private string? probeId;
     private int attempt;
     private int unconfirmedEvents;
-    private TimeSpan began;
+    private TimeSpan startedAt;
     private bool isStalled;
 
     public SqlJournalActor(SqlJournalSetup setup)
@@ -58,8 +58,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         Receive<ReplayFailed>(message => OnFailed(message.Attempt, message.Cause));
         Receive<DeleteMessagesSuccess>(message => OnDeleted(message.ToSequenceNr));
         Receive<DeleteMessagesFailure>(message => OnNotDeleted(message.ToSequenceNr, message.Cause));
-        Receive<StepTakesTooLong>(message => OnFailed(message.Attempt, new TimeoutException("the database does not answer")));
-        Receive<TryAgain>(_ => Repeat());
+        Receive<StepTimedOut>(message => OnFailed(message.Attempt, new TimeoutException("the database does not answer")));
+        Receive<RetryDue>(_ => Retry());
         Receive<ProbeDue>(_ => Probe());
 
         // These messages about whole batches can be ignored, because the plugin also reports the outcome of each single event.
@@ -77,8 +77,8 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
     {
         foreach (var write in message.Messages.Cast<AtomicWrite>())
         {
-            setup.Counters.Handed();
-            queue.Add(new HandedWrite(
+            setup.Counters.Enqueued();
+            queue.Add(new QueuedSqlWrite(
                 write.PersistenceId,
                 (IReadOnlyList<IPersistentRepresentation>)write.Payload,
                 message.PersistentActor,
@@ -90,65 +90,65 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 
     private void Continue()
     {
-        if (underWay is null && queue.TakeNext() is { } next)
+        if (inFlight is null && queue.TakeNext() is { } next)
         {
-            underWay = next;
+            inFlight = next;
             Begin(next);
         }
     }
 
     private void Probe()
     {
-        if (underWay is null && known is not null)
+        if (inFlight is null && probeId is not null)
         {
-            underWay = new SqlStep.Probe(known);
-            Begin(underWay);
+            inFlight = new SqlStep.Probe(probeId);
+            Begin(inFlight);
         }
     }
 
     private void Begin(SqlStep step)
     {
         attempt++;
-        began = setup.Now();
-        setup.Counters.Began();
+        startedAt = setup.Now();
+        setup.Counters.RequestStarted();
         if (step is SqlStep.Write or SqlStep.Probe && setup.Files.FirstOrDefault(path => !File.Exists(path)) is { } missing)
         {
-            OnFailed(attempt, new StorageException(StorageProblem.OfMissing(missing)));
+            OnFailed(attempt, new StorageException(StorageProblem.FileMissing(missing)));
             return;
         }
 
         switch (step)
         {
             case SqlStep.Write write:
-                Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), MaxStep);
-                underWay = write with { Checked = 0 };
+                Timers.StartSingleTimer(nameof(StepTimedOut), new StepTimedOut(attempt), StepTimeout);
+                inFlight = write with { Checked = 0 };
                 unconfirmedEvents = write.Logs.Sum(log => log.Events.Count);
                 journal.Tell(new WriteMessages([.. write.Logs.Select(log => new AtomicWrite([.. log.Events]))], Self, attempt));
                 break;
             case SqlStep.Delete part:
-                Timers.StartSingleTimer(nameof(StepTakesTooLong), new StepTakesTooLong(attempt), MaxStep);
+                Timers.StartSingleTimer(nameof(StepTimedOut), new StepTimedOut(attempt), StepTimeout);
                 journal.Tell(new DeleteMessagesTo(part.Request.PersistenceId, part.Through, Self));
                 break;
             case SqlStep.Probe probe:
-                Ask(probe.PersistenceId, (1, 0, 0));
+                StartReplay(probe.PersistenceId, (1, 0, 0));
                 break;
             case SqlStep.Replay { Request: var request }:
-                Ask(request.PersistenceId, (request.FromSequenceNr, request.ToSequenceNr, request.Max));
+                StartReplay(request.PersistenceId, (request.FromSequenceNr, request.ToSequenceNr, request.Max));
                 break;
         }
     }
 
-    private void Ask(string persistenceId, (long From, long To, long Most) range)
+    private void StartReplay(string persistenceId, (long From, long To, long Most) range)
     {
         var number = attempt;
-        Context.ActorOf(ActorProps.Of(() => new ReplayActor(journal, persistenceId, range, number)));
+        Context.ActorOf(ActorProps.Create(() => new ReplayActor(journal, persistenceId, range, number)));
     }
 
     private void End()
     {
-        underWay = null;
-        setup.Counters.Ended();
-        Timers.Cancel(nameof(StepTakesTooLong));
+        inFlight = null;
+        setup.Counters.RequestEnded();
+        Timers.Cancel(nameof(StepTimedOut));
         if (isStalled && !queue.HasWrites)
         {
             isStalled = false;
@@ -161,7 +161,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 
     private void OnWritten(int number)
     {
-        if (number == attempt && underWay is SqlStep.Write write && --unconfirmedEvents == 0)
+        if (number == attempt && inFlight is SqlStep.Write write && --unconfirmedEvents == 0)
         {
             Persisted(write.Logs);
             End();
@@ -178,7 +178,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
         var writes = logs.SelectMany(log => log.Writes).ToArray();
         var rows = logs.Sum(log => log.Events.Count);
         var bytes = logs.Sum(log => log.PayloadBytes);
-        setup.Counters.Committed(new JournalCommit(writes.Length, rows, bytes, setup.Now() - began, IsLast: !queue.HasWrites));
+        setup.Counters.Committed(new JournalCommit(writes.Length, rows, bytes, setup.Now() - startedAt, IsLast: !queue.HasWrites));
         foreach (var (_, events, writer, instance) in writes)
         {
             writer.Tell(WriteMessagesSuccessful.Instance);
@@ -196,7 +196,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (underWay is SqlStep.Delete part)
+        if (inFlight is SqlStep.Delete part)
         {
             OnNotDeleted(part.Through, cause);
             return;
@@ -204,9 +204,9 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 
         // Changing the attempt number makes this actor ignore any late answers to the current attempt.
         attempt++;
-        setup.Counters.Ended();
-        Timers.Cancel(nameof(StepTakesTooLong));
-        var problem = (cause as StorageException)?.Problem ?? DatabaseProblem.Of(setup.Name, cause);
+        setup.Counters.RequestEnded();
+        Timers.Cancel(nameof(StepTimedOut));
+        var problem = (cause as StorageException)?.Problem ?? DatabaseProblem.FromException(setup.Name, cause);
         if (!problem.IsTransient)
         {
             throw new JournalFailedException(problem.Message, new StorageException(problem, cause));
@@ -219,22 +219,22 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
             Context.Parent.Tell(new JournalStalled(problem));
         }
 
-        Timers.StartSingleTimer(nameof(TryAgain), TryAgain.Instance, setup.RetryInterval);
+        Timers.StartSingleTimer(nameof(RetryDue), RetryDue.Instance, setup.RetryInterval);
     }
 
     // A write that was reported as failed may still be in the database: the connection may have been lost before the answer arrived.
-    private void Repeat()
+    private void Retry()
     {
-        if (underWay is SqlStep.Write write && write.Logs.ElementAtOrDefault(write.Checked) is { } log)
+        if (inFlight is SqlStep.Write write && write.Logs.ElementAtOrDefault(write.Checked) is { } log)
         {
             // Ask the journal to replay an empty range of events. Its answer still contains the number of the last stored event, which
             // shows whether the failed write reached the database.
             attempt++;
-            Ask(log.PersistenceId, (log.LastSequence, log.LastSequence - 1, 0));
+            StartReplay(log.PersistenceId, (log.LastSequence, log.LastSequence - 1, 0));
         }
         else
         {
-            Begin(underWay!);
+            Begin(inFlight!);
         }
     }
 
@@ -245,17 +245,17 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (underWay is SqlStep.Replay { Request: var request })
+        if (inFlight is SqlStep.Replay { Request: var request })
         {
             Answer(request, message);
-            known = request.PersistenceId;
+            probeId = request.PersistenceId;
             End();
         }
-        else if (underWay is SqlStep.Probe)
+        else if (inFlight is SqlStep.Probe)
         {
             End();
         }
-        else if (underWay is SqlStep.Write write)
+        else if (inFlight is SqlStep.Write write)
         {
             OnChecked(write, message.Highest);
         }
@@ -270,14 +270,14 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
             Persisted([log]);
         }
 
-        underWay = write = isThere ? write with { Logs = [.. write.Logs.Except([log])] } : write with { Checked = write.Checked + 1 };
+        inFlight = write = isThere ? write with { Logs = [.. write.Logs.Except([log])] } : write with { Checked = write.Checked + 1 };
         if (write.Logs.Count == 0)
         {
             End();
         }
         else
         {
-            Repeat();
+            Retry();
         }
     }
 
@@ -305,7 +305,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
             throw Damaged(row: null, $"it ends at row {replayed.Highest} of group {group}, and rows up to {acknowledged} had been durable");
         }
 
-        queue.BeginsBehind(request.PersistenceId, replayed.Events.Count > 0 ? replayed.Events[0].SequenceNr - 1 : replayed.Highest);
+        queue.SetDeletedThrough(request.PersistenceId, replayed.Events.Count > 0 ? replayed.Events[0].SequenceNr - 1 : replayed.Highest);
         request.PersistentActor.Tell(new RecoverySuccess(replayed.Highest));
     }
 
@@ -317,7 +317,7 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 
     private void OnDeleted(long through)
     {
-        if (underWay is SqlStep.Delete part && part.Through == through)
+        if (inFlight is SqlStep.Delete part && part.Through == through)
         {
             setup.Counters.Deleted(part.Through - part.From);
             if (queue.OnDeleted(part))
@@ -331,24 +331,24 @@ internal sealed class SqlJournalActor : ReceiveActor, IWithTimers
 
     private void OnNotDeleted(long through, Exception cause)
     {
-        if (underWay is SqlStep.Delete part && part.Through == through)
+        if (inFlight is SqlStep.Delete part && part.Through == through)
         {
-            queue.GiveUpDeletion();
+            queue.DropDeletion();
             part.Request.PersistentActor.Tell(new DeleteMessagesFailure(cause, part.Request.ToSequenceNr));
             End();
         }
     }
 
-    private sealed record StepTakesTooLong(int Attempt);
+    private sealed record StepTimedOut(int Attempt);
 
     private sealed record ProbeDue
     {
         public static readonly ProbeDue Instance = new();
     }
 
-    private sealed record TryAgain
+    private sealed record RetryDue
     {
-        public static readonly TryAgain Instance = new();
+        public static readonly RetryDue Instance = new();
     }
 }
 

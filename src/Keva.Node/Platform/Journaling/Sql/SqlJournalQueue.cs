@@ -21,7 +21,7 @@ internal abstract record SqlStep
 }
 
 /// <summary>Writes of one log that become durable together.</summary>
-internal sealed record LogWrites(string PersistenceId, IReadOnlyList<HandedWrite> Writes)
+internal sealed record LogWrites(string PersistenceId, IReadOnlyList<QueuedSqlWrite> Writes)
 {
     public IReadOnlyList<IPersistentRepresentation> Events { get; } = [.. Writes.SelectMany(write => write.Events)];
 
@@ -31,7 +31,7 @@ internal sealed record LogWrites(string PersistenceId, IReadOnlyList<HandedWrite
 }
 
 /// <summary>A write as the journal received it, with the actor that waits for the answer.</summary>
-internal sealed record HandedWrite(string PersistenceId, IReadOnlyList<IPersistentRepresentation> Events, IActorRef Writer, int Instance)
+internal sealed record QueuedSqlWrite(string PersistenceId, IReadOnlyList<IPersistentRepresentation> Events, IActorRef Writer, int Instance)
 {
     public long PayloadBytes { get; } = Events.Sum(written => (long)((LogEvent)written.Payload).Payload.Length);
 }
@@ -48,10 +48,10 @@ internal sealed class SqlJournalQueue
     private const long MaxBytes = 1 << 20;
 
     // Events are deleted in batches of this size. The batches are small because a write may have to wait for the current batch to finish.
-    private const int DeletedAtOnce = 200;
+    private const int DeleteBatchSize = 200;
 
     private readonly Queue<ReplayMessages> replays = new();
-    private readonly Queue<HandedWrite> writes = new();
+    private readonly Queue<QueuedSqlWrite> writes = new();
     private readonly Queue<DeleteMessagesTo> deletions = new();
 
     // For each log, the last event that is known to be deleted.
@@ -62,12 +62,12 @@ internal sealed class SqlJournalQueue
 
     public void Add(ReplayMessages request) => replays.Enqueue(request);
 
-    public void Add(HandedWrite write) => writes.Enqueue(write);
+    public void Add(QueuedSqlWrite write) => writes.Enqueue(write);
 
     public void Add(DeleteMessagesTo request) => deletions.Enqueue(request);
 
     /// <summary>Notes that the log's first event is the one after <paramref name="sequence"/>.</summary>
-    public void BeginsBehind(string persistenceId, long sequence) => deleted[persistenceId] = sequence;
+    public void SetDeletedThrough(string persistenceId, long sequence) => deleted[persistenceId] = sequence;
 
     /// <summary>The next request; null if there is none.</summary>
     public SqlStep? TakeNext()
@@ -101,18 +101,18 @@ internal sealed class SqlJournalQueue
     }
 
     /// <summary>Drops a failed deletion. There is no retry, because the next deletion includes the same events.</summary>
-    public void GiveUpDeletion() => deletions.Dequeue();
+    public void DropDeletion() => deletions.Dequeue();
 
     private SqlStep.Delete PartOf(DeleteMessagesTo request)
     {
         var from = deleted.GetValueOrDefault(request.PersistenceId);
-        return new SqlStep.Delete(request, from, Math.Max(from, Math.Min(request.ToSequenceNr, from + DeletedAtOnce)));
+        return new SqlStep.Delete(request, from, Math.Max(from, Math.Min(request.ToSequenceNr, from + DeleteBatchSize)));
     }
 
     private SqlStep.Write TakeWrites()
     {
         var first = writes.Dequeue();
-        var taken = new List<HandedWrite> { first };
+        var taken = new List<QueuedSqlWrite> { first };
         var events = first.Events.Count;
         var bytes = first.PayloadBytes;
         while (writes.TryPeek(out var next)

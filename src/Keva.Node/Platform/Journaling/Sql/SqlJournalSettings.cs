@@ -12,7 +12,7 @@ public sealed record SqlJournalSettings
     public required string ConnectionString { get; init; }
 
     /// <summary>Whether the database is an SQLite file in the working directory.</summary>
-    internal bool IsBesideNode => Provider.Length == 0;
+    internal bool IsLocalSqlite => Provider.Length == 0;
 
     internal static SqlJournalSettings Bind(SettingsSection section) => new()
     {

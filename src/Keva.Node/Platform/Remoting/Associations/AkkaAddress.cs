@@ -14,8 +14,8 @@ internal static class AkkaAddress
 {
     // Nobody connects to this port, because Keva looks up the node's network address separately. So any valid port will do.
     private const int Port = 1;
-    private const int MaxNameLetters = 40;
-    private const int IdLetters = 16;
+    private const int MaxNameLength = 40;
+    private const int IdLength = 16;
 
     /// <summary>The name of the actor system in all addresses, whatever name an application gives its own actor system.</summary>
     public const string System = "keva";
@@ -26,17 +26,17 @@ internal static class AkkaAddress
     /// </summary>
     public static string HostOf(string name, NodeId node)
     {
-        var letters = name.Length <= MaxNameLetters ? name : name[..MaxNameLetters];
+        var letters = name.Length <= MaxNameLength ? name : name[..MaxNameLength];
         var host = string.Concat(letters.Select(letter => char.IsAsciiLetterOrDigit(letter) ? char.ToLowerInvariant(letter) : '-'));
         return string.Create(CultureInfo.InvariantCulture, $"{host}-{node.Value:x16}");
     }
 
-    public static Address Of(string scheme, string host) => new(scheme, System, host, Port);
+    public static Address Create(string scheme, string host) => new(scheme, System, host, Port);
 
     /// <summary>Returns false if the address was not created by this class.</summary>
     public static bool TryReadNode(Address address, out NodeId node)
     {
         node = NodeId.None;
-        return address.Host is { Length: > IdLetters } host && NodeId.TryParse(host[^IdLetters..], out node);
+        return address.Host is { Length: > IdLength } host && NodeId.TryParse(host[^IdLength..], out node);
     }
 }

@@ -21,7 +21,7 @@ namespace Keva.Node.Platform.Remoting.Associations;
 /// Connects to a node when Akka asks for a connection; null if the lane gets its connections through <see cref="Offer"/>.
 /// </param>
 internal sealed class AssociationLane(
-    string scheme, string ownHost, int maxPayloadBytes, PeerTraffic traffic, Func<Address, Task<GreetedSocket>>? dial = null)
+    string scheme, string ownHost, int maxPayloadBytes, PeerTraffic traffic, Func<Address, Task<EstablishedSocket>>? dial = null)
 {
     private readonly ConcurrentDictionary<string, SocketAssociation> offered = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SocketAssociation> taken = new(StringComparer.Ordinal);
@@ -31,18 +31,18 @@ internal sealed class AssociationLane(
     public int MaxPayloadBytes => maxPayloadBytes;
 
     /// <summary>This node's address on the lane.</summary>
-    public Address Own { get; } = AkkaAddress.Of(scheme, ownHost);
+    public Address LocalAddress { get; } = AkkaAddress.Create(scheme, ownHost);
 
     /// <summary>Receives the connections that other nodes open. Akka sets it when it has started.</summary>
     public TaskCompletionSource<IAssociationEventListener> Listener { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Another node's address on the lane, in the form that Akka's actor paths use.</summary>
-    public Address AddressOf(PeerHello remote) => AkkaAddress.Of($"akka.{scheme}", AkkaAddress.HostOf(remote.Name, remote.Node));
+    public Address AddressOf(PeerHello remote) => AkkaAddress.Create($"akka.{scheme}", AkkaAddress.HostOf(remote.Name, remote.Node));
 
     /// <summary>
     /// Stores a connection that this node has opened. Akka takes the connection when it first has something to send to the other node.
     /// </summary>
-    public SocketAssociation Offer(GreetedSocket connection)
+    public SocketAssociation Offer(EstablishedSocket connection)
     {
         // However this connection ends, report the end to Akka as a shutdown. After any other kind of end, Akka remembers the other node's
         // actor system. If that node then restarts and connects, Akka stops the actor that writes to the node, and drops that actor's
@@ -80,24 +80,24 @@ internal sealed class AssociationLane(
         // connection, so no actor owns the connection. Close the lost connection, which makes this node connect again.
         if (taken.TryRemove(host, out var lost))
         {
-            lost.LetGo();
+            lost.Release();
         }
 
         throw new InvalidAssociationException($"there is no connection to {remote.Host} at present");
     }
 
     /// <summary>Gives Akka a connection that another node has opened.</summary>
-    public async Task<SocketAssociation> AcceptAsync(GreetedSocket connection)
+    public async Task<SocketAssociation> AcceptAsync(EstablishedSocket connection)
     {
         var association = Associate(connection);
         (await Listener.Task).Notify(new InboundAssociation(association));
         return association;
     }
 
-    private SocketAssociation Associate(GreetedSocket connection, DisassociateInfo toldEnd = DisassociateInfo.Unknown)
+    private SocketAssociation Associate(EstablishedSocket connection, DisassociateInfo endInfo = DisassociateInfo.Unknown)
     {
         var remote = connection.Remote;
-        var address = AkkaAddress.Of(scheme, AkkaAddress.HostOf(remote.Name, remote.Node));
-        return new SocketAssociation(connection, traffic.Of(remote.Name), maxPayloadBytes, Own, address, toldEnd);
+        var address = AkkaAddress.Create(scheme, AkkaAddress.HostOf(remote.Name, remote.Node));
+        return new SocketAssociation(connection, traffic.Of(remote.Name), maxPayloadBytes, LocalAddress, address, endInfo);
     }
 }

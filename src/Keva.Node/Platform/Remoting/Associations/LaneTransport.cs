@@ -36,7 +36,8 @@ internal sealed class LaneTransport : Transport
         MaximumPayloadBytes = lane.MaxPayloadBytes;
     }
 
-    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() => Task.FromResult((lane.Own, lane.Listener));
+    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() =>
+        Task.FromResult((lane.LocalAddress, lane.Listener));
 
     public override bool IsResponsibleFor(Address remote) => true;
 

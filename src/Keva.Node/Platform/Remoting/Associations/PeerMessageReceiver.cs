@@ -34,7 +34,7 @@ internal sealed class PeerMessageReceiver : MinimalActorRef
     }
 
     /// <summary>Returns a reference to the message receiver on the node with this address.</summary>
-    public static IActorRef At(ActorSystem system, Address node) =>
+    public static IActorRef Resolve(ActorSystem system, Address node) =>
         ((ExtendedActorSystem)system).Provider.ResolveActorRef(new RootActorPath(node) / "temp" / Name);
 
     protected override void TellInternal(object message, IActorRef sender)

@@ -12,8 +12,8 @@ namespace Keva.Node.Platform.Remoting.Associations;
 /// <summary>How an association ended.</summary>
 /// <param name="Reason">The reason, for people to read.</param>
 /// <param name="IsMalformed">Whether this node ended the association because of malformed input.</param>
-/// <param name="IsLetGo">Whether Akka closed the association while this node still needed the connection.</param>
-internal readonly record struct AssociationEnd(string Reason, bool IsMalformed, bool IsLetGo = false);
+/// <param name="IsReleased">Whether Akka closed the association while this node still needed the connection.</param>
+internal readonly record struct AssociationEnd(string Reason, bool IsMalformed, bool IsReleased = false);
 
 /// <summary>
 /// A connection between two nodes in the form that Akka.Remote uses. Akka writes payloads to it, and receives those of the other node.
@@ -22,12 +22,12 @@ internal readonly record struct AssociationEnd(string Reason, bool IsMalformed, 
 /// </summary>
 internal sealed class SocketAssociation : AssociationHandle
 {
-    private const string LetGoReason = "Akka.Remote has let go of it";
+    private const string ReleaseReason = "Akka.Remote has let go of it";
 
-    private readonly GreetedSocket connection;
+    private readonly EstablishedSocket connection;
     private readonly PeerCounters counters;
     private readonly int maxPayloadBytes;
-    private readonly DisassociateInfo toldEnd;
+    private readonly DisassociateInfo endInfo;
     private readonly SendQueue queue = new();
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private string? closeReason;
@@ -38,15 +38,15 @@ internal sealed class SocketAssociation : AssociationHandle
     /// <param name="maxPayloadBytes">The largest payload that this node accepts.</param>
     /// <param name="local">This node's address on the lane.</param>
     /// <param name="remote">The other node's address on the lane.</param>
-    /// <param name="toldEnd">The reason that is reported to Akka when the connection ends.</param>
+    /// <param name="endInfo">The reason that is reported to Akka when the connection ends.</param>
     public SocketAssociation(
-        GreetedSocket connection, PeerCounters counters, int maxPayloadBytes, Address local, Address remote, DisassociateInfo toldEnd)
+        EstablishedSocket connection, PeerCounters counters, int maxPayloadBytes, Address local, Address remote, DisassociateInfo endInfo)
         : base(local, remote)
     {
         this.connection = connection;
         this.counters = counters;
         this.maxPayloadBytes = maxPayloadBytes;
-        this.toldEnd = toldEnd;
+        this.endInfo = endInfo;
 
         // Akka completes this source while an actor handles a message. The read loop must not start inside that actor's handler.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -74,10 +74,10 @@ internal sealed class SocketAssociation : AssociationHandle
     }
 
     [Obsolete("Akka marks this method as obsolete, and still calls it.")]
-    public override void Disassociate() => LetGo();
+    public override void Disassociate() => Release();
 
     /// <summary>Closes the association because Akka does not need it any more.</summary>
-    public void LetGo() => Close(LetGoReason);
+    public void Release() => Close(ReleaseReason);
 
     /// <summary>
     /// Drops all unsent payloads and closes the association. If it is closed more than once, the first reason is reported.
@@ -102,15 +102,15 @@ internal sealed class SocketAssociation : AssociationHandle
         connection.Channel.Close();
         await Task.WhenAll(reading, writing);
         connection.Dispose();
-        _ = TellEndAsync();
+        _ = NotifyEndAsync();
         var end = await first;
         return Volatile.Read(ref closeReason) is { } reason
-            ? new AssociationEnd(reason, IsMalformed: false, IsLetGo: ReferenceEquals(reason, LetGoReason))
+            ? new AssociationEnd(reason, IsMalformed: false, IsReleased: ReferenceEquals(reason, ReleaseReason))
             : end;
     }
 
     // Akka may take the association after it has already ended. Akka must be notified of the end in that case, too.
-    private async Task TellEndAsync() => (await ReadHandlerSource.Task).Notify(new Disassociated(toldEnd));
+    private async Task NotifyEndAsync() => (await ReadHandlerSource.Task).Notify(new Disassociated(endInfo));
 
     private async Task<AssociationEnd> ReadAsync()
     {
@@ -146,7 +146,7 @@ internal sealed class SocketAssociation : AssociationHandle
                 }
             }
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             return Lost(exception);
         }
@@ -173,7 +173,7 @@ internal sealed class SocketAssociation : AssociationHandle
 
             return new AssociationEnd("closed by this node", IsMalformed: false);
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             return Lost(exception);
         }

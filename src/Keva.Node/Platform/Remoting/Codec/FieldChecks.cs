@@ -16,7 +16,7 @@ internal struct FieldChecks
     /// The largest number that is accepted. No real index or term gets this high, and up to this limit the Raft core can add numbers
     /// without overflow.
     /// </summary>
-    public const long LargestNumber = 1L << 62;
+    public const long MaxNumber = 1L << 62;
 
     public string? Problem { get; private set; }
 
@@ -29,12 +29,12 @@ internal struct FieldChecks
     }
 
     /// <summary>Checks that a string that will be shown to people is printable and not too long.</summary>
-    public void Text(string text, string name, int maxBytes) => Problem ??= PrintableText.ProblemWith(text, name, maxBytes);
+    public void Text(string text, string name, int maxBytes) => Problem ??= PrintableText.Validate(text, name, maxBytes);
 
     /// <summary>Checks a number that must not be negative.</summary>
     public long Number(long value, string name)
     {
-        if (value is < 0 or > LargestNumber)
+        if (value is < 0 or > MaxNumber)
         {
             Problem ??= $"{name} is out of range: {value}";
         }

@@ -12,7 +12,7 @@ internal static class HealthCodec
     /// <summary>
     /// The largest timestamp that is accepted, which falls in the year 5138. This limit prevents overflow in calculations with timestamps.
     /// </summary>
-    private const long LatestTime = 100_000_000_000_000;
+    private const long MaxTimestamp = 100_000_000_000_000;
 
     // No node has this much memory, and sums of such sizes cannot overflow.
     private const long MaxSize = 1L << 56;
@@ -87,7 +87,7 @@ internal static class HealthCodec
             wire.Standings.All(standing => standing <= (byte)MemberStanding.LagsBehind),
             "a member has a standing that this version does not know");
         checks.Require(wire.BrokenLinks.Count % 2 == 0, "a link has one end");
-        checks.Require(wire.LogTime is >= 0 and <= LatestTime, "no clock shows its time");
+        checks.Require(wire.LogTime is >= 0 and <= MaxTimestamp, "no clock shows its time");
         checks.Require(
             wire.UsedBytes.Count == wire.LimitedMembers.Count && wire.MaxBytes.Count == wire.LimitedMembers.Count,
             "its lists differ in length");

@@ -56,7 +56,7 @@ internal static class MembershipCodec
         Term = message.Term.Value,
         RequestId = message.RequestId,
         Refusal = (uint)message.Refusal,
-        Problem = PrintableText.Sentence(message.Problem),
+        Problem = PrintableText.Sanitize(message.Problem),
         Complete = message.IsComplete,
     };
 
@@ -64,7 +64,7 @@ internal static class MembershipCodec
     {
         checks.Require(wire.Refusal <= (uint)ConfigurationRefusal.Invalid, "it gives a reason that this version does not know");
         checks.Require(
-            string.Equals(wire.Problem, PrintableText.Sentence(wire.Problem), StringComparison.Ordinal), "its sentence cannot be printed");
+            string.Equals(wire.Problem, PrintableText.Sanitize(wire.Problem), StringComparison.Ordinal), "its sentence cannot be printed");
         return new ForwardChangeAnswer(
             checks.PositiveTerm(wire.Term),
             checks.Number(wire.RequestId, "the request's number"),

@@ -27,22 +27,22 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
     public Type Record => record;
 
     /// <summary>Defines a message without a tail.</summary>
-    public static PeerMessageType Of<TMessage, TWire>(
+    public static PeerMessageType Create<TMessage, TWire>(
         byte number, byte firstVersion, MessageParser<TWire> parser, Func<TMessage, TWire> encode, FromWire<TWire, TMessage> decode)
         where TMessage : RaftMessage
-        where TWire : IMessage<TWire> => new Plain<TMessage, TWire>(number, firstVersion, Forgetful(parser), encode, decode);
+        where TWire : IMessage<TWire> => new Plain<TMessage, TWire>(number, firstVersion, DiscardUnknown(parser), encode, decode);
 
     /// <summary>
     /// Defines a message that carries most of its data in the field <c>tail</c>, which is not copied (see <see cref="TailField"/>).
     /// </summary>
-    public static PeerMessageType Of<TMessage, TWire>(
+    public static PeerMessageType Create<TMessage, TWire>(
         byte number,
         byte firstVersion,
         MessageParser<TWire> parser,
         Func<TMessage, (TWire Head, ReadOnlyMemory<byte> Tail)> encode,
         FromWireWithTail<TWire, TMessage> decode)
         where TMessage : RaftMessage
-        where TWire : IMessage<TWire> => new WithTail<TMessage, TWire>(number, firstVersion, Forgetful(parser), encode, decode);
+        where TWire : IMessage<TWire> => new WithTail<TMessage, TWire>(number, firstVersion, DiscardUnknown(parser), encode, decode);
 
     public abstract EncodedMessage Encode(RaftMessage message);
 
@@ -51,7 +51,7 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
 
     // ParseExactly finds unknown fields by encoding the parsed message again and comparing the bytes. That works only if the parser drops
     // unknown fields.
-    private static MessageParser<T> Forgetful<T>(MessageParser<T> parser)
+    private static MessageParser<T> DiscardUnknown<T>(MessageParser<T> parser)
         where T : IMessage<T> => parser.WithDiscardUnknownFields(discardUnknownFields: true);
 
     /// <summary>
@@ -67,13 +67,13 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
         checks.Require(fields is not null, "a part of it is longer than all of it");
         checks.Require(fields is not > MaxFields, "it has too many fields");
         var wire = parser.ParseFrom(fields <= MaxFields ? bytes : []);
-        checks.Require(IsWrittenAs(wire, bytes), "it has unknown, doubled or oddly written fields");
+        checks.Require(EncodesTo(wire, bytes), "it has unknown, doubled or oddly written fields");
         return wire;
     }
 
     // Compare the bytes, because equal lengths prove nothing. For example, a repeated field with one element is shorter if it is not
     // packed. A sender could use the bytes saved this way for an unknown field, and the total length would still match.
-    private static bool IsWrittenAs(IMessage wire, ReadOnlySpan<byte> bytes)
+    private static bool EncodesTo(IMessage wire, ReadOnlySpan<byte> bytes)
     {
         const int OnStack = 256;
         if (wire.CalculateSize() != bytes.Length)

@@ -12,15 +12,15 @@ namespace Keva.Node.Platform.Remoting.Framing;
 internal sealed class FrameBatch : IDisposable
 {
     private const int InitialBufferBytes = 16 * 1024;
-    private const int KeptBufferBytes = 256 * 1024;
+    private const int MaxRetainedBytes = 256 * 1024;
     private const int FullAtBufferBytes = 64 * 1024;
     private const int FullAtBytes = 1024 * 1024;
     private const int FullAtBodies = 32;
 
     // For bodies up to this size, copying is cheaper than passing one more buffer segment to the kernel.
-    private const int CopiedBodyBytes = 8 * 1024;
+    private const int MaxCopiedBodyBytes = 8 * 1024;
 
-    private readonly List<DistantBody> distantBodies = [];
+    private readonly List<ExternalBody> externalBodies = [];
     private readonly List<ArraySegment<byte>> segments = [];
     private byte[] buffer = ArrayPool<byte>.Shared.Rent(InitialBufferBytes);
     private int buffered;
@@ -32,7 +32,7 @@ internal sealed class FrameBatch : IDisposable
     /// Whether the batch should be sent before more frames are appended. Sending a full batch limits latency and memory use. <c>Append</c>
     /// still accepts frames when the batch is full.
     /// </summary>
-    public bool IsFull => buffered >= FullAtBufferBytes || ByteCount >= FullAtBytes || distantBodies.Count >= FullAtBodies;
+    public bool IsFull => buffered >= FullAtBufferBytes || ByteCount >= FullAtBytes || externalBodies.Count >= FullAtBodies;
 
     /// <summary>Appends the bytes of a preface.</summary>
     public void Append(Preface preface)
@@ -45,7 +45,7 @@ internal sealed class FrameBatch : IDisposable
     /// <summary>Appends a frame. Its body must not change until the batch is cleared.</summary>
     public void Append(byte version, FrameType type, ReadOnlyMemory<byte> body)
     {
-        var isCopied = body.Length <= CopiedBodyBytes || !MemoryMarshal.TryGetArray(body, out _);
+        var isCopied = body.Length <= MaxCopiedBodyBytes || !MemoryMarshal.TryGetArray(body, out _);
         var near = isCopied ? body.Length : 0;
         var bytes = Reserve(FrameHeader.Size + near);
         new FrameHeader(version, type, body.Length).Write(bytes, body.Span);
@@ -57,7 +57,7 @@ internal sealed class FrameBatch : IDisposable
         }
         else
         {
-            distantBodies.Add(new DistantBody(buffered, body));
+            externalBodies.Add(new ExternalBody(buffered, body));
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class FrameBatch : IDisposable
     {
         segments.Clear();
         var start = 0;
-        foreach (var body in distantBodies)
+        foreach (var body in externalBodies)
         {
             segments.Add(new ArraySegment<byte>(buffer, start, body.Position - start));
             MemoryMarshal.TryGetArray(body.Bytes, out var bytes);
@@ -107,11 +107,11 @@ internal sealed class FrameBatch : IDisposable
 
     public void Clear()
     {
-        distantBodies.Clear();
+        externalBodies.Clear();
         segments.Clear();
         buffered = 0;
         ByteCount = 0;
-        if (buffer.Length > KeptBufferBytes)
+        if (buffer.Length > MaxRetainedBytes)
         {
             ArrayPool<byte>.Shared.Return(buffer);
             buffer = ArrayPool<byte>.Shared.Rent(InitialBufferBytes);
@@ -121,7 +121,7 @@ internal sealed class FrameBatch : IDisposable
     /// <summary>Returns the buffer to the pool. Call this only when no send from the buffer is in progress.</summary>
     public void Dispose()
     {
-        distantBodies.Clear();
+        externalBodies.Clear();
         segments.Clear();
         ArrayPool<byte>.Shared.Return(buffer);
         buffer = [];
@@ -141,5 +141,5 @@ internal sealed class FrameBatch : IDisposable
     }
 
     /// <summary>A body that comes after the first <paramref name="Position"/> bytes of the buffer.</summary>
-    private readonly record struct DistantBody(int Position, ReadOnlyMemory<byte> Bytes);
+    private readonly record struct ExternalBody(int Position, ReadOnlyMemory<byte> Bytes);
 }

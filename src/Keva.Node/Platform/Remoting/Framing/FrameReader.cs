@@ -9,11 +9,11 @@ namespace Keva.Node.Platform.Remoting.Framing;
 /// </summary>
 /// <param name="Body">Valid only until the next read, unless the frame's type is <see cref="FrameType.Payload"/>.</param>
 /// <param name="Problem">If this is not null, the received bytes are not a frame, and nothing more can be read.</param>
-internal readonly record struct FrameRead(FrameType Type, ReadOnlyMemory<byte> Body, bool IsEnd, string? Problem)
+internal readonly record struct FrameResult(FrameType Type, ReadOnlyMemory<byte> Body, bool IsEnd, string? Problem)
 {
-    public static readonly FrameRead End = new(default, default, IsEnd: true, Problem: null);
+    public static readonly FrameResult End = new(default, default, IsEnd: true, Problem: null);
 
-    public static FrameRead Malformed(string problem) => new(default, default, IsEnd: false, problem);
+    public static FrameResult Malformed(string problem) => new(default, default, IsEnd: false, problem);
 }
 
 /// <summary>
@@ -25,8 +25,8 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
     public const int DefaultBufferBytes = 64 * 1024;
 
     // A body up to this size is allocated in one step. This is more than the usual size of a batch of entries or of a snapshot's chunk.
-    private const int AllocatedAtOnce = 2 * 1024 * 1024;
-    private const string EndedInside = "the connection ended inside a frame";
+    private const int MaxPreallocatedBytes = 2 * 1024 * 1024;
+    private const string TruncatedFrame = "the connection ended inside a frame";
 
     private readonly byte[] headerBytes = new byte[FrameHeader.Size];
     private byte[] buffer = ArrayPool<byte>.Shared.Rent(Math.Max(bufferBytes, FrameHeader.Size));
@@ -66,17 +66,17 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<FrameRead> ReadAsync(byte version, int maxBodyBytes, CancellationToken cancellation)
+    public async ValueTask<FrameResult> ReadAsync(byte version, int maxBodyBytes, CancellationToken cancellation)
     {
         if (!await FillAsync(FrameHeader.Size, cancellation))
         {
-            return Buffered == 0 ? FrameRead.End : FrameRead.Malformed(EndedInside);
+            return Buffered == 0 ? FrameResult.End : FrameResult.Malformed(TruncatedFrame);
         }
 
         buffer.AsSpan(start, FrameHeader.Size).CopyTo(headerBytes);
         if (!FrameHeader.TryRead(headerBytes, version, maxBodyBytes, out var header, out var problem))
         {
-            return FrameRead.Malformed(problem);
+            return FrameResult.Malformed(problem);
         }
 
         start += FrameHeader.Size;
@@ -86,7 +86,7 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
             var own = await ReadOwnAsync(header.BodyLength, cancellation);
             if (own is null)
             {
-                return FrameRead.Malformed(EndedInside);
+                return FrameResult.Malformed(TruncatedFrame);
             }
 
             body = own;
@@ -95,7 +95,7 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
         {
             if (!await FillAsync(header.BodyLength, cancellation))
             {
-                return FrameRead.Malformed(EndedInside);
+                return FrameResult.Malformed(TruncatedFrame);
             }
 
             body = buffer.AsMemory(start, header.BodyLength);
@@ -103,8 +103,8 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
         }
 
         return FrameHeader.IsIntact(headerBytes, body.Span)
-            ? new FrameRead(header.Type, body, IsEnd: false, Problem: null)
-            : FrameRead.Malformed("a frame has a wrong checksum");
+            ? new FrameResult(header.Type, body, IsEnd: false, Problem: null)
+            : FrameResult.Malformed("a frame has a wrong checksum");
     }
 
     /// <summary>Returns the first byte without removing it from the input; null if the connection ended before it.</summary>
@@ -176,7 +176,7 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
     /// </summary>
     private async ValueTask<byte[]?> ReadOwnAsync(int length, CancellationToken cancellation)
     {
-        var own = GC.AllocateUninitializedArray<byte>(Math.Min(length, AllocatedAtOnce));
+        var own = GC.AllocateUninitializedArray<byte>(Math.Min(length, MaxPreallocatedBytes));
         var filled = Math.Min(Buffered, own.Length);
         buffer.AsSpan(start, filled).CopyTo(own);
         start += filled;

@@ -10,24 +10,24 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 /// </summary>
 internal sealed class AddressAttempts : IDisposable
 {
-    private readonly TimeSpan time;
+    private readonly TimeSpan timeout;
     private readonly Func<IPAddress, CancellationToken, Task<Socket>> connect;
     private readonly CancellationToken closing;
-    private readonly CancellationTokenSource over;
+    private readonly CancellationTokenSource finished;
     private readonly Lock gate = new();
     private readonly List<string> problems = [];
     private Socket? answered;
 
-    /// <param name="time">The time for all addresses together.</param>
+    /// <param name="timeout">The time for all addresses together.</param>
     /// <param name="connect">Connects to an address. Throws <see cref="SocketException"/> if the address refuses the connection.</param>
     /// <param name="closing">Cancels all attempts.</param>
-    public AddressAttempts(TimeSpan time, Func<IPAddress, CancellationToken, Task<Socket>> connect, CancellationToken closing)
+    public AddressAttempts(TimeSpan timeout, Func<IPAddress, CancellationToken, Task<Socket>> connect, CancellationToken closing)
     {
-        this.time = time;
+        this.timeout = timeout;
         this.connect = connect;
         this.closing = closing;
-        over = CancellationTokenSource.CreateLinkedTokenSource(closing);
-        over.CancelAfter(time);
+        finished = CancellationTokenSource.CreateLinkedTokenSource(closing);
+        finished.CancelAfter(timeout);
     }
 
     /// <summary>Returns a connection to the first address that answers. Call this only once.</summary>
@@ -40,7 +40,7 @@ internal sealed class AddressAttempts : IDisposable
             if (Volatile.Read(ref answered) is null)
             {
                 attempts.Add(TryAsync(address));
-                await Task.WhenAny(attempts[^1], Task.Delay(time / addresses.Count, over.Token));
+                await Task.WhenAny(attempts[^1], Task.Delay(timeout / addresses.Count, finished.Token));
             }
         }
 
@@ -54,31 +54,31 @@ internal sealed class AddressAttempts : IDisposable
         return answered;
     }
 
-    public void Dispose() => over.Dispose();
+    public void Dispose() => finished.Dispose();
 
     private async Task TryAsync(IPAddress address)
     {
         try
         {
-            var socket = await connect(address, over.Token);
+            var socket = await connect(address, finished.Token);
             if (Interlocked.CompareExchange(ref answered, socket, comparand: null) is not null)
             {
                 socket.Dispose();
             }
 
-            await over.CancelAsync();
+            await finished.CancelAsync();
         }
         catch (SocketException exception)
         {
-            Note($"{address}: {exception.Message}");
+            RecordProblem($"{address}: {exception.Message}");
         }
         catch (OperationCanceledException)
         {
-            Note($"{address}: no answer within {time.TotalSeconds:G2} s");
+            RecordProblem($"{address}: no answer within {timeout.TotalSeconds:G2} s");
         }
     }
 
-    private void Note(string problem)
+    private void RecordProblem(string problem)
     {
         lock (gate)
         {

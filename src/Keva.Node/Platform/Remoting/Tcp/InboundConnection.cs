@@ -18,7 +18,7 @@ internal sealed class InboundConnection
     private readonly PeerNetworkOptions options;
     private readonly IInboundPeers inbound;
     private readonly IReadOnlyDictionary<PeerLane, AssociationLane> lanes;
-    private readonly Func<InboundConnection, bool> takePlace;
+    private readonly Func<InboundConnection, bool> tryAdmit;
     private readonly Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip;
     private readonly PeerTls? tls;
     private string? closeReason;
@@ -29,7 +29,7 @@ internal sealed class InboundConnection
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="inbound">Decides whether to accept the peer, and is notified of rejections.</param>
     /// <param name="lanes">Akka.Remote's transports for each kind of traffic. One of them gets the connection after the greeting.</param>
-    /// <param name="takePlace">
+    /// <param name="tryAdmit">
     /// Called after the greeting. From then on, the connection counts towards the limit for peers, and no longer towards the limit for
     /// connections without a greeting. Returns false if there are too many peers.
     /// </param>
@@ -42,7 +42,7 @@ internal sealed class InboundConnection
         PeerNetworkOptions options,
         IInboundPeers inbound,
         IReadOnlyDictionary<PeerLane, AssociationLane> lanes,
-        Func<InboundConnection, bool> takePlace,
+        Func<InboundConnection, bool> tryAdmit,
         Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
         PeerTls? tls)
     {
@@ -52,13 +52,13 @@ internal sealed class InboundConnection
         this.options = options;
         this.inbound = inbound;
         this.lanes = lanes;
-        this.takePlace = takePlace;
+        this.tryAdmit = tryAdmit;
         RemoteName = PeerSockets.RemoteName(socket);
     }
 
     public string RemoteName { get; }
 
-    private string TooSlow => $"it did not introduce itself within {options.Settings.HandshakeTimeout.TotalSeconds:0.###} s";
+    private string TimeoutReason => $"it did not introduce itself within {options.Settings.HandshakeTimeout.TotalSeconds:0.###} s";
 
     /// <summary>Closes the connection. If the reason is not empty, the close is reported as a rejection.</summary>
     public void Close(string reason)
@@ -76,9 +76,9 @@ internal sealed class InboundConnection
         string? rejection;
         try
         {
-            rejection = await ConverseAsync();
+            rejection = await ServeAsync();
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             // Do not report this. It is normal for peers to crash, and for port scanners to connect and then disconnect.
             rejection = null;
@@ -102,7 +102,7 @@ internal sealed class InboundConnection
         }
     }
 
-    private async Task<string?> ConverseAsync()
+    private async Task<string?> ServeAsync()
     {
         PeerSockets.Configure(socket, options);
         using var deadline = new CancellationTokenSource(options.Settings.HandshakeTimeout);
@@ -113,14 +113,14 @@ internal sealed class InboundConnection
         }
 
         var reader = new FrameReader(channel.Input);
-        var meeting = default(Meeting);
+        var result = default(HandshakeResult);
         try
         {
-            meeting = await MeetAsync(channel, reader, deadline.Token);
+            result = await HandshakeAsync(channel, reader, deadline.Token);
         }
         finally
         {
-            if (meeting.Remote is null)
+            if (result.Remote is null)
             {
                 reader.Dispose();
                 if (!isAdopted)
@@ -130,12 +130,12 @@ internal sealed class InboundConnection
             }
         }
 
-        if (meeting.Remote is not { } remote)
+        if (result.Remote is not { } remote)
         {
-            return meeting.Rejection;
+            return result.Rejection;
         }
 
-        var accepted = await lanes[meeting.Lane].AcceptAsync(new GreetedSocket(channel, reader, meeting.Version, remote));
+        var accepted = await lanes[result.Lane].AcceptAsync(new EstablishedSocket(channel, reader, result.Version, remote));
         Volatile.Write(ref association, accepted);
         if (Volatile.Read(ref closeReason) is { } closed)
         {
@@ -148,11 +148,11 @@ internal sealed class InboundConnection
 
     // This is a separate method because its catch clauses name exception types from the TLS assembly. This way, only nodes with TLS load
     // that assembly. Each loaded assembly takes up file descriptors.
-    private async Task<(PeerChannel? Channel, string? Problem)> SecureAsync(PeerTls by, CancellationToken deadline)
+    private async Task<(PeerChannel? Channel, string? Problem)> SecureAsync(PeerTls peerTls, CancellationToken deadline)
     {
         try
         {
-            return (await by.AcceptAsync(socket, deadline), null);
+            return (await peerTls.AcceptAsync(socket, deadline), null);
         }
         catch (AuthenticationException exception)
         {
@@ -160,12 +160,12 @@ internal sealed class InboundConnection
         }
         catch (OperationCanceledException)
         {
-            return (null, TooSlow);
+            return (null, TimeoutReason);
         }
     }
 
     /// <summary>Exchanges greetings.</summary>
-    private async Task<Meeting> MeetAsync(PeerChannel channel, FrameReader reader, CancellationToken deadline)
+    private async Task<HandshakeResult> HandshakeAsync(PeerChannel channel, FrameReader reader, CancellationToken deadline)
     {
         using var batch = new FrameBatch();
         try
@@ -182,81 +182,83 @@ internal sealed class InboundConnection
             var (preface, prefaceProblem) = await reader.ReadPrefaceAsync(deadline);
             if (preface is null)
             {
-                return new Meeting(prefaceProblem);
+                return new HandshakeResult(prefaceProblem);
             }
 
             batch.Append(Preface.Own);
             var version = Preface.Own.Agree(preface.Value, out var disagreement);
-            var meeting = version == 0 ? new Meeting(disagreement) : await AnswerGreetingAsync(version, channel, reader, batch, deadline);
-            if (meeting.Rejection is not { } problem)
+            var result = version == 0
+                ? new HandshakeResult(disagreement)
+                : await AnswerHandshakeAsync(version, channel, reader, batch, deadline);
+            if (result.Rejection is not { } problem)
             {
                 await channel.SendAsync(batch, deadline);
-                return meeting;
+                return result;
             }
 
-            batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, GreetingCodec.EncodeRefusal(problem));
+            batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, HandshakeCodec.EncodeRefusal(problem));
             await RefuseAsync(channel, reader, batch, deadline);
-            return meeting;
+            return result;
         }
         catch (OperationCanceledException)
         {
-            return new Meeting(TooSlow);
+            return new HandshakeResult(TimeoutReason);
         }
     }
 
     /// <summary>
     /// Reads the greeting and appends the answer to the batch. Appends nothing if the greeting is invalid or the peer is refused.
     /// </summary>
-    private async ValueTask<Meeting> AnswerGreetingAsync(
+    private async ValueTask<HandshakeResult> AnswerHandshakeAsync(
         byte version,
         PeerChannel channel,
         FrameReader reader,
         FrameBatch batch,
         CancellationToken cancellation)
     {
-        var frame = await reader.ReadAsync(FrameHeader.HandshakeVersion, options.MaxGreetingBytes, cancellation);
+        var frame = await reader.ReadAsync(FrameHeader.HandshakeVersion, options.MaxHandshakeBytes, cancellation);
         if (frame.IsEnd || frame.Problem is not null)
         {
-            return new Meeting(frame.Problem ?? "it closed the connection before its greeting");
+            return new HandshakeResult(frame.Problem ?? "it closed the connection before its greeting");
         }
 
         if (frame.Type == FrameType.Refusal)
         {
-            return new Meeting($"it does not talk to this node: {GreetingCodec.DecodeRefusal(frame.Body.Span)}");
+            return new HandshakeResult($"it does not talk to this node: {HandshakeCodec.DecodeRefusal(frame.Body.Span)}");
         }
 
-        if (frame.Type != FrameType.Greeting)
+        if (frame.Type != FrameType.Handshake)
         {
-            return new Meeting($"it began with a frame of type {(byte)frame.Type} instead of a greeting");
+            return new HandshakeResult($"it began with a frame of type {(byte)frame.Type} instead of a greeting");
         }
 
-        if (channel.WhyRefused is { } why)
+        if (channel.RefusalReason is { } reason)
         {
-            return new Meeting(why);
+            return new HandshakeResult(reason);
         }
 
-        if (!GreetingCodec.TryDecode(frame.Body.Span, out var remote, out var lane, out var problem))
+        if (!HandshakeCodec.TryDecode(frame.Body.Span, out var remote, out var lane, out var problem))
         {
-            return new Meeting(problem);
+            return new HandshakeResult(problem);
         }
 
-        if (channel.WhyNot(remote.Name) is { } another)
+        if (channel.ValidateName(remote.Name) is { } another)
         {
-            return new Meeting(another);
+            return new HandshakeResult(another);
         }
 
         if (inbound.Accept(remote, out var answer) is { } refusal)
         {
-            return new Meeting(refusal);
+            return new HandshakeResult(refusal);
         }
 
-        if (!takePlace(this))
+        if (!tryAdmit(this))
         {
-            return new Meeting($"too many connections: the limit is {options.MaxConnections}");
+            return new HandshakeResult($"too many connections: the limit is {options.MaxConnections}");
         }
 
-        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, GreetingCodec.Encode(answer, lane));
-        return new Meeting(remote, version, lane, Rejection: null);
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Handshake, HandshakeCodec.Encode(answer, lane));
+        return new HandshakeResult(remote, version, lane, Rejection: null);
     }
 
     /// <summary>
@@ -271,16 +273,16 @@ internal sealed class InboundConnection
             await channel.ShutdownSendAsync();
             await reader.DiscardAsync(cancellation);
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             // Ignore the error: the peer is refused anyway.
         }
     }
 
     /// <summary>The result of the handshake. If it has neither a peer nor a rejection, the other side has closed the connection.</summary>
-    private readonly record struct Meeting(PeerHello? Remote, byte Version, PeerLane Lane, string? Rejection)
+    private readonly record struct HandshakeResult(PeerHello? Remote, byte Version, PeerLane Lane, string? Rejection)
     {
-        public Meeting(string? rejection)
+        public HandshakeResult(string? rejection)
             : this(Remote: null, Version: 0, PeerLane.Control, rejection)
         {
         }

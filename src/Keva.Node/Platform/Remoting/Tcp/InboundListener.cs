@@ -12,7 +12,7 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 internal sealed class InboundListener
 {
     // If the process has no free file descriptors, retrying at once would only waste processor time.
-    private static readonly TimeSpan PauseAfterError = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ErrorBackoff = TimeSpan.FromMilliseconds(100);
 
     private readonly PeerNetworkOptions options;
     private readonly IInboundPeers inbound;
@@ -24,7 +24,7 @@ internal sealed class InboundListener
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
     private readonly Dictionary<InboundConnection, Task> open = [];
-    private readonly LinkedList<InboundConnection> strangers = new();
+    private readonly LinkedList<InboundConnection> pending = new();
     private readonly HashSet<InboundConnection> peers = [];
 
     private InboundListener(
@@ -108,9 +108,9 @@ internal sealed class InboundListener
             {
                 var local = LocalEndPoints[sockets.IndexOf(listening)].ToString();
                 inbound.OnRejected(local, $"cannot accept a connection: {exception.Message}");
-                await Task.Delay(PauseAfterError, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(ErrorBackoff, stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            catch (Exception exception) when (ConnectionErrors.Include(exception))
+            catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
             {
                 return;
             }
@@ -119,24 +119,24 @@ internal sealed class InboundListener
 
     private void Admit(Socket socket)
     {
-        if (OpenFiles.IsAmongLast(socket))
+        if (FileDescriptors.IsReserved(socket))
         {
             // The other side will retry.
             socket.Dispose();
             return;
         }
 
-        var connection = new InboundConnection(socket, options, inbound, lanes, TakePlace, adoptGossip, tls);
+        var connection = new InboundConnection(socket, options, inbound, lanes, TryAdmitPeer, adoptGossip, tls);
         InboundConnection? displaced = null;
         lock (gate)
         {
-            if (strangers.Count >= options.MaxPendingConnections && strangers.First is { } oldest)
+            if (pending.Count >= options.MaxPendingConnections && pending.First is { } oldest)
             {
                 displaced = oldest.Value;
-                strangers.RemoveFirst();
+                pending.RemoveFirst();
             }
 
-            strangers.AddLast(connection);
+            pending.AddLast(connection);
             open.Add(connection, Task.Run(() => ServeAsync(connection)));
         }
 
@@ -148,13 +148,13 @@ internal sealed class InboundListener
         await connection.RunAsync();
         lock (gate)
         {
-            strangers.Remove(connection);
+            pending.Remove(connection);
             peers.Remove(connection);
             open.Remove(connection);
         }
     }
 
-    private bool TakePlace(InboundConnection connection)
+    private bool TryAdmitPeer(InboundConnection connection)
     {
         lock (gate)
         {
@@ -163,7 +163,7 @@ internal sealed class InboundListener
                 return false;
             }
 
-            strangers.Remove(connection);
+            pending.Remove(connection);
             peers.Add(connection);
             return true;
         }

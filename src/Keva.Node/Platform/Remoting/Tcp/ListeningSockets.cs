@@ -51,7 +51,7 @@ internal static class ListeningSockets
     {
         try
         {
-            return ListeningAddresses.Of(host);
+            return ListeningAddresses.ForHost(host);
         }
         catch (SocketException exception)
         {

@@ -16,19 +16,19 @@ internal sealed class OutboundConnection : IPeerConnection
 {
     // FirstPeerMessage is resent at this interval until Akka takes the connection. Resending is needed because, after an association has
     // ended, Akka drops messages to that address for a while (akka.remote.retry-gate-closed-for).
-    private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(20);
 
     // An upper bound for the bytes in the send queue that are not Raft's: Akka's handshake, its heartbeats, and each FirstPeerMessage.
-    private const int BytesOfAkka = 2048;
+    private const int AkkaOverheadBytes = 2048;
 
     private readonly string address;
     private readonly PeerLane name;
     private readonly AssociationLane lane;
-    private readonly PeerHello greeting;
+    private readonly PeerHello handshake;
     private readonly PeerNetworkOptions options;
     private readonly PeerTls? tls;
     private readonly PeerTraffic traffic;
-    private readonly NodePlaces places;
+    private readonly PeerAddressCache addressCache;
     private readonly Func<Address, IActorRef> findReceiver;
     private readonly IPeerConnectionEvents events;
     private readonly CancellationTokenSource closing = new();
@@ -40,33 +40,33 @@ internal sealed class OutboundConnection : IPeerConnection
     /// <param name="address">The peer's address.</param>
     /// <param name="name">The purpose of the connection.</param>
     /// <param name="lane">The transport through which Akka.Remote takes the connection.</param>
-    /// <param name="greeting">This node's greeting.</param>
+    /// <param name="handshake">This node's greeting.</param>
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="tls">Secures the connections; null for plain connections only.</param>
     /// <param name="traffic">Counts the messages that are dropped.</param>
-    /// <param name="places">Remembers which node answers at which address.</param>
+    /// <param name="addressCache">Remembers which node answers at which address.</param>
     /// <param name="findReceiver">Returns the actor that receives messages at another node.</param>
     /// <param name="events">Is notified when the connection opens and when it ends.</param>
     public OutboundConnection(
         string address,
         PeerLane name,
         AssociationLane lane,
-        PeerHello greeting,
+        PeerHello handshake,
         PeerNetworkOptions options,
         PeerTls? tls,
         PeerTraffic traffic,
-        NodePlaces places,
+        PeerAddressCache addressCache,
         Func<Address, IActorRef> findReceiver,
         IPeerConnectionEvents events)
     {
         this.address = address;
         this.name = name;
         this.lane = lane;
-        this.greeting = greeting;
+        this.handshake = handshake;
         this.options = options;
         this.tls = tls;
         this.traffic = traffic;
-        this.places = places;
+        this.addressCache = addressCache;
         this.findReceiver = findReceiver;
         this.events = events;
     }
@@ -98,7 +98,7 @@ internal sealed class OutboundConnection : IPeerConnection
         // Akka's mailboxes are unbounded, so the messages in them also count towards the limit of the send buffer. If no other Raft message
         // is waiting, a message is sent even if it is larger than the whole send buffer.
         var waiting = Interlocked.Add(ref bytesInAkka, length) + to.Association.UnsentBytes;
-        if (waiting > options.Settings.SendBufferBytes && waiting - length > BytesOfAkka)
+        if (waiting > options.Settings.SendBufferBytes && waiting - length > AkkaOverheadBytes)
         {
             OnWritten(length);
             if (message is not (ClientRequest or ClientAnswer))
@@ -112,7 +112,7 @@ internal sealed class OutboundConnection : IPeerConnection
 
         if (to.Latest?.TryAdd(group, encoded, (int)length) != true)
         {
-            var bundle = new OutgoingBundle(greeting.Node, OnWritten);
+            var bundle = new OutgoingBundle(handshake.Node, OnWritten);
             bundle.TryAdd(group, encoded, (int)length);
             to.Latest = to.ReadsBundles && length < OutgoingBundle.MaxBytes ? bundle : null;
             to.Receiver.Tell(bundle, ActorRefs.NoSender);
@@ -138,13 +138,13 @@ internal sealed class OutboundConnection : IPeerConnection
         string reason;
         try
         {
-            reason = await ConverseAsync();
+            reason = await ConnectAndRunAsync();
         }
-        catch (IntroductionException exception)
+        catch (HandshakeException exception)
         {
             reason = exception.Message;
         }
-        catch (Exception exception) when (ConnectionErrors.Include(exception))
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             reason = $"connection to {address} failed: {ConnectionErrors.Describe(exception)}";
         }
@@ -158,19 +158,19 @@ internal sealed class OutboundConnection : IPeerConnection
         events.OnClosed(Volatile.Read(ref closeReason) ?? reason);
     }
 
-    private async Task<string> ConverseAsync()
+    private async Task<string> ConnectAndRunAsync()
     {
-        var (end, remote) = await ConverseAsync(known: null);
+        var (end, remote) = await ConnectAndRunAsync(known: null);
 
         // If the peer has restarted and Akka still remembers the peer's previous actor system, Akka closes the connections to the peer. It
         // closes even those that were opened after the restart. So try once more.
-        return end.IsLetGo && !closing.IsCancellationRequested ? (await ConverseAsync(remote)).End.Reason : end.Reason;
+        return end.IsReleased && !closing.IsCancellationRequested ? (await ConnectAndRunAsync(remote)).End.Reason : end.Reason;
     }
 
     /// <param name="known">The peer that answered before; null if no connection has been reported yet.</param>
-    private async Task<(AssociationEnd End, PeerHello Remote)> ConverseAsync(PeerHello? known)
+    private async Task<(AssociationEnd End, PeerHello Remote)> ConnectAndRunAsync(PeerHello? known)
     {
-        var connection = await Introduction.DialAsync(address, name, greeting, options, tls, closing.Token);
+        var connection = await OutboundHandshake.DialAsync(address, name, handshake, options, tls, closing.Token);
         var remote = connection.Remote;
         if (known is not null && (known.Node, known.Cluster, known.FounderSet) != (remote.Node, remote.Cluster, remote.FounderSet))
         {
@@ -178,7 +178,7 @@ internal sealed class OutboundConnection : IPeerConnection
             return (new AssociationEnd($"another node answers at {address} now", IsMalformed: false), remote);
         }
 
-        places.Note(remote, address, greeting);
+        addressCache.Record(remote, address, handshake);
         var association = lane.Offer(connection);
         await using var registration = closing.Token.Register(() => association.Close("closed by this node"));
         var receiver = findReceiver(lane.AddressOf(remote));
@@ -205,7 +205,7 @@ internal sealed class OutboundConnection : IPeerConnection
         while (!association.Taken.IsCompleted && !association.Ended.IsCompleted && !deadline.IsCancellationRequested)
         {
             receiver.Tell(FirstPeerMessage.Instance, ActorRefs.NoSender);
-            await Task.WhenAny(association.Taken, association.Ended, Task.Delay(Retry, deadline.Token));
+            await Task.WhenAny(association.Taken, association.Ended, Task.Delay(RetryInterval, deadline.Token));
         }
 
         return association.Taken.IsCompletedSuccessfully;

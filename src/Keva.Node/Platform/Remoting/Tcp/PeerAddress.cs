@@ -17,7 +17,7 @@ internal static class PeerAddress
         port = 0;
         var colon = address.LastIndexOf(':');
         if (colon < 1
-            || !NumberText.TryParse(address.AsSpan(colon + 1), NumberStyles.None, out port)
+            || !NumberParser.TryParse(address.AsSpan(colon + 1), NumberStyles.None, out port)
             || port is < 1 or > ushort.MaxValue)
         {
             return false;

@@ -20,7 +20,7 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
     public CancellationTokenRegistration OnAuthorityRemoved { get; init; }
 
     /// <summary>Why this node refuses to exchange greetings with the other side; null if it does not refuse.</summary>
-    public string? WhyRefused { get; init; }
+    public string? RefusalReason { get; init; }
 
     /// <summary>The other side's certificate; null without TLS.</summary>
     public X509Certificate2? Certificate { get; init; }
@@ -34,11 +34,11 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
     /// Checks that the other side's certificate belongs to the node with the given name. Returns null if it does, or if there is no TLS.
     /// Otherwise returns the reason.
     /// </summary>
-    public string? WhyNot(string node)
+    public string? ValidateName(string node)
     {
         if (IsSecured)
         {
-            return Certificate is null ? "it shows no certificate" : PeerTrust.WhyNot(Certificate, node);
+            return Certificate is null ? "it shows no certificate" : PeerTrust.ValidateName(Certificate, node);
         }
 
         return null;

@@ -18,10 +18,10 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 internal sealed class PeerTls(CertificateStore certificates)
 {
     private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
-    private const string ClearRefused =
+    private const string PlaintextRefused =
         "it does not use TLS, and this node accepts only TLS: give it certificates ([security] in its keva.toml)";
 
-    public bool DialsSecured => certificates.Mode.DialsSecured();
+    public bool DialsTls => certificates.Mode.DialsTls();
 
     /// <summary>Finds out whether an accepted connection uses TLS, and secures it if so.</summary>
     /// <exception cref="AuthenticationException">The TLS handshake failed.</exception>
@@ -31,16 +31,16 @@ internal sealed class PeerTls(CertificateStore certificates)
         var isThere = await socket.ReceiveAsync(first, SocketFlags.Peek, cancellation) > 0;
         if (!isThere || FirstByte.Classify(first[0]) != ConnectionKind.Tls)
         {
-            return new PeerChannel(socket) { WhyRefused = certificates.Mode.TakesClear() ? null : ClearRefused };
+            return new PeerChannel(socket) { RefusalReason = certificates.Mode.AcceptsPlaintext() ? null : PlaintextRefused };
         }
 
-        return await SecureAsync(socket, (stream, judgement) => stream.AuthenticateAsServerAsync(
+        return await SecureAsync(socket, (stream, validator) => stream.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = certificates.Current.Context,
                 ClientCertificateRequired = true,
                 CertificateChainPolicy = certificates.Current.Policy(),
-                RemoteCertificateValidationCallback = judgement.Judge,
+                RemoteCertificateValidationCallback = validator.Validate,
                 EnabledSslProtocols = Versions,
 
                 // Resumption is off because a resumed TLS session contains the peer's certificate, but not the intermediate certificates.
@@ -53,30 +53,30 @@ internal sealed class PeerTls(CertificateStore certificates)
     /// <summary>Secures a connection that this node has opened.</summary>
     /// <exception cref="AuthenticationException">The TLS handshake failed.</exception>
     public Task<PeerChannel> DialAsync(Socket socket, string host, CancellationToken cancellation) =>
-        SecureAsync(socket, (stream, judgement) => stream.AuthenticateAsClientAsync(
+        SecureAsync(socket, (stream, validator) => stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = IPAddress.TryParse(host, out _) ? "" : host,
                 ClientCertificateContext = certificates.Current.Context,
                 CertificateChainPolicy = certificates.Current.Policy(),
-                RemoteCertificateValidationCallback = judgement.Judge,
+                RemoteCertificateValidationCallback = validator.Validate,
                 EnabledSslProtocols = Versions,
                 AllowTlsResume = false,
             },
             cancellation));
 
-    private async Task<PeerChannel> SecureAsync(Socket socket, Func<SslStream, Judgement, Task> authenticate)
+    private async Task<PeerChannel> SecureAsync(Socket socket, Func<SslStream, PeerValidator, Task> authenticate)
     {
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: false));
         try
         {
-            var judgement = new Judgement(certificates.Lifetimes);
-            await authenticate(stream, judgement);
+            var validator = new PeerValidator(certificates.Lifetimes);
+            await authenticate(stream, validator);
             return new PeerChannel(socket, stream)
             {
-                WhyRefused = judgement.Problem,
+                RefusalReason = validator.Problem,
                 Certificate = stream.RemoteCertificate as X509Certificate2,
-                OnAuthorityRemoved = judgement.AuthorityRemoved.Register(socket.Dispose),
+                OnAuthorityRemoved = validator.AuthorityRemoved.Register(socket.Dispose),
             };
         }
         catch
@@ -86,15 +86,15 @@ internal sealed class PeerTls(CertificateStore certificates)
         }
     }
 
-    private sealed class Judgement(AuthorityLifetimes lifetimes)
+    private sealed class PeerValidator(AuthorityLifetimes lifetimes)
     {
         public string? Problem { get; private set; } = "it shows no certificate";
 
         public CancellationToken AuthorityRemoved { get; private set; }
 
-        public bool Judge(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+        public bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
         {
-            Problem = PeerTrust.WhyUntrusted(certificate, chain, errors);
+            Problem = PeerTrust.ValidateChain(certificate, chain, errors);
             AuthorityRemoved = Problem is null ? lifetimes.RemovalOf(chain!) : CancellationToken.None;
             return true;
         }

@@ -17,11 +17,11 @@ internal sealed class DiskInstruments
 
     public DiskInstruments(Meter meter, TimeProvider clock)
     {
-        Journal = new JournalTimes(meter.Seconds(
+        Journal = new JournalLatency(meter.Seconds(
             "keva_disk_journal_fsync_duration_seconds",
             "How long a transaction of the journal takes: the write and its fsync.",
             JournalBounds));
-        Checkpoints = new CheckpointTimes(
+        Checkpoints = new CheckpointMetrics(
             meter.Seconds(
                 "keva_disk_checkpoint_duration_seconds",
                 "How long it takes to write the changed keys to the checkpoint.",
@@ -29,9 +29,9 @@ internal sealed class DiskInstruments
             clock);
     }
 
-    public JournalTimes Journal { get; }
+    public JournalLatency Journal { get; }
 
-    public CheckpointTimes Checkpoints { get; }
+    public CheckpointMetrics Checkpoints { get; }
 
     public SnapshotCounts Snapshots { get; } = new();
 
@@ -48,9 +48,11 @@ internal sealed class DiskInstruments
         AddCheckpoint(meter, store, disk);
         AddSnapshots(meter);
         meter.CreateObservableGauge(
-            "keva_disk_free_bytes", () => Known(disk, usage => usage.FreeBytes), "By", "Free space on the disk of the working directory.");
+            "keva_disk_free_bytes", () =>
+                MeasureIfKnown(disk, usage => usage.FreeBytes), "By", "Free space on the disk of the working directory.");
         meter.CreateObservableGauge(
-            "keva_disk_size_bytes", () => Known(disk, usage => usage.SizeBytes), "By", "Size of the disk of the working directory.");
+            "keva_disk_size_bytes", () =>
+                MeasureIfKnown(disk, usage => usage.SizeBytes), "By", "Size of the disk of the working directory.");
         meter.CreateObservableGauge(
             "keva_disk_probe_duration_seconds",
             () => ProbeMedian.TotalSeconds,
@@ -86,7 +88,7 @@ internal sealed class DiskInstruments
             () => Measure.Flag(journal()?.IsStalled ?? false),
             description: "1 while the journal cannot write because the disk is full or read-only.");
         meter.CreateObservableGauge(
-            "keva_disk_journal_bytes", () => Known(disk, usage => usage.JournalBytes), "By", "Size of the journal's files.");
+            "keva_disk_journal_bytes", () => MeasureIfKnown(disk, usage => usage.JournalBytes), "By", "Size of the journal's files.");
     }
 
     private void AddCheckpoint(Meter meter, StoreStatistics store, DiskGauge disk)
@@ -107,7 +109,8 @@ internal sealed class DiskInstruments
             () => Math.Max(0, store.AppliedIndex - store.CheckpointIndex),
             description: "Applied log entries that the checkpoint lacks. A restart replays them.");
         meter.CreateObservableGauge(
-            "keva_disk_checkpoint_bytes", () => Known(disk, usage => usage.CheckpointBytes), "By", "Size of the checkpoint's files.");
+            "keva_disk_checkpoint_bytes", () =>
+                MeasureIfKnown(disk, usage => usage.CheckpointBytes), "By", "Size of the checkpoint's files.");
     }
 
     private void AddSnapshots(Meter meter)
@@ -138,6 +141,6 @@ internal sealed class DiskInstruments
             description: "Snapshots that this node could not store on its disk.");
     }
 
-    private static IEnumerable<Measurement<long>> Known(DiskGauge disk, Func<DiskUsage, long> number) =>
+    private static IEnumerable<Measurement<long>> MeasureIfKnown(DiskGauge disk, Func<DiskUsage, long> number) =>
         disk.Latest is { } usage ? [new Measurement<long>(number(usage))] : [];
 }

@@ -33,9 +33,9 @@ internal static class GossipInstruments
 
     private static IEnumerable<Measurement<long>> Members(GossipStatistics gossip) =>
     [
-        Measure.Of(gossip.Members(MemberStatus.Alive), "status", "alive"),
-        Measure.Of(gossip.Members(MemberStatus.Leaving), "status", "leaving"),
-        Measure.Of(gossip.Members(MemberStatus.Left), "status", "left"),
-        Measure.Of(gossip.Members(MemberStatus.Failed), "status", "failed"),
+        Measure.Tagged(gossip.Members(MemberStatus.Alive), "status", "alive"),
+        Measure.Tagged(gossip.Members(MemberStatus.Leaving), "status", "leaving"),
+        Measure.Tagged(gossip.Members(MemberStatus.Left), "status", "left"),
+        Measure.Tagged(gossip.Members(MemberStatus.Failed), "status", "failed"),
     ];
 }

@@ -7,7 +7,7 @@ internal static class Measure
 {
     public static long Flag(bool value) => value ? 1 : 0;
 
-    public static Measurement<T> Of<T>(T value, string tag, string text)
+    public static Measurement<T> Tagged<T>(T value, string tag, string text)
         where T : struct => new(value, new KeyValuePair<string, object?>(tag, text));
 
     /// <summary>Creates a histogram of durations.</summary>

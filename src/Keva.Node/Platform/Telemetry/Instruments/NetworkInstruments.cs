@@ -22,17 +22,17 @@ internal static class NetworkInstruments
     {
         meter.CreateObservableCounter(
             "keva_network_peer_sent_bytes_total",
-            () => OfEach(traffic, counters => counters.SentBytes),
+            () => PerPeer(traffic, counters => counters.SentBytes),
             "By",
             "Bytes sent to a peer: messages of Raft, snapshots and requests of clients.");
         meter.CreateObservableCounter(
             "keva_network_peer_received_bytes_total",
-            () => OfEach(traffic, counters => counters.ReceivedBytes),
+            () => PerPeer(traffic, counters => counters.ReceivedBytes),
             "By",
             "Bytes received from a peer: messages of Raft, snapshots and requests of clients.");
         meter.CreateObservableCounter(
             "keva_network_peer_dropped_messages_total",
-            () => OfEach(traffic, counters => counters.DroppedMessages),
+            () => PerPeer(traffic, counters => counters.DroppedMessages),
             description: "Messages to a peer that this node dropped because too many bytes waited. Raft sends them again.");
         meter.CreateObservableGauge(
             "keva_network_peer_connected", () => Connected(views.Current), description: "1 if this node has connections to the peer.");
@@ -86,13 +86,13 @@ internal static class NetworkInstruments
         return false;
     }
 
-    private static IEnumerable<Measurement<long>> OfEach(PeerTraffic traffic, Func<PeerCounters, long> number) =>
-        traffic.All.Select(peer => Measure.Of(number(peer.Value), "peer", peer.Key));
+    private static IEnumerable<Measurement<long>> PerPeer(PeerTraffic traffic, Func<PeerCounters, long> number) =>
+        traffic.All.Select(peer => Measure.Tagged(number(peer.Value), "peer", peer.Key));
 
     private static IEnumerable<Measurement<long>> Connected(ClusterView view) => view.Members
         .Where(member => member.Id != view.Self && member.Status != MemberStatus.Joining)
-        .Select(member => Measure.Of(Measure.Flag(member.Status == MemberStatus.Up), "peer", member.Name));
+        .Select(member => Measure.Tagged(Measure.Flag(member.Status == MemberStatus.Up), "peer", member.Name));
 
     private static IEnumerable<Measurement<long>> Lags(ClusterView view, ConsensusStatistics? consensus) =>
-        LagsOf(view, consensus).Select(lag => Measure.Of(lag.Entries, "peer", lag.Peer.Name));
+        LagsOf(view, consensus).Select(lag => Measure.Tagged(lag.Entries, "peer", lag.Peer.Name));
 }

@@ -16,7 +16,7 @@ internal static class ProcessInstruments
     {
         meter.CreateObservableGauge(
             "keva_actor_mailbox_depth",
-            () => MailboxDepths.Of(actors()).Select(depth => Measure.Of((long)depth.Messages, "actor", depth.Actor)),
+            () => MailboxDepths.Collect(actors()).Select(depth => Measure.Tagged((long)depth.Messages, "actor", depth.Actor)),
             description: "Messages that wait for an actor.");
         meter.CreateObservableCounter(
             "keva_actor_dead_letters_total", deadLetters, description: "Messages to actors that no longer exist.");

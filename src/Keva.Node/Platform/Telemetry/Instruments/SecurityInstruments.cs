@@ -7,11 +7,11 @@ namespace Keva.Node.Platform.Telemetry.Instruments;
 /// <summary>Metrics about the validity of the node's certificate, and about requests without a token.</summary>
 internal static class SecurityInstruments
 {
-    public static void Add(Meter meter, Func<SecuritySigns?> signs, Func<AnonymousSigns?> anonymous)
+    public static void Add(Meter meter, Func<SecurityMeasurements?> measurements, Func<AnonymousMeasurements?> anonymous)
     {
         meter.CreateObservableGauge(
             "keva_certificate_end_time_seconds",
-            () => EndOf(signs()),
+            () => ExpiryOf(measurements()),
             "s",
             "When this node's certificate expires, in seconds since 1970. Missing without TLS.");
         meter.CreateObservableCounter(
@@ -20,6 +20,6 @@ internal static class SecurityInstruments
             description: "Requests without a token, while the cluster has tokens and still allows such requests.");
     }
 
-    private static IEnumerable<Measurement<long>> EndOf(SecuritySigns? signs) =>
-        signs?.Certificate is var (_, ends) ? [new Measurement<long>((long)(ends - DateTime.UnixEpoch).TotalSeconds)] : [];
+    private static IEnumerable<Measurement<long>> ExpiryOf(SecurityMeasurements? measurements) =>
+        measurements?.Certificate is var (_, notAfter) ? [new Measurement<long>((long)(notAfter - DateTime.UnixEpoch).TotalSeconds)] : [];
 }

@@ -24,7 +24,7 @@ internal static class ServerInstruments
     private static readonly KevaError[] ReadErrors =
         [KevaError.Busy, KevaError.NoLeader, KevaError.Stopping, KevaError.Joining, KevaError.NotReady];
 
-    public static void Add(Meter meter, ClusterViewHolder views, GatewayStatistics gateway, AllGroups groups)
+    public static void Add(Meter meter, ClusterViewHolder views, GatewayStatistics gateway, GroupTotals groups)
     {
         AddLeadership(meter, views);
         AddProposals(meter, views, gateway, groups);
@@ -58,27 +58,29 @@ internal static class ServerInstruments
             "keva_server_akka_members", () => AkkaMembers(views.Current), description: "Members of Akka.Cluster by status.");
         meter.CreateObservableGauge(
             "keva_server_failures_tolerated",
-            () => views.Current.JudgeAll().Spare,
+            () => views.Current.EvaluateAll().Spare,
             description: "How many more nodes may fail before writes stop, in a space or outside. Negative if writes have stopped. "
                 + "0 also if this node does not know.");
         meter.CreateObservableGauge(
-            "keva_server_spaces", () => Spaces(SpaceSummaries.Of(views.Current.JudgeSpaces())), description: "All spaces by their health.");
+            "keva_server_spaces", () =>
+                Spaces(SpaceSummaries.Summarize(views.Current.EvaluateSpaces())), description: "All spaces by their health.");
     }
 
     private static IEnumerable<Measurement<long>> Spaces(SpaceSummary spaces) =>
     [
-        Measure.Of<long>(spaces.Whole, "health", "whole"),
-        Measure.Of<long>(spaces.Count - spaces.Whole - spaces.WithoutQuorum - spaces.Restoring - spaces.Unknown, "health", "lacks_replica"),
-        Measure.Of<long>(spaces.WithoutQuorum, "health", "no_quorum"),
-        Measure.Of<long>(spaces.Restoring, "health", "restoring"),
-        Measure.Of<long>(spaces.Unknown, "health", "unknown"),
+        Measure.Tagged<long>(spaces.Whole, "health", "whole"),
+        Measure.Tagged<long>(
+            spaces.Count - spaces.Whole - spaces.WithoutQuorum - spaces.Restoring - spaces.Unknown, "health", "lacks_replica"),
+        Measure.Tagged<long>(spaces.WithoutQuorum, "health", "no_quorum"),
+        Measure.Tagged<long>(spaces.Restoring, "health", "restoring"),
+        Measure.Tagged<long>(spaces.Unknown, "health", "unknown"),
     ];
 
     private static IEnumerable<Measurement<long>> AkkaMembers(ClusterView view) => Enum.GetValues<ActorSystemStatus>()
         .Select(status =>
-            Measure.Of(view.Members.LongCount(member => member.ActorSystem == status), "status", status.ToString().ToLowerInvariant()));
+            Measure.Tagged(view.Members.LongCount(member => member.ActorSystem == status), "status", status.ToString().ToLowerInvariant()));
 
-    private static void AddProposals(Meter meter, ClusterViewHolder views, GatewayStatistics gateway, AllGroups groups)
+    private static void AddProposals(Meter meter, ClusterViewHolder views, GatewayStatistics gateway, GroupTotals groups)
     {
         meter.CreateObservableCounter(
             "keva_server_proposals_committed_total",
@@ -90,20 +92,21 @@ internal static class ServerInstruments
             description: "Index of the last entry that this node has applied.");
         meter.CreateObservableCounter(
             "keva_server_proposals_failed_total",
-            () => WriteErrors.Select(error => Measure.Of(gateway.FailedWrites(error), "reason", ErrorCodes.Of(error))),
+            () => WriteErrors.Select(error => Measure.Tagged(gateway.FailedWrites(error), "reason", ErrorCodes.CodeOf(error))),
             description: "Writes that this node answered with an error.");
         meter.CreateObservableCounter(
             "keva_server_proposals_refused_total",
             () =>
-                Enum.GetValues<ProposalRefusal>().Select(reason => Measure.Of(gateway.RefusedProposals(reason), "reason", NameOf(reason))),
+                Enum.GetValues<ProposalRefusal>()
+                    .Select(reason => Measure.Tagged(gateway.RefusedProposals(reason), "reason", NameOf(reason))),
             description: "Writes that consensus refused. The node proposes most of them again.");
         meter.CreateObservableGauge(
             "keva_server_proposals_pending",
-            () => groups.OfGateways(one => one.PendingWrites),
+            () => groups.SumGateways(one => one.PendingWrites),
             description: "Writes of this node's clients that wait for their answer.");
         meter.CreateObservableGauge(
             "keva_server_proposals_pending_bytes",
-            () => groups.OfGateways(one => one.QueuedBytes),
+            () => groups.SumGateways(one => one.QueuedBytes),
             "By",
             "Bytes of keys and values in writes that wait for their answer.");
     }
@@ -122,15 +125,15 @@ internal static class ServerInstruments
         };
     }
 
-    private static void AddReads(Meter meter, GatewayStatistics gateway, AllGroups groups)
+    private static void AddReads(Meter meter, GatewayStatistics gateway, GroupTotals groups)
     {
         meter.CreateObservableGauge(
             "keva_server_reads_pending",
-            () => groups.OfGateways(one => one.PendingReads),
+            () => groups.SumGateways(one => one.PendingReads),
             description: "Reads of this node's clients that wait for their answer.");
         meter.CreateObservableCounter(
             "keva_server_reads_failed_total",
-            () => ReadErrors.Select(error => Measure.Of(gateway.FailedReads(error), "reason", ErrorCodes.Of(error))),
+            () => ReadErrors.Select(error => Measure.Tagged(gateway.FailedReads(error), "reason", ErrorCodes.CodeOf(error))),
             description: "Reads that this node answered with an error.");
         var waits = meter.Seconds(
             "keva_server_read_index_duration_seconds",
@@ -139,15 +142,15 @@ internal static class ServerInstruments
         gateway.ReadIndexWaited = wait => waits.Record(wait.TotalSeconds);
     }
 
-    private static void AddLog(Meter meter, ClusterViewHolder views, AllGroups groups)
+    private static void AddLog(Meter meter, ClusterViewHolder views, GroupTotals groups)
     {
         meter.CreateObservableGauge(
-            "keva_server_log_entries", () => groups.OfLogs(log => log.LogEntries), description: "Log entries in memory.");
+            "keva_server_log_entries", () => groups.SumLogs(log => log.LogEntries), description: "Log entries in memory.");
         meter.CreateObservableGauge(
-            "keva_server_log_bytes", () => groups.OfLogs(log => log.LogBytes), "By", "Bytes of log entries in memory.");
+            "keva_server_log_bytes", () => groups.SumLogs(log => log.LogBytes), "By", "Bytes of log entries in memory.");
         meter.CreateObservableGauge(
             "keva_server_log_undurable_entries",
-            () => groups.OfLogs(log => log.LastIndex - log.DurableIndex),
+            () => groups.SumLogs(log => log.LastIndex - log.DurableIndex),
             description: "Log entries that are not on this node's disk yet.");
         meter.CreateObservableCounter(
             "keva_server_messages_ignored_total",

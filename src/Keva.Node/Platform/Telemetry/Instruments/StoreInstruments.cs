@@ -23,7 +23,7 @@ internal static class StoreInstruments
     }
 
     /// <param name="main">Group 0, which alone has the store's revision and the sessions.</param>
-    public static void Add(Meter meter, StoreStatistics main, AllGroups groups)
+    public static void Add(Meter meter, StoreStatistics main, GroupTotals groups)
     {
         meter.CreateObservableGauge(
             "keva_store_revision", () => main.Revision, description: "The revision of the main Raft group, which grows with each change.");
@@ -55,6 +55,6 @@ internal static class StoreInstruments
             "Batches of reads that wait until this node has applied more of the log.");
 
         void Sum(string name, Func<StoreStatistics, long> number, string? unit, string description) =>
-            meter.CreateObservableGauge(name, () => groups.OfStores(number), unit, description);
+            meter.CreateObservableGauge(name, () => groups.SumStores(number), unit, description);
     }
 }

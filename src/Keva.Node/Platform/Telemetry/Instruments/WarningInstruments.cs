@@ -8,12 +8,13 @@ namespace Keva.Node.Platform.Telemetry.Instruments;
 /// </summary>
 internal static class WarningInstruments
 {
-    public static void Add(Meter meter, WarningBoard board, ClockRule clock, PauseRule pauses)
+    public static void Add(Meter meter, WarningRegistry registry, ClockJumpRule clock, PauseRule pauses)
     {
-        meter.CreateObservableGauge("keva_warning_active", () => Active(board), description: "1 while GET /v1/warnings shows the warning.");
+        meter.CreateObservableGauge(
+            "keva_warning_active", () => Active(registry), description: "1 while GET /v1/warnings shows the warning.");
         meter.CreateObservableCounter(
             "keva_warnings_total",
-            () => board.Raised.Select(warning => Measure.Of(warning.Value, "code", warning.Key)),
+            () => registry.Raised.Select(warning => Measure.Tagged(warning.Value, "code", warning.Key)),
             description: "How often a warning began.");
         meter.CreateObservableCounter(
             "keva_clock_jumps_total", () => clock.Jumps, description: "How often the machine's clock jumped by a second or more.");
@@ -21,9 +22,9 @@ internal static class WarningInstruments
             "keva_process_pauses_total", () => pauses.Pauses, description: "How often this process paused for two seconds or more.");
     }
 
-    private static IEnumerable<Measurement<long>> Active(WarningBoard board)
+    private static IEnumerable<Measurement<long>> Active(WarningRegistry registry)
     {
-        var active = board.Current.Select(warning => warning.Code).ToHashSet(StringComparer.Ordinal);
-        return board.Raised.Keys.Select(code => Measure.Of(Measure.Flag(active.Contains(code)), "code", code));
+        var active = registry.Current.Select(warning => warning.Code).ToHashSet(StringComparer.Ordinal);
+        return registry.Raised.Keys.Select(code => Measure.Tagged(Measure.Flag(active.Contains(code)), "code", code));
     }
 }

@@ -9,43 +9,44 @@ namespace Keva.Node.Platform.Telemetry.Measuring;
 /// </summary>
 internal sealed class DiskGauge : IDisposable
 {
-    private readonly Func<DiskUsage?> ask;
+    private readonly Func<DiskUsage?> query;
     private readonly TimeProvider clock;
     private readonly ThreadTimer thread;
     private volatile DiskUsage? latest;
-    private long askedAt;
-    private int isAsking;
+    private long queriedAt;
+    private int isQuerying;
 
-    /// <param name="ask">Asks the operating system. May take a long time.</param>
+    /// <param name="query">Asks the operating system. May take a long time.</param>
     /// <param name="clock">Monotonic time.</param>
-    public DiskGauge(Func<DiskUsage?> ask, TimeProvider clock)
+    public DiskGauge(Func<DiskUsage?> query, TimeProvider clock)
     {
-        this.ask = ask;
+        this.query = query;
         this.clock = clock;
-        thread = new ThreadTimer(Ask, clock, "keva-disk");
+        thread = new ThreadTimer(Query, clock, "keva-disk");
     }
 
     /// <summary>The last answer; null before the first one.</summary>
     public DiskUsage? Latest => latest;
 
     /// <summary>How long the present query to the operating system has been waiting for its answer; zero if there is no query.</summary>
-    public TimeSpan Silence => Volatile.Read(ref isAsking) == 1 ? clock.GetElapsedTime(Interlocked.Read(ref askedAt)) : TimeSpan.Zero;
+    public TimeSpan PendingFor =>
+        Volatile.Read(ref isQuerying) == 1 ? clock.GetElapsedTime(Interlocked.Read(ref queriedAt)) : TimeSpan.Zero;
 
     /// <summary>Asks the operating system again, unless the last query is still waiting.</summary>
     public void Refresh()
     {
-        if (Interlocked.CompareExchange(ref isAsking, 1, 0) == 0)
+        if (Interlocked.CompareExchange(ref isQuerying, 1, 0) == 0)
         {
-            Interlocked.Exchange(ref askedAt, clock.GetTimestamp());
+            Interlocked.Exchange(ref queriedAt, clock.GetTimestamp());
             thread.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         }
     }
 
     public void Dispose() => thread.Dispose();
 
-    private void Ask()
+    private void Query()
     {
-        latest = ask() ?? latest;
-        Volatile.Write(ref isAsking, 0);
+        latest = query() ?? latest;
+        Volatile.Write(ref isQuerying, 0);
     }
 }

@@ -13,7 +13,7 @@ internal sealed record DiskUsage(long FreeBytes, long SizeBytes, long JournalByt
     /// <param name="directory">The working directory.</param>
     /// <param name="journal">The journal's main file.</param>
     /// <param name="checkpoint">The checkpoint's main file.</param>
-    public static DiskUsage? Of(string directory, string journal, string checkpoint)
+    public static DiskUsage? Query(string directory, string journal, string checkpoint)
     {
         try
         {

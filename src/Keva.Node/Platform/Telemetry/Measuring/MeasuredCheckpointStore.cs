@@ -4,26 +4,27 @@ using Keva.Journal.Checkpoints;
 namespace Keva.Node.Platform.Telemetry.Measuring;
 
 /// <summary>Measures the writes to a checkpoint store, and counts its snapshots.</summary>
-internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, CheckpointTimes times, SnapshotCounts snapshots) : ICheckpointStore
+internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, CheckpointMetrics metrics, SnapshotCounts snapshots)
+    : ICheckpointStore
 {
-    private long failuresInRow;
+    private long consecutiveFailures;
 
     public void Load(ICheckpointLoad load) => inner.Load(load);
 
     public void Write(Func<ReadOnlyMemory<CheckpointChange>> changes, CheckpointMetadata metadata, Action<StorageProblem?> completed)
     {
-        var began = times.Timestamp();
+        var began = metrics.Timestamp();
         var keys = 0;
         inner.Write(Counted, metadata, problem =>
         {
-            times.Written(began, keys, problem is null);
+            metrics.RecordWrite(began, keys, problem is null);
             if (problem is null)
             {
-                EndFailures();
+                ResetFailures();
             }
             else
             {
-                Interlocked.Increment(ref failuresInRow);
+                Interlocked.Increment(ref consecutiveFailures);
             }
 
             completed(problem);
@@ -42,12 +43,12 @@ internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, Checkpoint
         if (opening.Snapshot is { } snapshot)
         {
             snapshots.SendOpened();
-            completed(opening with { Snapshot = new MeasuredSnapshot(snapshot, times, snapshots) });
+            completed(opening with { Snapshot = new MeasuredSnapshot(snapshot, metrics, snapshots) });
             return;
         }
 
         snapshots.SendFailed();
-        times.NotRead(opening.Problem);
+        metrics.RecordReadFailure(opening.Problem);
         completed(opening);
     });
 
@@ -70,12 +71,13 @@ internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, Checkpoint
     public void Dispose()
     {
         inner.Dispose();
-        EndFailures();
+        ResetFailures();
     }
 
-    private void EndFailures() => times.EndFailures(Interlocked.Exchange(ref failuresInRow, 0));
+    private void ResetFailures() => metrics.ResetFailures(Interlocked.Exchange(ref consecutiveFailures, 0));
 
-    private sealed class MeasuredSnapshot(ICheckpointSnapshot inner, CheckpointTimes times, SnapshotCounts snapshots) : ICheckpointSnapshot
+    private sealed class MeasuredSnapshot(ICheckpointSnapshot inner, CheckpointMetrics metrics, SnapshotCounts snapshots)
+        : ICheckpointSnapshot
     {
         private int isDisposed;
 
@@ -92,7 +94,7 @@ internal sealed class MeasuredCheckpointStore(ICheckpointStore inner, Checkpoint
             else
             {
                 snapshots.SendFailed();
-                times.NotRead(reading.Problem);
+                metrics.RecordReadFailure(reading.Problem);
             }
 
             completed(reading);

@@ -6,7 +6,7 @@ using Keva.Raft;
 namespace Keva.Node.Platform.Telemetry.Measuring;
 
 /// <summary>Measures the journal's transactions, and ends the trace span of each write once the write is durable.</summary>
-internal sealed class MeasuredJournalEvents(IJournalEvents inner, JournalTimes times, JournalSpans spans) : IJournalEvents
+internal sealed class MeasuredJournalEvents(IJournalEvents inner, JournalLatency latency, JournalSpans spans) : IJournalEvents
 {
     public void Replayed(GroupId group, IReadOnlyList<LogEvent> events) => inner.Replayed(group, events);
 
@@ -19,7 +19,7 @@ internal sealed class MeasuredJournalEvents(IJournalEvents inner, JournalTimes t
     public void Committed(JournalCommit commit)
     {
         inner.Committed(commit);
-        times.Note(commit.Duration);
+        latency.Record(commit.Duration);
     }
 
     public void Deleted(GroupId group, long through) => inner.Deleted(group, through);

@@ -21,11 +21,11 @@ public sealed class RequestMetrics
     /// <summary>The status that is counted if the client disconnects before the answer. No client ever gets it.</summary>
     internal const int ClientGone = 499;
 
-    private const int LeastStatus = 100;
+    private const int MinStatus = 100;
 
     // Created in advance, so that counting a request creates no strings.
     private static readonly string[] Codes =
-        [.. Enumerable.Range(LeastStatus, 500).Select(status => status.ToString(CultureInfo.InvariantCulture))];
+        [.. Enumerable.Range(MinStatus, 500).Select(status => status.ToString(CultureInfo.InvariantCulture))];
 
     private readonly Histogram<double> duration;
     private readonly StripedCounter inFlight = new();
@@ -53,7 +53,7 @@ public sealed class RequestMetrics
     /// <summary>Counts a connection that was closed before its first request.</summary>
     internal void Rejected() => Interlocked.Increment(ref rejected);
 
-    internal void Began() => inFlight.Add(1);
+    internal void Started() => inFlight.Add(1);
 
     internal void Ended() => inFlight.Add(-1);
 
@@ -63,14 +63,14 @@ public sealed class RequestMetrics
         {
             duration.Record(
                 Stopwatch.GetElapsedTime(startedAt).TotalSeconds,
-                new KeyValuePair<string, object?>("method", Known(method)),
+                new KeyValuePair<string, object?>("method", MethodLabel(method)),
                 new KeyValuePair<string, object?>("route", route),
-                new KeyValuePair<string, object?>("code", Codes[Math.Clamp(status - LeastStatus, 0, Codes.Length - 1)]));
+                new KeyValuePair<string, object?>("code", Codes[Math.Clamp(status - MinStatus, 0, Codes.Length - 1)]));
         }
     }
 
     // Clients can send any text as the method. Unknown methods are counted together, so that the number of time series stays limited.
-    private static string Known(string method) => method switch
+    private static string MethodLabel(string method) => method switch
     {
         "GET" => "GET",
         "PUT" => "PUT",

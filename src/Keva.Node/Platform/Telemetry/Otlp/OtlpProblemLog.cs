@@ -18,7 +18,7 @@ internal sealed class OtlpProblemLog : EventListener
     private readonly ILogger? logger;
     private readonly Uri endpoint;
     private readonly TimeProvider clock;
-    private long? saidAt;
+    private long? loggedAt;
 
     public OtlpProblemLog(ILogger logger, Uri endpoint, TimeProvider clock)
     {
@@ -45,12 +45,12 @@ internal sealed class OtlpProblemLog : EventListener
 
         lock (gate)
         {
-            if (saidAt is { } at && clock.GetElapsedTime(at) < Period)
+            if (loggedAt is { } at && clock.GetElapsedTime(at) < Period)
             {
                 return;
             }
 
-            saidAt = clock.GetTimestamp();
+            loggedAt = clock.GetTimestamp();
         }
 
         NodeLog.TelemetryNotSent(logger, endpoint.ToString(), TextOf(eventData));

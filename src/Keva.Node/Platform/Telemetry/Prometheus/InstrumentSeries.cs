@@ -9,7 +9,7 @@ internal sealed class InstrumentSeries
     private static readonly double[] DefaultBounds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
     // The runtime declares these as counters, although their values go up and down.
-    private static readonly string[] LevelsCalledCounters = ["dotnet.thread_pool.queue.length", "dotnet.thread_pool.thread.count"];
+    private static readonly string[] MislabeledGauges = ["dotnet.thread_pool.queue.length", "dotnet.thread_pool.thread.count"];
 
     private readonly SeriesTable table;
     private readonly Func<long> currentCollection;
@@ -26,12 +26,12 @@ internal sealed class InstrumentSeries
         this.currentCollection = currentCollection;
         var kind = instrument.GetType().GetGenericTypeDefinition();
         var isCounter = (kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>))
-            && !LevelsCalledCounters.Contains(instrument.Name, StringComparer.Ordinal);
+            && !MislabeledGauges.Contains(instrument.Name, StringComparer.Ordinal);
         var single = isCounter ? MetricType.Counter : MetricType.Gauge;
         Type = kind == typeof(Histogram<>) ? MetricType.Histogram : single;
         isSet = instrument.IsObservable || kind == typeof(Gauge<>);
         IsObservable = instrument.IsObservable;
-        Name = MetricName.Of(instrument, Type);
+        Name = MetricName.Format(instrument, Type);
         help = instrument.Description ?? "";
         var bounds = Type == MetricType.Histogram ? BoundsOf(instrument) : null;
         table = new SeriesTable(labels => new MetricSeries(labels, bounds));

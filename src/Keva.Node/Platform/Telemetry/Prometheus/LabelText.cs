@@ -6,7 +6,7 @@ namespace Keva.Node.Platform.Telemetry.Prometheus;
 /// <summary>Writes tags as labels in Prometheus' format: <c>method="GET",code="200"</c>.</summary>
 internal static class LabelText
 {
-    public static string Of(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    public static string Format(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         if (tags.IsEmpty)
         {

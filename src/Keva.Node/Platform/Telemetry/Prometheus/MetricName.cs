@@ -11,9 +11,9 @@ namespace Keva.Node.Platform.Telemetry.Prometheus;
 /// </summary>
 internal static class MetricName
 {
-    public static string Of(Instrument instrument, MetricType type)
+    public static string Format(Instrument instrument, MetricType type)
     {
-        var name = Cleaned(instrument.Name, mayHaveColon: true);
+        var name = Sanitize(instrument.Name, mayHaveColon: true);
         if (UnitSuffix(instrument.Unit) is { } unit)
         {
             name = WithSuffix(name, unit, before: "_total");
@@ -23,7 +23,7 @@ internal static class MetricName
     }
 
     /// <summary>Returns the name of a label. It consists of letters, digits and underscores, and does not begin with a digit.</summary>
-    public static string LabelOf(string tag) => Cleaned(tag, mayHaveColon: false);
+    public static string LabelOf(string tag) => Sanitize(tag, mayHaveColon: false);
 
     private static string WithSuffix(string name, string suffix, string before) =>
         name.EndsWith(suffix, StringComparison.Ordinal) || (before.Length > 0 && name.EndsWith(suffix + before, StringComparison.Ordinal))
@@ -43,7 +43,7 @@ internal static class MetricName
         _ => null,
     };
 
-    private static string Cleaned(string name, bool mayHaveColon)
+    private static string Sanitize(string name, bool mayHaveColon)
     {
         var text = new StringBuilder(name.Length + 1);
         foreach (var c in name)

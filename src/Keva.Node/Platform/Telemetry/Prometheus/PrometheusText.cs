@@ -15,7 +15,7 @@ internal static class PrometheusText
         {
             if (family.Help.Length > 0)
             {
-                Write(output, $"# HELP {family.Name} {Escaped(family.Help)}\n");
+                Write(output, $"# HELP {family.Name} {Escape(family.Help)}\n");
             }
 
             Write(output, $"# TYPE {family.Name} {NameOf(family.Type)}\n");
@@ -62,7 +62,7 @@ internal static class PrometheusText
         _ => value.ToString("R", CultureInfo.InvariantCulture),
     };
 
-    private static string Escaped(string help) =>
+    private static string Escape(string help) =>
         help.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
 
     private static string NameOf(MetricType type) => type switch

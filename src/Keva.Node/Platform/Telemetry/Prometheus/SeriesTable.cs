@@ -7,8 +7,8 @@ namespace Keva.Node.Platform.Telemetry.Prometheus;
 /// Finds the series for a set of tags. The code that serves requests always passes the same string objects as tag values. So these tags are
 /// found by reference, without a lock and without comparing characters.
 /// </summary>
-/// <param name="make">Creates the series for new labels.</param>
-internal sealed class SeriesTable(Func<string, MetricSeries> make)
+/// <param name="factory">Creates the series for new labels.</param>
+internal sealed class SeriesTable(Func<string, MetricSeries> factory)
 {
     /// <summary>
     /// The maximum number of label sets. All further sets are counted together, so that a mistake cannot use up the memory.
@@ -18,13 +18,13 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
     /// <summary>The label of the one series that counts all label sets beyond <see cref="MaxSeries"/>.</summary>
     public const string Overflow = "overflow=\"true\"";
 
-    private const int MaxKnown = 2 * MaxSeries;
+    private const int MaxCached = 2 * MaxSeries;
     private const int Buckets = 256;
 
-    private readonly Known?[] known = new Known?[Buckets];
+    private readonly CachedSeries?[] cache = new CachedSeries?[Buckets];
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, MetricSeries> byLabels = new(StringComparer.Ordinal);
-    private int knownCount;
+    private int cachedCount;
 
     /// <summary>All series in the order of their labels.</summary>
     public ImmutableArray<MetricSeries> All
@@ -41,9 +41,9 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
     public MetricSeries Find(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         var bucket = BucketOf(tags);
-        for (var entry = Volatile.Read(ref known[bucket]); entry is not null; entry = entry.Next)
+        for (var entry = Volatile.Read(ref cache[bucket]); entry is not null; entry = entry.Next)
         {
-            if (entry.IsFor(tags))
+            if (entry.Matches(tags))
             {
                 return entry.Series;
             }
@@ -65,7 +65,7 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
 
     private MetricSeries FindByLabels(ReadOnlySpan<KeyValuePair<string, object?>> tags, int bucket)
     {
-        var labels = LabelText.Of(tags);
+        var labels = LabelText.Format(tags);
         lock (gate)
         {
             if (!byLabels.TryGetValue(labels, out var series))
@@ -73,15 +73,15 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
                 labels = byLabels.Count < MaxSeries ? labels : Overflow;
                 if (!byLabels.TryGetValue(labels, out series))
                 {
-                    byLabels.Add(labels, series = make(labels));
+                    byLabels.Add(labels, series = factory(labels));
                 }
             }
 
             // Cache only tags whose values are strings. A boxed number is a new object each time, so it would never be found by reference.
-            if (knownCount < MaxKnown && AreStrings(tags))
+            if (cachedCount < MaxCached && AreStrings(tags))
             {
-                knownCount++;
-                Volatile.Write(ref known[bucket], new Known(tags.ToArray(), series, known[bucket]));
+                cachedCount++;
+                Volatile.Write(ref cache[bucket], new CachedSeries(tags.ToArray(), series, cache[bucket]));
             }
 
             return series;
@@ -101,13 +101,13 @@ internal sealed class SeriesTable(Func<string, MetricSeries> make)
         return true;
     }
 
-    private sealed class Known(KeyValuePair<string, object?>[] tags, MetricSeries series, Known? next)
+    private sealed class CachedSeries(KeyValuePair<string, object?>[] tags, MetricSeries series, CachedSeries? next)
     {
         public MetricSeries Series => series;
 
-        public Known? Next => next;
+        public CachedSeries? Next => next;
 
-        public bool IsFor(ReadOnlySpan<KeyValuePair<string, object?>> others)
+        public bool Matches(ReadOnlySpan<KeyValuePair<string, object?>> others)
         {
             if (others.Length != tags.Length)
             {

@@ -80,7 +80,7 @@ internal sealed class PeerSpans(TracedWrites writes)
         }
     }
 
-    private void EndWhere(Predicate<(NodeId Peer, LogIndex Last, List<Activity> Spans)> ends, Action<Activity> end)
+    private void EndWhere(Predicate<(NodeId Peer, LogIndex Last, List<Activity> Spans)> predicate, Action<Activity> end)
     {
         if (Volatile.Read(ref count) == 0)
         {
@@ -89,12 +89,12 @@ internal sealed class PeerSpans(TracedWrites writes)
 
         lock (gate)
         {
-            foreach (var (_, _, spans) in open.FindAll(ends))
+            foreach (var (_, _, spans) in open.FindAll(predicate))
             {
                 spans.ForEach(end);
             }
 
-            open.RemoveAll(ends);
+            open.RemoveAll(predicate);
             Volatile.Write(ref count, open.Count);
         }
     }
@@ -105,10 +105,10 @@ internal sealed class TracedPeerNetwork(IPeerNetwork inner, PeerSpans spans) : I
 {
     public void Listen(string host, int port, IInboundPeers inbound) => inner.Listen(host, port, inbound);
 
-    public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
+    public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
     {
         var traced = new TracedConnection(events, spans);
-        traced.Inner = inner.Connect(address, lane, greeting, traced);
+        traced.Inner = inner.Connect(address, lane, handshake, traced);
         return traced;
     }
 

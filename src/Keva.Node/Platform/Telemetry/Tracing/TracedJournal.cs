@@ -13,7 +13,7 @@ internal sealed class JournalSpans(TracedWrites writes)
 {
     private readonly ConcurrentQueue<(long Sequence, List<Activity> Spans)> open = new();
 
-    public void Handed(EventWrite write)
+    public void Enqueued(EventWrite write)
     {
         if (writes.IsEmpty)
         {
@@ -48,7 +48,7 @@ internal sealed class TracedJournal(IJournal inner, JournalSpans spans) : IJourn
 
     public void Write(EventWrite write)
     {
-        spans.Handed(write);
+        spans.Enqueued(write);
         inner.Write(write);
     }
 

@@ -9,21 +9,21 @@ internal sealed class MissingMemberRule : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly SortedDictionary<string, Persistence> members = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ConditionTimer> members = new(StringComparer.Ordinal);
 
     public string Code => "member_down";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
         var missing = new List<string>();
-        foreach (var member in signs.View.Members)
+        foreach (var member in measurements.View.Members)
         {
-            if (!members.TryGetValue(member.Name, out var persistence))
+            if (!members.TryGetValue(member.Name, out var condition))
             {
-                members.Add(member.Name, persistence = new Persistence());
+                members.Add(member.Name, condition = new ConditionTimer());
             }
 
-            if (persistence.Note(member.Status == MemberStatus.Failed, signs.Now) >= Timeout)
+            if (condition.Update(member.Status == MemberStatus.Failed, measurements.Now) >= Timeout)
             {
                 missing.Add($"{member.Name} at {member.PeerAddress}");
             }
@@ -32,7 +32,7 @@ internal sealed class MissingMemberRule : IWarningRule
         return missing.Count == 0
             ? null
             : new Finding(
-                $"{string.Join(", ", missing)} {(missing.Count == 1 ? "does" : "do")} not answer; {signs.View.Health}.",
+                $"{string.Join(", ", missing)} {(missing.Count == 1 ? "does" : "do")} not answer; {measurements.View.Health}.",
                 "Check that the process runs and does not hang, and that other nodes reach its keva_port. "
                 + "A node that comes back catches up by itself. If a node is lost for good, remove it with keva cluster down.");
     }
@@ -41,24 +41,24 @@ internal sealed class MissingMemberRule : IWarningRule
 /// <summary>Warns if the next failure would stop writes, or if writes have stopped already.</summary>
 internal sealed class QuorumRule : IWarningRule
 {
-    private const int LeastThatTolerates = 3;
+    private const int MinToSurviveOne = 3;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly Persistence persistence = new();
+    private readonly ConditionTimer condition = new();
 
     public string Code => "quorum_at_risk";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
         // A cluster with one or two voters never tolerates a failure. Its operator has chosen that, so do not warn.
-        var health = signs.View.Health;
-        var isAtRisk = health.HasMajority == false || health is { HasMajority: true, Spare: 0, Voters: >= LeastThatTolerates };
-        if (persistence.Note(isAtRisk, signs.Now) < Timeout)
+        var health = measurements.View.Health;
+        var isAtRisk = health.HasMajority == false || health is { HasMajority: true, Spare: 0, Voters: >= MinToSurviveOne };
+        if (condition.Update(isAtRisk, measurements.Now) < Timeout)
         {
             return null;
         }
 
-        var advice = new HealthAdvice(signs.Health);
+        var advice = new HealthAdvice(measurements.Health);
         var consequence = health switch
         {
             { HasMajority: true } => "The next failure stops all writes",
@@ -67,7 +67,7 @@ internal sealed class QuorumRule : IWarningRule
         };
         return new Finding(
             $"{consequence}: {string.Join("; ", advice.Problems)}; {health}.",
-            $"To do: {string.Join("; ", advice.ToDo)}.");
+            $"To do: {string.Join("; ", advice.Steps)}.");
     }
 }
 
@@ -76,7 +76,7 @@ internal sealed class IsolationRule : IWarningRule
 {
     public string Code => "loopback_only";
 
-    public Finding? Judge(VitalSigns signs) => signs.Isolation is { } reason
+    public Finding? Evaluate(NodeMeasurements measurements) => measurements.IsolationReason is { } reason
         ? new Finding(
             $"Other machines cannot reach this node: {reason}.",
             "Give this node an address that the other nodes can reach: "
@@ -89,9 +89,9 @@ internal sealed class OtherClusterRule : IWarningRule
 {
     public string Code => "other_cluster";
 
-    public Finding? Judge(VitalSigns signs) => signs.RivalSeeds.Count > 0
+    public Finding? Evaluate(NodeMeasurements measurements) => measurements.ForeignSeeds.Count > 0
         ? new Finding(
-            $"Another cluster of the same name runs at {string.Join(", ", signs.RivalSeeds)}, which this node was told to join.",
+            $"Another cluster of the same name runs at {string.Join(", ", measurements.ForeignSeeds)}, which this node was told to join.",
             "Send clients to only one cluster. Export the keys of the other cluster, and let its nodes join with empty directories.")
         : null;
 }
@@ -101,14 +101,14 @@ internal sealed class LeaderRule : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly Persistence persistence = new();
+    private readonly ConditionTimer condition = new();
 
     public string Code => "no_leader";
 
-    public Finding? Judge(VitalSigns signs) =>
-        persistence.Note(signs.View.Leader.IsNone && !signs.View.IsStopping, signs.Now) >= Timeout
+    public Finding? Evaluate(NodeMeasurements measurements) =>
+        condition.Update(measurements.View.Leader.IsNone && !measurements.View.IsStopping, measurements.Now) >= Timeout
             ? new Finding(
-                $"This node knows no leader{(signs.View.NotReadyReason is { } reason ? $": {reason}" : "")}.",
+                $"This node knows no leader{(measurements.View.NotReadyReason is { } reason ? $": {reason}" : "")}.",
                 "Writes and linearizable reads wait. "
                 + "If a majority is running, check whether the nodes reach each other on keva_port, and whether their disks answer.")
             : null;

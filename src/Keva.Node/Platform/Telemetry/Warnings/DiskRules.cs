@@ -12,38 +12,39 @@ internal sealed class SlowDiskRule(TimeSpan slow) : IWarningRule
     // When the node starts, it probes the disk with small writes. Nothing else uses the disk then, so these writes should be faster than
     // the journal's transactions. So the disk counts as slow if the median probe write takes at least a quarter of the threshold for slow
     // transactions.
-    private const int ProbePart = 4;
+    private const int ProbeDivisor = 4;
 
-    private static readonly TimeSpan ProbeCounts = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ProbeValidity = TimeSpan.FromMinutes(1);
 
     // This rule runs periodically, and only one run sees a given slow transaction. Keep the warning for a while, so that people can notice
     // it.
-    private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(30);
 
     private const string Hint =
         "Every write waits for this disk. Look for another program that uses it, a failing device or a throttled volume (iostat -x 1); "
         + "keep the working directory on a local SSD. If this node leads, move leadership to another node: keva cluster transfer.";
 
-    private TimeSpan? firstLook;
+    private TimeSpan? firstCheck;
     private (TimeSpan At, TimeSpan Took)? lastSlow;
 
     public string Code => "slow_disk";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        firstLook ??= signs.Now;
-        if (signs.Journal is { IsStalled: false, BusyFor: var hang } && hang >= slow)
+        firstCheck ??= measurements.Now;
+        if (measurements.Journal is { IsStalled: false, BusyFor: var busyFor } && busyFor >= slow)
         {
             return new Finding(
-                string.Create(CultureInfo.InvariantCulture, $"The journal's disk has not answered for {hang.TotalSeconds:0.0} s."), Hint);
+                string.Create(CultureInfo.InvariantCulture, $"The journal's disk has not answered for {busyFor.TotalSeconds:0.0} s."),
+                Hint);
         }
 
-        if (signs.WorstSync >= slow)
+        if (measurements.WorstSync >= slow)
         {
-            lastSlow = (signs.Now, signs.WorstSync);
+            lastSlow = (measurements.Now, measurements.WorstSync);
         }
 
-        if (lastSlow is { } last && signs.Now - last.At < Remembered)
+        if (lastSlow is { } last && measurements.Now - last.At < Retention)
         {
             return new Finding(
                 string.Create(
@@ -52,11 +53,11 @@ internal sealed class SlowDiskRule(TimeSpan slow) : IWarningRule
                 Hint);
         }
 
-        return signs.ProbeMedian >= slow / ProbePart && signs.Now - firstLook < ProbeCounts
+        return measurements.ProbeMedian >= slow / ProbeDivisor && measurements.Now - firstCheck < ProbeValidity
             ? new Finding(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"When the node started, this disk needed {signs.ProbeMedian.TotalMilliseconds:0} ms to store 4 KiB; "
+                    $"When the node started, this disk needed {measurements.ProbeMedian.TotalMilliseconds:0} ms to store 4 KiB; "
                     + $"a good disk needs less than 5 ms."),
                 Hint)
             : null;
@@ -68,7 +69,7 @@ internal sealed class FullDiskRule : IWarningRule
 {
     public string Code => "disk_full";
 
-    public Finding? Judge(VitalSigns signs) => signs.Journal is { IsStalled: true }
+    public Finding? Evaluate(NodeMeasurements measurements) => measurements.Journal is { IsStalled: true }
         ? new Finding(
             "The journal takes no writes: its disk is full or read-only, or its files were deleted. Reads through this node may fail, too. "
             + "The cluster takes writes as long as the disks of a majority do.",
@@ -78,25 +79,25 @@ internal sealed class FullDiskRule : IWarningRule
 }
 
 /// <summary>Warns if the disk will soon be full.</summary>
-/// <param name="least">The space that should be free, in bytes.</param>
-internal sealed class LowDiskRule(long least) : IWarningRule
+/// <param name="minFreeBytes">The space that should be free, in bytes.</param>
+internal sealed class LowDiskRule(long minFreeBytes) : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public string Code => "disk_low";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        if (signs.DiskSilence >= Timeout)
+        if (measurements.DiskPendingFor >= Timeout)
         {
             return new Finding(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"The file system of the working directory has not answered for {signs.DiskSilence.TotalSeconds:0} s."),
+                    $"The file system of the working directory has not answered for {measurements.DiskPendingFor.TotalSeconds:0} s."),
                 "A network mount that is gone, or a device that fails, behaves like this: see the kernel's log (dmesg).");
         }
 
-        return signs.Disk is { } disk && disk.FreeBytes < least
+        return measurements.Disk is { } disk && disk.FreeBytes < minFreeBytes
             ? new Finding(
                 $"{RoundedSize.InWholeMiB(disk.FreeBytes)} are free on the disk of the working directory; "
                 + $"journal and checkpoint take {RoundedSize.InWholeMiB(disk.JournalBytes + disk.CheckpointBytes)}.",
@@ -111,7 +112,7 @@ internal sealed class DamagedCheckpointRule : IWarningRule
 {
     public string Code => "checkpoint_damaged";
 
-    public Finding? Judge(VitalSigns signs) => signs.CheckpointDamage is { } damage
+    public Finding? Evaluate(NodeMeasurements measurements) => measurements.CheckpointDamage is { } damage
         ? new Finding(
             $"The checkpoint cannot be read: {damage}",
             "This node still serves, but it cannot help another node to catch up, and it would not start again. "
@@ -124,9 +125,10 @@ internal sealed class CheckpointRule : IWarningRule
 {
     public string Code => "checkpoint_failing";
 
-    public Finding? Judge(VitalSigns signs) => signs.CheckpointFailures > 0
+    public Finding? Evaluate(NodeMeasurements measurements) => measurements.CheckpointFailures > 0
         ? new Finding(
-            string.Create(CultureInfo.InvariantCulture, $"The checkpoint could not be written, {signs.CheckpointFailures} times in a row."),
+            string.Create(
+                CultureInfo.InvariantCulture, $"The checkpoint could not be written, {measurements.CheckpointFailures} times in a row."),
             "Nothing is lost, but the journal is not trimmed and grows. The node's log says why; most often the disk is full.")
         : null;
 }

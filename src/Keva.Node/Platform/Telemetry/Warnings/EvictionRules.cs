@@ -17,16 +17,16 @@ internal sealed class EvictPrefixRule : IWarningRule
             "Write the prefixes without stars, quotes and spaces, and with commas between them, as in cache/,tmp/")
         : null;
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        if (FindSuspect(signs.EvictPrefixes) is { } finding)
+        if (FindSuspect(measurements.EvictPrefixes) is { } finding)
         {
             return finding;
         }
 
-        return signs.View.Members.Where(member => member.EvictsOtherKeys).Select(member => member.Name).ToArray() is [_, ..] others
+        return measurements.View.Members.Where(member => member.EvictsOtherKeys).Select(member => member.Name).ToArray() is [_, ..] others
             ? new Finding(
-                $"store.evict-prefixes differs between this node and {NameList.Of(others)}.",
+                $"store.evict-prefixes differs between this node and {NameList.Join(others)}.",
                 "Give all nodes the same prefixes. Each Raft group evicts by the setting of the node that happens to lead it.")
             : null;
     }
@@ -42,13 +42,13 @@ internal sealed class SmallCacheRule : IWarningRule
 
     public string Code => "cache_too_small";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        began ??= (signs.Now, signs.Victims.New, signs.Victims.Old);
-        if (signs.Now - began.Value.At >= Window)
+        began ??= (measurements.Now, measurements.Victims.New, measurements.Victims.Old);
+        if (measurements.Now - began.Value.At >= Window)
         {
-            isTooSmall = signs.Victims.New - began.Value.New > signs.Victims.Old - began.Value.Old;
-            began = (signs.Now, signs.Victims.New, signs.Victims.Old);
+            isTooSmall = measurements.Victims.New - began.Value.New > measurements.Victims.Old - began.Value.Old;
+            began = (measurements.Now, measurements.Victims.New, measurements.Victims.Old);
         }
 
         return isTooSmall

@@ -9,18 +9,18 @@ internal interface IWarningRule
     string Code { get; }
 
     /// <summary>Returns the problem that exists now; null if there is none.</summary>
-    Finding? Judge(VitalSigns signs);
+    Finding? Evaluate(NodeMeasurements measurements);
 }
 
 /// <summary>Measures how long a condition has held without a break.</summary>
-internal sealed class Persistence
+internal sealed class ConditionTimer
 {
     private TimeSpan? since;
 
     /// <summary>Returns how long the condition has held; zero if it does not hold.</summary>
-    public TimeSpan Note(bool isSo, TimeSpan now)
+    public TimeSpan Update(bool holds, TimeSpan now)
     {
-        since = isSo ? since ?? now : null;
+        since = holds ? since ?? now : null;
         return since is { } start ? now - start : TimeSpan.Zero;
     }
 }

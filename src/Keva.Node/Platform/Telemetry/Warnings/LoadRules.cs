@@ -10,21 +10,21 @@ internal sealed class MailboxRule(int limit) : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    private readonly SortedDictionary<string, Persistence> actors = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ConditionTimer> actors = new(StringComparer.Ordinal);
 
     public string Code => "mailbox_grows";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
         var full = new List<string>();
-        foreach (var (actor, messages) in signs.Mailboxes)
+        foreach (var (actor, messages) in measurements.Mailboxes)
         {
-            if (!actors.TryGetValue(actor, out var persistence))
+            if (!actors.TryGetValue(actor, out var condition))
             {
-                actors.Add(actor, persistence = new Persistence());
+                actors.Add(actor, condition = new ConditionTimer());
             }
 
-            if (persistence.Note(messages >= limit, signs.Now) >= Timeout)
+            if (condition.Update(messages >= limit, measurements.Now) >= Timeout)
             {
                 full.Add(string.Create(CultureInfo.InvariantCulture, $"{actor} ({messages})"));
             }
@@ -45,25 +45,25 @@ internal sealed class LaggingPeerRule(long limit) : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly SortedDictionary<string, Persistence> peers = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ConditionTimer> peers = new(StringComparer.Ordinal);
 
     public string Code => "peer_lags";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
         var late = new List<string>();
-        var worstLags = signs.Replicas.SelectMany(space => NetworkInstruments.LagsOf(space.View, space.Consensus))
-            .Concat(NetworkInstruments.LagsOf(signs.View, signs.Consensus))
-            .GroupBy(lag => lag.Peer.Id, (_, ofPeer) => ofPeer.MaxBy(lag => lag.Entries));
+        var worstLags = measurements.Replicas.SelectMany(space => NetworkInstruments.LagsOf(space.View, space.Consensus))
+            .Concat(NetworkInstruments.LagsOf(measurements.View, measurements.Consensus))
+            .GroupBy(lag => lag.Peer.Id, (_, peerLags) => peerLags.MaxBy(lag => lag.Entries));
         foreach (var (peer, entries) in worstLags)
         {
-            if (!peers.TryGetValue(peer.Name, out var persistence))
+            if (!peers.TryGetValue(peer.Name, out var condition))
             {
-                peers.Add(peer.Name, persistence = new Persistence());
+                peers.Add(peer.Name, condition = new ConditionTimer());
             }
 
             // Ignore peers that are down: MissingMemberRule already warns about them.
-            if (persistence.Note(entries >= limit && peer.Status == Gateway.MemberStatus.Up, signs.Now) >= Timeout)
+            if (condition.Update(entries >= limit && peer.Status == Gateway.MemberStatus.Up, measurements.Now) >= Timeout)
             {
                 late.Add(string.Create(CultureInfo.InvariantCulture, $"{peer.Name} ({entries} entries)"));
             }
@@ -79,10 +79,10 @@ internal sealed class LaggingPeerRule(long limit) : IWarningRule
 }
 
 /// <summary>Warns if somebody set the machine's clock, or if the machine was suspended.</summary>
-internal sealed class ClockRule : IWarningRule
+internal sealed class ClockJumpRule : IWarningRule
 {
-    private static readonly TimeSpan Jump = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MinJump = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(5);
 
     private TimeSpan? offset;
     private (TimeSpan At, TimeSpan By)? last;
@@ -92,19 +92,19 @@ internal sealed class ClockRule : IWarningRule
     /// <summary>How many times the clock has jumped.</summary>
     public long Jumps { get; private set; }
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var now = signs.WallClock.UtcDateTime - DateTime.UnixEpoch - signs.Now;
-        if (offset is { } before && (now - before).Duration() >= Jump)
+        var now = measurements.WallClock.UtcDateTime - DateTime.UnixEpoch - measurements.Now;
+        if (offset is { } before && (now - before).Duration() >= MinJump)
         {
             Jumps++;
-            last = (signs.Now, now - before);
+            last = (measurements.Now, now - before);
         }
 
         // A time service such as NTP corrects the clock in small steps. Each step changes the offset between the wall clock and monotonic
         // time. Compare with the previous check's offset, not the first check's, so that the steps do not add up to a jump.
         offset = now;
-        return last is { } jump && signs.Now - jump.At < Remembered
+        return last is { } jump && measurements.Now - jump.At < Retention
             ? new Finding(
                 string.Create(
                     CultureInfo.InvariantCulture,
@@ -118,18 +118,18 @@ internal sealed class ClockRule : IWarningRule
 }
 
 /// <summary>Warns if the node's clock differs from the leader's time.</summary>
-internal sealed class ClockDifferenceRule : IWarningRule
+internal sealed class ClockSkewRule : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly Persistence persistence = new();
+    private readonly ConditionTimer condition = new();
 
     public string Code => "clock_off";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var difference = signs.WallClock - (signs.LogTime ?? signs.WallClock);
-        return persistence.Note(difference.Duration() >= Consensus.LogTime.Tolerance, signs.Now) < Timeout
+        var difference = measurements.WallClock - (measurements.LogTime ?? measurements.WallClock);
+        return condition.Update(difference.Duration() >= Consensus.LogTime.Tolerance, measurements.Now) < Timeout
             ? null
             : new Finding(
                 string.Create(
@@ -145,9 +145,9 @@ internal sealed class ClockDifferenceRule : IWarningRule
 /// <summary>Warns if the process has paused for a while.</summary>
 internal sealed class PauseRule : IWarningRule
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(5);
 
     private TimeSpan? previous;
     private (TimeSpan At, TimeSpan For)? last;
@@ -157,16 +157,16 @@ internal sealed class PauseRule : IWarningRule
     /// <summary>How many times the process has paused.</summary>
     public long Pauses { get; private set; }
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        if (previous is { } before && signs.Now - before - LookInterval is var pause && pause >= Long)
+        if (previous is { } before && measurements.Now - before - CheckInterval is var pause && pause >= MinPause)
         {
             Pauses++;
-            last = (signs.Now, pause);
+            last = (measurements.Now, pause);
         }
 
-        previous = signs.Now;
-        return last is { } seen && signs.Now - seen.At < Remembered
+        previous = measurements.Now;
+        return last is { } seen && measurements.Now - seen.At < Retention
             ? new Finding(
                 string.Create(CultureInfo.InvariantCulture, $"This process stood still for {seen.For.TotalSeconds:0.0} s."),
                 "A leader that pauses this long loses its leadership. Look for a machine without free processor or memory (swapping), "

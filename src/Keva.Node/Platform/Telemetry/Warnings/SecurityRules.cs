@@ -5,7 +5,7 @@ using Keva.Node.Telemetry.Warnings;
 namespace Keva.Node.Platform.Telemetry.Warnings;
 
 /// <summary>The state of the node's TLS.</summary>
-/// <param name="OpenAt">An address at which other machines reach the node without TLS; null if there is none.</param>
+/// <param name="ExposedAddress">An address at which other machines reach the node without TLS; null if there is none.</param>
 /// <param name="IsInTransition">
 /// Whether the cluster is migrating to TLS: the node has a certificate, but still accepts connections without TLS.
 /// </param>
@@ -13,16 +13,16 @@ namespace Keva.Node.Platform.Telemetry.Warnings;
 /// <param name="CertificateProblem">
 /// Why the certificate files that are on the disk now cannot be used; null if they are valid and the node uses them.
 /// </param>
-internal sealed record SecuritySigns(
-    string? OpenAt, bool IsInTransition, (DateTime Begins, DateTime Ends)? Certificate, string? CertificateProblem);
+internal sealed record SecurityMeasurements(
+    string? ExposedAddress, bool IsInTransition, (DateTime Begins, DateTime Ends)? Certificate, string? CertificateProblem);
 
 /// <summary>
 /// Says which warnings are about missing TLS or missing tokens. Operators choose how to protect a cluster, so a cluster counts as healthy
 /// even with such a warning.
 /// </summary>
-internal static class LockWarnings
+internal static class UnsecuredWarnings
 {
-    public static bool Contain(string code) => code is OpenNodeRule.OpenNode or AnonymousRightsRule.AnonymousRights;
+    public static bool Contains(string code) => code is OpenNodeRule.OpenNode or AnonymousRightsRule.AnonymousRights;
 }
 
 /// <summary>
@@ -36,20 +36,20 @@ internal sealed class AnonymousRightsRule : IWarningRule
 
     public string Code => AnonymousRights;
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        if (signs.Anonymous is not { Rights.Count: > 0 } anonymous)
+        if (measurements.Anonymous is not { Rights.Count: > 0 } anonymous)
         {
             return null;
         }
 
         return new Finding(
-            $"Requests without a token have the rights {string.Join(", ", anonymous.Rights)}. {WhoCame(anonymous)}.",
+            $"Requests without a token have the rights {string.Join(", ", anonymous.Rights)}. {DescribeClients(anonymous)}.",
             "Give a token to each client that still sends none. When no node receives requests without a token any more, end these rights: "
             + "keva token anonymous --none.");
     }
 
-    private static string WhoCame(AnonymousSigns anonymous)
+    private static string DescribeClients(AnonymousMeasurements anonymous)
     {
         if (anonymous.Clients.Count == 0)
         {
@@ -58,7 +58,7 @@ internal sealed class AnonymousRightsRule : IWarningRule
 
         var clients = anonymous.Clients.Take(MaxShown).Select(
             client => string.Create(
-                CultureInfo.InvariantCulture, $"{client.Address} ({client.Requests} so far, the last at {TextOf(client.Last)})"));
+                CultureInfo.InvariantCulture, $"{client.Address} ({client.Requests} so far, the last at {TextOf(client.LastSeen)})"));
         var others = anonymous.Clients.Count - MaxShown;
         var rest = others > 0 ? string.Create(CultureInfo.InvariantCulture, $" and {others} other addresses") : "";
         return $"Such requests came to this node from {string.Join(", ", clients)}{rest}";
@@ -74,13 +74,13 @@ internal sealed class OpenNodeRule : IWarningRule
 
     public string Code => OpenNode;
 
-    public Finding? Judge(VitalSigns signs) => signs.Security switch
+    public Finding? Evaluate(NodeMeasurements measurements) => measurements.Security switch
     {
-        { OpenAt: { } address, IsInTransition: true } => new Finding(
+        { ExposedAddress: { } address, IsInTransition: true } => new Finding(
             $"This node still accepts connections without TLS at {address}.",
             "keva cluster status says when all nodes are ready for the next step to TLS. "
             + "In the last step, remove security.transition from the settings."),
-        { OpenAt: { } address } => new Finding(
+        { ExposedAddress: { } address } => new Finding(
             $"This node is open at {address}: "
             + "without TLS, anybody who reaches it can read and change all data, and anybody on the network can read the traffic.",
             "keva cert create makes certificates, and a running cluster can change to TLS without downtime. "
@@ -90,38 +90,38 @@ internal sealed class OpenNodeRule : IWarningRule
 }
 
 /// <summary>Warns if the node's certificate is not valid yet, has expired, or will expire soon.</summary>
-internal sealed class CertificateEndRule : IWarningRule
+internal sealed class CertificateExpiryRule : IWarningRule
 {
-    private static readonly TimeSpan Early = TimeSpan.FromDays(30);
+    private static readonly TimeSpan WarningPeriod = TimeSpan.FromDays(30);
 
     // Some certificates are valid for only one day, and are renewed daily. So warn only in the last third of a certificate's lifetime.
-    private const int PartOfItsTime = 3;
+    private const int LifetimeDivisor = 3;
 
     public string Code => "certificate_ends";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        if (signs.Security?.Certificate is not var (begins, ends))
+        if (measurements.Security?.Certificate is not var (notBefore, notAfter))
         {
             return null;
         }
 
-        if (signs.WallClock.UtcDateTime < begins)
+        if (measurements.WallClock.UtcDateTime < notBefore)
         {
             return new Finding(
-                $"The certificate of this node is valid only from {CertificateText.TimeOf(begins)}: other nodes and users refuse it.",
+                $"The certificate of this node is valid only from {CertificateText.TimeOf(notBefore)}: other nodes and users refuse it.",
                 "Check the clocks of this machine and of the machine that made the certificate.");
         }
 
-        var left = ends - signs.WallClock.UtcDateTime;
-        var early = (ends - begins) / PartOfItsTime;
-        return left > (early < Early ? early : Early)
+        var left = notAfter - measurements.WallClock.UtcDateTime;
+        var early = (notAfter - notBefore) / LifetimeDivisor;
+        return left > (early < WarningPeriod ? early : WarningPeriod)
             ? null
             : new Finding(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"The certificate of this node {(left > TimeSpan.Zero ? "is valid until" : "was valid until")} "
-                    + $"{ends:yyyy-MM-dd HH:mm} UTC{(left > TimeSpan.Zero ? "" : ": other nodes and users refuse it")}."),
+                    + $"{notAfter:yyyy-MM-dd HH:mm} UTC{(left > TimeSpan.Zero ? "" : ": other nodes and users refuse it")}."),
                 "Renew it: keva cert create DIRECTORY does so, and the node takes the new files without a restart.");
     }
 }
@@ -131,7 +131,7 @@ internal sealed class CertificateFileRule : IWarningRule
 {
     public string Code => "certificate_unusable";
 
-    public Finding? Judge(VitalSigns signs) => signs.Security?.CertificateProblem is { } problem
+    public Finding? Evaluate(NodeMeasurements measurements) => measurements.Security?.CertificateProblem is { } problem
         ? new Finding(
             $"The node keeps using its last certificate, because it cannot use the present files: {problem}",
             "The node could not serve after a restart with these files. Correct them, and the node loads them by itself.")

@@ -10,14 +10,16 @@ internal sealed class SpaceRule : IWarningRule
     // How long the problem must last before the warning. Electing a leader takes less time than this.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private Dictionary<uint, Persistence> spaces = [];
+    private Dictionary<uint, ConditionTimer> spaces = [];
 
     public string Code => "space_at_risk";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        spaces = signs.Spaces.ToDictionary(space => space.Group, space => spaces.GetValueOrDefault(space.Group) ?? new Persistence());
-        var atRisk = signs.Spaces.Where(space => spaces[space.Group].Note(!space.IsWhole, signs.Now) >= Timeout).ToArray();
+        spaces =
+            measurements.Spaces.ToDictionary(space => space.Group, space => spaces.GetValueOrDefault(space.Group) ?? new ConditionTimer());
+        var atRisk =
+            measurements.Spaces.Where(space => spaces[space.Group].Update(!space.IsHealthy, measurements.Now) >= Timeout).ToArray();
         if (atRisk.Length == 0)
         {
             return null;
@@ -25,7 +27,8 @@ internal sealed class SpaceRule : IWarningRule
 
         var worstFirst = atRisk.OrderBy(space => space.Spare).Select(space => space.Prefix);
         return new Finding(
-            $"{string.Join("; ", SpaceAdvice.ProblemsOf(SpaceSummaries.Of(signs.Spaces)))}: {NameList.OfSpaces(worstFirst)}.",
-            $"To do: {string.Join("; ", new HealthAdvice(signs.Health).ToDo)}.");
+            $"{string.Join("; ", SpaceAdvice.ProblemsOf(SpaceSummaries.Summarize(measurements.Spaces)))}: "
+            + $"{NameList.JoinSpaces(worstFirst)}.",
+            $"To do: {string.Join("; ", new HealthAdvice(measurements.Health).Steps)}.");
     }
 }

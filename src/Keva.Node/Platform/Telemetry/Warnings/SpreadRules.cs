@@ -10,12 +10,12 @@ internal sealed class MoveRule : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly Persistence persistence = new();
+    private readonly ConditionTimer condition = new();
 
     public string Code => "move_stalled";
 
     /// <summary>Why the layout does not settle; null if nothing is in its way.</summary>
-    public static string? ObstacleOf(Layout layout) => layout switch
+    public static string? BlockedReason(Layout layout) => layout switch
     {
         { Slice.IsRestore: true } => "All keys wait for a restore. If it has broken off, repeat keva restore FILE --spread.",
         { IsInDoubt: true } =>
@@ -26,8 +26,8 @@ internal sealed class MoveRule : IWarningRule
     };
 
     // Every client may read warnings, and an obstacle can name a key. So only the status, which checks rights, shows the obstacle.
-    public Finding? Judge(VitalSigns signs) =>
-        persistence.Note(signs.Layout is { } layout && ObstacleOf(layout) is not null, signs.Now) < Timeout
+    public Finding? Evaluate(NodeMeasurements measurements) =>
+        condition.Update(measurements.Layout is { } layout && BlockedReason(layout) is not null, measurements.Now) < Timeout
             ? null
             : new Finding("Keys are waiting to move between Raft groups, and cannot.", "See why with keva spread --status.");
 }
@@ -37,17 +37,17 @@ internal sealed class PartsRule : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    private readonly Persistence persistence = new();
+    private readonly ConditionTimer condition = new();
 
     public string Code => "few_parts";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var parts = signs.Layout?.Rules.Parts ?? 0;
-        var nodes = signs.View.Health.Members.Count;
-        var replicas = signs.View.JudgeSpaces().FirstOrDefault(space => SpreadModel.IsPart(space.Prefix))?.WantedReplicas;
+        var parts = measurements.Layout?.Rules.Parts ?? 0;
+        var nodes = measurements.View.Health.Members.Count;
+        var replicas = measurements.View.EvaluateSpaces().FirstOrDefault(space => SpreadModel.IsPart(space.Prefix))?.WantedReplicas;
         var isUneven = parts > 0 && PartCount.For(nodes, replicas ?? Space.DefaultReplicas, parts) > parts;
-        return persistence.Note(isUneven, signs.Now) < Timeout
+        return condition.Update(isUneven, measurements.Now) < Timeout
             ? null
             : new Finding(
                 $"The cluster has {nodes} nodes and {parts} parts, so some nodes hold far more keys than others.",

@@ -10,17 +10,17 @@ namespace Keva.Node.Platform.Telemetry.Warnings;
 /// <summary>Warns before the node's data reaches its limit.</summary>
 internal sealed class FillingStoreRule : IWarningRule
 {
-    private const double Share = 0.8;
+    private const double Threshold = 0.8;
 
     // Eviction keeps a healthy cache just below nine tenths of the limit.
-    private const double ShareWithEviction = 0.96;
+    private const double ThresholdWithEviction = 0.96;
 
     public string Code => "store_almost_full";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var share = signs.EvictPrefixes.All(EvictPrefixCheck.IsSuspect) ? Share : ShareWithEviction;
-        return signs.Capacity is { } capacity && capacity.BytesAbove(share) >= 0 && !FullStoreRule.IsFull(signs)
+        var share = measurements.EvictPrefixes.All(EvictPrefixCheck.IsSuspect) ? Threshold : ThresholdWithEviction;
+        return measurements.Capacity is { } capacity && capacity.BytesAbove(share) >= 0 && !FullStoreRule.IsFull(measurements)
             ? new Finding($"{FullStoreRule.Describe(capacity)} At the limit, the cluster refuses writes that add data.", FullStoreRule.Hint)
             : null;
     }
@@ -35,17 +35,17 @@ internal sealed class FullStoreRule : IWarningRule
     public string Code => "store_full";
 
     /// <summary>The use never reaches the limit exactly. The store counts as full if a large value no longer fits.</summary>
-    public static bool IsFull(VitalSigns signs) =>
-        signs.Capacity is { } capacity && capacity.Room < Math.Min(signs.LargestWrite, capacity.MaxBytes / 100);
+    public static bool IsFull(NodeMeasurements measurements) =>
+        measurements.Capacity is { } capacity && capacity.FreeBytes < Math.Min(measurements.LargestWrite, capacity.MaxBytes / 100);
 
     public static string Describe(NodeCapacity capacity) => string.Create(
         CultureInfo.InvariantCulture,
-        $"This node's data takes {RoundedSize.Of(capacity.UsedBytes)}, "
-        + $"which is {100 * capacity.UsedBytes / capacity.MaxBytes} % of its limit of {RoundedSize.Of(capacity.MaxBytes)}.");
+        $"This node's data takes {RoundedSize.Format(capacity.UsedBytes)}, "
+        + $"which is {100 * capacity.UsedBytes / capacity.MaxBytes} % of its limit of {RoundedSize.Format(capacity.MaxBytes)}.");
 
-    public Finding? Judge(VitalSigns signs) => IsFull(signs)
+    public Finding? Evaluate(NodeMeasurements measurements) => IsFull(measurements)
         ? new Finding(
-            $"{Describe(signs.Capacity!.Value)} If this node votes, writes that add data get 507 store_full. "
+            $"{Describe(measurements.Capacity!.Value)} If this node votes, writes that add data get 507 store_full. "
             + "Reads, deletes and locks still work.",
             Hint)
         : null;
@@ -56,16 +56,16 @@ internal sealed class SmallLearnerRule : IWarningRule
 {
     public string Code => "learner_too_small";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var limited = signs.View.Members.Where(member => member.Capacity is not null)
+        var limited = measurements.View.Members.Where(member => member.Capacity is not null)
             .ToLookup(member => member.Role == MemberRole.Learner, member => (member.Name, Capacity: member.Capacity!.Value));
         var voters = limited[false].Select(voter => voter.Capacity).ToArray();
-        var small = limited[true].Where(learner => voters.Length > 0 && LearnerRoom.IsTooSmall(learner.Capacity, voters)).ToArray();
+        var small = limited[true].Where(learner => voters.Length > 0 && LearnerCapacity.IsTooSmall(learner.Capacity, voters)).ToArray();
         return small is [var first, ..]
             ? new Finding(
-                $"The data does not fit into {NameList.Of(small.Select(learner => learner.Name))}: {first.Name} holds "
-                + $"{RoundedSize.Of(first.Capacity.UsedBytes)}, and its limit is {RoundedSize.Of(first.Capacity.MaxBytes)}.",
+                $"The data does not fit into {NameList.Join(small.Select(learner => learner.Name))}: {first.Name} holds "
+                + $"{RoundedSize.Format(first.Capacity.UsedBytes)}, and its limit is {RoundedSize.Format(first.Capacity.MaxBytes)}.",
                 "Such a node stays a learner, and may run out of memory. Give it as much memory as the voters have, or remove it.")
             : null;
     }

@@ -8,27 +8,27 @@ namespace Keva.Node.Platform.Telemetry.Warnings;
 internal sealed class ZoneRule : IWarningRule
 {
     // With fewer zones, or fewer voters, one zone always has at least half of the voters.
-    private const int FewestThatSurviveOne = 3;
+    private const int MinToSurviveOne = 3;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly Persistence persistence = new();
+    private readonly ConditionTimer condition = new();
 
     public string Code => "zone_at_risk";
 
-    public Finding? Judge(VitalSigns signs)
+    public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var voters = signs.View.Members.Count(IsVoter);
-        var zones = signs.View.Members.Where(member => member.Zone.Length > 0)
+        var voters = measurements.View.Members.Count(IsVoter);
+        var zones = measurements.View.Members.Where(member => member.Zone.Length > 0)
             .GroupBy(member => member.Zone, StringComparer.Ordinal)
             .ToArray();
         var fullest = zones.MaxBy(zone => zone.Count(IsVoter));
-        var isAtRisk = Math.Min(zones.Length, voters) >= FewestThatSurviveOne && 2 * fullest!.Count(IsVoter) >= voters;
-        return persistence.Note(isAtRisk, signs.Now) < Timeout
+        var isAtRisk = Math.Min(zones.Length, voters) >= MinToSurviveOne && 2 * fullest!.Count(IsVoter) >= voters;
+        return condition.Update(isAtRisk, measurements.Now) < Timeout
             ? null
             : new Finding(
                 $"If the zone '{fullest!.Key}' fails, the keys outside of spaces take no writes: at least half of the voters are there "
-                + $"({NameList.Of(fullest.Where(IsVoter).Select(member => member.Name))}).",
+                + $"({NameList.Join(fullest.Where(IsVoter).Select(member => member.Name))}).",
                 "Add a node in another zone. If the new node stays a learner, let a voter of the crowded zone leave and join again: "
                 + "the leader prefers new voters from zones that have few.");
     }

@@ -18,7 +18,7 @@ internal sealed class ActorsEndpoint(IActorRef node)
         ? parent.Children.Take(MaxActors).OrderBy(child => child.Path.Name, StringComparer.Ordinal).SelectMany(TreeOf).Prepend(parent)
         : [];
 
-    private static ActorModel ModelOf(ActorRefWithCell actor) =>
+    private static ActorModel ToModel(ActorRefWithCell actor) =>
         new(actor.Path.ToStringWithoutAddress(), actor.Underlying.Props.Type.Name, actor.Underlying.NumberOfMessages);
 
     private async ValueTask HandleAsync(HttpExchange exchange)
@@ -30,7 +30,7 @@ internal sealed class ActorsEndpoint(IActorRef node)
         }
 
         var actors = TreeOf(((IInternalActorRef)node).Parent).Take(MaxActors + 1).ToArray();
-        var answer = new ActorsModel([.. actors.Take(MaxActors).Select(ModelOf)], More: actors.Length > MaxActors);
+        var answer = new ActorsModel([.. actors.Take(MaxActors).Select(ToModel)], More: actors.Length > MaxActors);
         await exchange.SendJsonAsync(answer, ApiJson.Default.ActorsModel);
     }
 }

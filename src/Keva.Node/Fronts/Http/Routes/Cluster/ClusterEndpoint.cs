@@ -17,10 +17,10 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        return exchange.SendJsonAsync(ModelOf(service.View), ApiJson.Default.ClusterModel);
+        return exchange.SendJsonAsync(ToModel(service.View), ApiJson.Default.ClusterModel);
     }
 
-    public static ClusterMemberModel ModelOf(MemberView member) => new(
+    public static ClusterMemberModel ToModel(MemberView member) => new(
         Id: member.Id.ToString(),
         Name: member.Name,
         KevaAddress: member.PeerAddress,
@@ -37,7 +37,7 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         UsedBytes: member.Capacity?.UsedBytes,
         MaxBytes: member.Capacity?.MaxBytes);
 
-    private static ClusterModel ModelOf(ClusterView view) => new(
+    private static ClusterModel ToModel(ClusterView view) => new(
         Cluster: view.ClusterName,
         Leader: view.LeaderMember?.Name,
         Term: view.Term.Value,
@@ -49,7 +49,7 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         NotReadyReason: view.NotReadyReason,
         CommandVersion: view.CommandVersion,
         UpgradeWaitsFor: [.. view.CommandsHeldBackBy],
-        Members: [.. view.Members.Select(ModelOf)],
-        Health: HealthModels.Of(view.JudgeAll()),
+        Members: [.. view.Members.Select(ToModel)],
+        Health: HealthModels.ToModel(view.EvaluateAll()),
         NodeId: view.Self.ToString());
 }

@@ -51,7 +51,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "an event without a name"),
     };
 
-    public static ClusterEventModel ModelOf(ClusterEvent item) =>
+    public static ClusterEventModel ToModel(ClusterEvent item) =>
         new(item.Id, item.Time, NameOf(item.Change.Kind), item.Change.Member, item.Change.Term.Value, item.Change.Sentence);
 
     private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
@@ -120,7 +120,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
     }
 
     private static ValueTask SendAsync(ServerSentEvents stream, ClusterEvent item) =>
-        stream.SendAsync(item.Id, NameOf(item.Change.Kind), ModelOf(item), ApiJson.Default.ClusterEventModel);
+        stream.SendAsync(item.Id, NameOf(item.Change.Kind), ToModel(item), ApiJson.Default.ClusterEventModel);
 
     /// <summary>
     /// Reads the id of the last event that the client knows. When a browser reconnects, it sends this id in a header. The header takes
@@ -140,7 +140,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
             return true;
         }
 
-        if (NumberText.TryParse(text, NumberStyles.None, out long id))
+        if (NumberParser.TryParse(text, NumberStyles.None, out long id))
         {
             since = id;
             return true;

@@ -8,25 +8,25 @@ namespace Keva.Node.Fronts.Http.Routes.Cluster;
 /// <summary>Describes the health of the cluster and of its spaces, for programs and for the dashboard.</summary>
 internal static class HealthModels
 {
-    public static HealthModel Of(OverallHealth overall)
+    public static HealthModel ToModel(OverallHealth overall)
     {
         var advice = new HealthAdvice(overall);
-        return OfGroup(overall.Main, overall.Spare, overall.Main.HasMajority, overall.MayStop) with
+        return ToGroupModel(overall.Main, overall.Spare, overall.Main.HasMajority, overall.MayStop) with
         {
-            Sentence = advice.Sentence,
+            Sentence = advice.Summary,
             Problems = [.. advice.Problems],
-            ToDo = [.. advice.ToDo],
+            ToDo = [.. advice.Steps],
             Spaces = overall.Spaces.Count > 0 ? overall.Spaces : null,
             CertificateUnusable = overall.Main.UnusableCertificates is [] ? null : true,
         };
     }
 
-    public static HealthModel Of(SpaceHealth space)
+    public static HealthModel ToModel(SpaceHealth space)
     {
         var mayStop = space.Replicas.Members.UnionBy(space.Holders, member => member.Id).Where(member => !space.Needs(member.Id));
-        return OfGroup(space.Replicas, space.Spare, space.HasMajority, space.HasMajority == true ? mayStop : []) with
+        return ToGroupModel(space.Replicas, space.Spare, space.HasMajority, space.HasMajority == true ? mayStop : []) with
         {
-            Sentence = SpaceAdvice.SentenceOf(space),
+            Sentence = SpaceAdvice.Summarize(space),
             Problems = [.. SpaceAdvice.ProblemsOf(space)],
             ToDo = [.. SpaceAdvice.StepsFor(space)],
         };
@@ -43,11 +43,11 @@ internal static class HealthModels
     };
 
     /// <summary>Returns the facts without any advice.</summary>
-    private static HealthModel OfGroup(ClusterHealth health, int spare, bool? hasMajority, IEnumerable<MemberHealth> mayStop) => new(
-        JudgedBy: health.Judge.IsNone ? null : NameOf(health, health.Judge),
+    private static HealthModel ToGroupModel(ClusterHealth health, int spare, bool? hasMajority, IEnumerable<MemberHealth> mayStop) => new(
+        JudgedBy: health.EvaluatedBy.IsNone ? null : NameOf(health, health.EvaluatedBy),
         Voters: health.Voters,
         Serving: health.Serving,
-        Needed: health.Needed,
+        Needed: health.Quorum,
         Survives: Math.Max(0, spare),
         HasQuorum: hasMajority,
         MayStop: [.. mayStop.Select(member => member.Name)],

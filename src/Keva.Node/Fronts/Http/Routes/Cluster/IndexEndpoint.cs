@@ -19,7 +19,7 @@ internal sealed class IndexEndpoint(IKeyValueService service, DashboardPage page
         }
 
         exchange.ResponseHeaders.Vary = "Accept";
-        if (DashboardPage.IsWanted(exchange.RequestHeaders))
+        if (DashboardPage.AcceptsHtml(exchange.RequestHeaders))
         {
             return page.HandleAsync(exchange);
         }
@@ -37,7 +37,7 @@ internal sealed class IndexEndpoint(IKeyValueService service, DashboardPage page
         json.WriteString("transaction"u8, """POST /v1/storage/txn {"if":[…],"then":[…],"else":[…]}"""u8);
         json.WriteString("sessions"u8, """POST /v1/sessions {"ttl":"15s"}; PUT, DELETE /v1/sessions/{id}"""u8);
         json.WriteString("locks"u8, """POST /v1/locks/{name} {"session":"…","wait":"10s"}; DELETE /v1/locks/{name}?session="""u8);
-        json.WriteString("command"u8, $$"""POST / {"cmd":"{{string.Join('|', CommandForm.Names)}}","key":"…","val":"…"}""");
+        json.WriteString("command"u8, $$"""POST / {"cmd":"{{string.Join('|', CommandSpec.Names)}}","key":"…","val":"…"}""");
         json.WriteString("cluster"u8, "GET /v1/cluster, /v1/cluster/events; POST /v1/cluster/join, /leave, /remove, /down, /transfer"u8);
         json.WriteString(
             "gossip"u8, "GET /v1/members, /v1/monitor, /v1/rtt, /v1/info; POST /v1/event, /v1/query, /v1/keys, /v1/members/force-leave"u8);

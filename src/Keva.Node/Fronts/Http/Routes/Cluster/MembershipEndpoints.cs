@@ -14,7 +14,7 @@ namespace Keva.Node.Fronts.Http.Routes.Cluster;
 internal sealed class MembershipEndpoints(IClusterOperations cluster)
 {
     // Scripts send these requests with any media type.
-    private static readonly JsonForm Form = new(4_096)
+    private static readonly JsonBodyRules BodyRules = new(4_096)
     {
         MayBeEmpty = true,
         CheckHeaders = static _ => null,
@@ -35,7 +35,7 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
     private static async ValueTask<KevaFailure?> HandleAsync(
         HttpExchange exchange, string[] fields, Func<MemberChangeRequest, Task<RemovalEnded>> execute)
     {
-        var body = await JsonRequest.ReadAsync(exchange, Form);
+        var body = await JsonRequest.ReadAsync(exchange, BodyRules);
         var request = new MemberChangeRequest(
             fields.Contains("member") ? body.Text("member") : null,
             fields.Contains("force") && body.Flag("force"),

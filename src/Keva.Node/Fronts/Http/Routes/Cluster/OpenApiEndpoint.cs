@@ -16,7 +16,7 @@ internal sealed class OpenApiEndpoint
     private const string ResourceName = "Keva.Node.Gateway.Http.openapi.json";
 
     /// <summary>The placeholder for the version in openapi.json.</summary>
-    private const string VersionMark = "{{version}}";
+    private const string VersionPlaceholder = "{{version}}";
 
     private readonly ReadOnlyMemory<byte> document = Load();
 
@@ -38,6 +38,6 @@ internal sealed class OpenApiEndpoint
         using var stream = typeof(OpenApiEndpoint).Assembly.GetManifestResourceStream(ResourceName)!;
         using var reader = new StreamReader(stream, Encoding.UTF8);
         var version = JsonEncodedText.Encode(NodeVersion.Text).ToString();
-        return Encoding.UTF8.GetBytes(reader.ReadToEnd().Replace(VersionMark, version, StringComparison.Ordinal));
+        return Encoding.UTF8.GetBytes(reader.ReadToEnd().Replace(VersionPlaceholder, version, StringComparison.Ordinal));
     }
 }

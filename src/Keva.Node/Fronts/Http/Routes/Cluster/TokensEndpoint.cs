@@ -19,31 +19,31 @@ internal sealed class TokensEndpoint(TokenService tokens)
 {
     public const string Path = "/v1/tokens";
 
-    private static readonly JsonForm Form = new(128 * 1024)
+    private static readonly JsonBodyRules BodyRules = new(128 * 1024)
     {
         Usage = """The body is {"name":"…","allow":["read:app/*","write:app/ci/*","metrics","operate","admin"],"ttl":"90d"}. """
             + "Without 'ttl', the token never expires.",
     };
 
-    private static readonly JsonForm AnonymousForm = new(128 * 1024)
+    private static readonly JsonBodyRules AnonymousBodyRules = new(128 * 1024)
     {
         Usage = """The body is like {"anonymous":["read:app/*","metrics"]}: the rights of requests without a token, or [] for none.""",
     };
 
-    private HttpRoute? one;
+    private HttpRoute? itemRoute;
 
     public IEnumerable<HttpRoute> Routes =>
     [
         new(Path, RouteAccess.Founders, ("GET", ListAsync), ("POST", CreateAsync), ("PATCH", SetAnonymousRightsAsync)),
-        one ??= new HttpRoute(Path + "/{name}", RouteAccess.Admins, ("DELETE", RevokeAsync)),
+        itemRoute ??= new HttpRoute(Path + "/{name}", RouteAccess.Admins, ("DELETE", RevokeAsync)),
     ];
 
-    private static TokenModel ModelOf(AccessToken token) => new(
+    private static TokenModel ToModel(AccessToken token) => new(
         token.Name,
         [.. token.Rights.Texts],
         token.CreatedAt,
         token.CreatedBy,
-        Ttl: token.EndsAt is { } end ? ReadHeaders.SecondsUntil(end) : null);
+        Ttl: token.ExpiresAt is { } end ? ReadHeaders.SecondsUntil(end) : null);
 
     private static async ValueTask<KevaFailure?> AnswerAsync(HttpExchange exchange, KevaFailure? failure)
     {
@@ -57,10 +57,10 @@ internal sealed class TokensEndpoint(TokenService tokens)
 
     private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
-        var body = await JsonRequest.ReadAsync(exchange, Form);
+        var body = await JsonRequest.ReadAsync(exchange, BodyRules);
         var wanted = new TokenRequest(body.RequiredText("name"), body.Texts("allow") ?? [], body.Text("ttl"), body.Texts("anonymous"));
         TimeSpan? timeToLive = null;
-        if ((body.Failure ?? (wanted.Ttl is { } ttl ? TimeText.Read("ttl", ttl, TimeText.MaxTimeToLive, out timeToLive) : null))
+        if ((body.Failure ?? (wanted.Ttl is { } ttl ? DurationParser.Read("ttl", ttl, DurationParser.MaxTimeToLive, out timeToLive) : null))
             is { } unread)
         {
             return unread;
@@ -84,14 +84,14 @@ internal sealed class TokensEndpoint(TokenService tokens)
         }
 
         var current = await tokens.ListAsync();
-        var models = current.ByHash.Values.OrderBy(token => token.Name, StringComparer.Ordinal).Select(ModelOf);
+        var models = current.ByHash.Values.OrderBy(token => token.Name, StringComparer.Ordinal).Select(ToModel);
         await exchange.SendJsonAsync(new TokensModel([.. models], [.. current.Anonymous?.Rights.Texts ?? []]), ApiJson.Default.TokensModel);
         return null;
     }
 
     private async ValueTask<KevaFailure?> SetAnonymousRightsAsync(HttpExchange exchange)
     {
-        var body = await JsonRequest.ReadAsync(exchange, AnonymousForm);
+        var body = await JsonRequest.ReadAsync(exchange, AnonymousBodyRules);
         var rights = body.Texts("anonymous");
         body.Require(rights is not null, "The property 'anonymous' is missing.");
         return body.Failure ?? await AnswerAsync(exchange, await tokens.SetAnonymousRightsAsync(rights!, exchange.Token));
@@ -101,7 +101,7 @@ internal sealed class TokensEndpoint(TokenService tokens)
     {
         BodyReader.LeaveUnread(exchange);
         if (ReadParameters.RefuseAny(exchange.Target.Query) is { } refusal
-            || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), TokenService.MaxNameBytes, out var name, out refusal))
+            || !KeyDecoder.TryDecode(itemRoute!.ParameterIn(exchange.Target.Path), TokenService.MaxNameBytes, out var name, out refusal))
         {
             return refusal;
         }

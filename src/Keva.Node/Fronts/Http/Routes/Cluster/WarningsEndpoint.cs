@@ -9,11 +9,11 @@ namespace Keva.Node.Fronts.Http.Routes.Cluster;
 /// <summary>
 /// Serves <c>GET /v1/warnings</c>: this node's warnings for operators. The node answers even if the cluster has no leader.
 /// </summary>
-internal sealed class WarningsEndpoint(string node, WarningBoard board)
+internal sealed class WarningsEndpoint(string node, WarningRegistry registry)
 {
     public HttpRoute Route => new("/v1/warnings", RouteAccess.Operators, ("GET", HandleAsync));
 
-    public static WarningModel ModelOf(Warning warning) => new(warning.Code, warning.Since.UtcDateTime, warning.Text, warning.Hint);
+    public static WarningModel ToModel(Warning warning) => new(warning.Code, warning.Since.UtcDateTime, warning.Text, warning.Hint);
 
     private ValueTask HandleAsync(HttpExchange exchange)
     {
@@ -23,6 +23,6 @@ internal sealed class WarningsEndpoint(string node, WarningBoard board)
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        return exchange.SendJsonAsync(new WarningsModel(node, [.. board.Current.Select(ModelOf)]), ApiJson.Default.WarningsModel);
+        return exchange.SendJsonAsync(new WarningsModel(node, [.. registry.Current.Select(ToModel)]), ApiJson.Default.WarningsModel);
     }
 }

@@ -11,7 +11,7 @@ internal sealed class EventEndpoint(IGossipService gossip)
 {
     public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.BodyRules);
         var name = request.RequiredText("name");
         var payload = request.Bytes("payload", "payload64");
         var coalesce = request.Flag("coalesce");

@@ -11,7 +11,7 @@ internal sealed class ForceLeaveEndpoint(IGossipService gossip)
 {
     public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.BodyRules);
         var name = request.RequiredText("name");
         var prune = request.Flag("prune");
         if (request.Failure is { } problem)

@@ -8,7 +8,7 @@ internal static class GossipBody
 {
     private const int MaxBytes = 64 * 1024;
 
-    public static readonly JsonForm Form = new(MaxBytes)
+    public static readonly JsonBodyRules BodyRules = new(MaxBytes)
     {
         TooLong = new KevaFailure(KevaError.ValueTooLarge, $"The body is longer than the {MaxBytes} bytes that are allowed.", MaxBytes),
         CheckHeaders = static headers => JsonMediaType.Check(headers) ?? WritePreconditions.Check(headers),

@@ -9,7 +9,7 @@ namespace Keva.Node.Fronts.Http.Routes.Gossip;
 /// <summary>Builds the parts that several answers about gossip have in common.</summary>
 internal static class GossipModels
 {
-    public static GossipMemberModel Of(Member member) => new(
+    public static GossipMemberModel ToModel(Member member) => new(
         member.Name,
         member.Address.ToString(),
         member.Address.Port,

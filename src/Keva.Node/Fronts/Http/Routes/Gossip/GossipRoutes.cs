@@ -15,7 +15,7 @@ public static class GossipRoutes
         new("/v1/cluster/join", RouteAccess.Operators, ("POST", Guarded(new JoinEndpoint(gossip).HandleAsync))),
         new("/v1/event", RouteAccess.Operators, ("POST", Guarded(new EventEndpoint(gossip).HandleAsync))),
         new("/v1/query", RouteAccess.Operators, ("POST", Guarded(new QueryEndpoint(gossip).HandleAsync))),
-        new("/v1/keys", RouteAccess.Admins, ("POST", Guarded(new KeysEndpoint(gossip).HandleAsync))),
+        new("/v1/keys", RouteAccess.Admins, ("POST", Guarded(new KeyringEndpoint(gossip).HandleAsync))),
         new("/v1/rtt", RouteAccess.Operators, ("GET", Guarded(new RoundTripEndpoint(gossip).HandleAsync))),
         new("/v1/info", RouteAccess.Operators, ("GET", Guarded(new InfoEndpoint(gossip).HandleAsync))),
         new("/v1/monitor", RouteAccess.Operators, ("GET", Guarded(new MonitorEndpoint(gossip).HandleAsync))),
@@ -31,10 +31,10 @@ public static class GossipRoutes
         catch (GossipException exception) when (!exchange.HasResponseStarted)
         {
             return new KevaFailure(
-                exception.IsBadRequest ? KevaError.BadRequest : KevaError.GossipUnavailable, SentenceOf(exception.Message));
+                exception.IsBadRequest ? KevaError.BadRequest : KevaError.GossipUnavailable, ToSentence(exception.Message));
         }
     };
 
-    private static string SentenceOf(string message) =>
+    private static string ToSentence(string message) =>
         message.Length == 0 ? "The gossip refused the request." : $"{char.ToUpperInvariant(message[0])}{message.AsSpan(1).TrimEnd('.')}.";
 }

@@ -23,11 +23,11 @@ internal sealed class InfoEndpoint(IGossipService gossip)
 
         var view = await gossip.GetViewAsync(exchange.Aborted);
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        await exchange.SendJsonAsync(ModelOf(view), ApiJson.Default.InfoModel);
+        await exchange.SendJsonAsync(ToModel(view), ApiJson.Default.InfoModel);
         return null;
     }
 
-    private static InfoModel ModelOf(GossipView view) => new(
+    private static InfoModel ToModel(GossipView view) => new(
         Agent: new AgentInfoModel(view.Name),
         EventHandlers: ReadOnlyDictionary<string, string>.Empty,
         Runtime: new RuntimeInfoModel(

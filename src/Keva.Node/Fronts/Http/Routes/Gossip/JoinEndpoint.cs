@@ -14,9 +14,9 @@ internal sealed class JoinEndpoint(IGossipService gossip)
 {
     public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.BodyRules);
         var address = request.RequiredText("address");
-        if ((request.Failure ?? Refuse(address)) is { } problem)
+        if ((request.Failure ?? Validate(address)) is { } problem)
         {
             return problem;
         }
@@ -32,7 +32,7 @@ internal sealed class JoinEndpoint(IGossipService gossip)
         return null;
     }
 
-    private static KevaFailure? Refuse(string address) => PeerAddress.TryParse(address, out _, out _)
+    private static KevaFailure? Validate(string address) => PeerAddress.TryParse(address, out _, out _)
         ? null
         : new KevaFailure(
             KevaError.BadRequest,

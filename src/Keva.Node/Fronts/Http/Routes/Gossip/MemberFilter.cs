@@ -29,7 +29,7 @@ internal sealed class MemberFilter
         return failure is null;
     }
 
-    public bool Admits(Member member) => conditions.TrueForAll(condition => condition.Expression.IsMatch(condition.TextOf(member)));
+    public bool Matches(Member member) => conditions.TrueForAll(condition => condition.Expression.IsMatch(condition.TextOf(member)));
 
     private static KevaFailure? AddTag(MemberFilter filter, string condition)
     {

@@ -23,7 +23,7 @@ internal sealed class MembersEndpoint(IGossipService gossip)
 
         var view = await gossip.GetViewAsync(exchange.Aborted);
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        var answer = new GossipMembersModel(view.Name, [.. view.Members.Where(filter.Admits).Select(GossipModels.Of)]);
+        var answer = new GossipMembersModel(view.Name, [.. view.Members.Where(filter.Matches).Select(GossipModels.ToModel)]);
         await exchange.SendJsonAsync(answer, ApiJson.Default.GossipMembersModel);
         return null;
     }

@@ -28,23 +28,23 @@ internal sealed class MonitorEndpoint(IGossipService gossip)
 
         // This first line of the response tells the client that the subscription is active, so all later events will be reported.
         await lines.WriteAsync(new MonitorLine("watching"));
-        await foreach (var news in watch.News.ReadAllAsync(exchange.Aborted))
+        await foreach (var update in watch.News.ReadAllAsync(exchange.Aborted))
         {
-            await lines.WriteAsync(LineOf(news));
+            await lines.WriteAsync(ToLine(update));
         }
 
         return null;
     }
 
-    private static MonitorLine LineOf(GossipNews news) => news switch
+    private static MonitorLine ToLine(GossipNews update) => update switch
     {
-        MemberNews changed => new MonitorLine(NameOf(changed.Kind), GossipModels.Of(changed.Member)),
+        MemberNews changed => new MonitorLine(NameOf(changed.Kind), GossipModels.ToModel(changed.Member)),
         UserEventNews received => WithPayload(
             new MonitorLine("user", Ltime: received.LamportTime, Name: received.Name, Coalesce: received.Coalesce), received.Payload),
         QueryNews query => WithPayload(
             new MonitorLine("query", Ltime: query.Id.LamportTime, Id: query.Id.Id, Name: query.Name, From: query.From), query.Payload),
         NewsLost lost => new MonitorLine("lost", Count: lost.Count),
-        _ => throw new InvalidOperationException($"news without a name: {news.GetType().Name}"),
+        _ => throw new InvalidOperationException($"news without a name: {update.GetType().Name}"),
     };
 
     private static MonitorLine WithPayload(MonitorLine line, ReadOnlyMemory<byte> payload)

@@ -14,11 +14,11 @@ internal sealed class QueryEndpoint(IGossipService gossip)
 
     public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
-        var request = await JsonRequest.ReadAsync(exchange, GossipBody.Form);
+        var request = await JsonRequest.ReadAsync(exchange, GossipBody.BodyRules);
         var name = request.RequiredText("name");
         var payload = request.Bytes("payload", "payload64");
         var parameters = ParametersOf(request);
-        var failure = request.Failure ?? Refuse(parameters);
+        var failure = request.Failure ?? Validate(parameters);
         if (failure is not null)
         {
             return failure;
@@ -27,7 +27,7 @@ internal sealed class QueryEndpoint(IGossipService gossip)
         var lines = new JsonLines<QueryLine>(exchange, ApiJson.Default.QueryLine);
         await foreach (var progress in gossip.QueryAsync(name, payload, parameters, exchange.Aborted))
         {
-            await lines.WriteAsync(LineOf(progress));
+            await lines.WriteAsync(ToLine(progress));
         }
 
         return null;
@@ -46,20 +46,20 @@ internal sealed class QueryEndpoint(IGossipService gossip)
     /// Refuses invalid regular expressions before the query is sent. The receiving nodes would report no error: the query would simply
     /// match none of them.
     /// </summary>
-    private static KevaFailure? Refuse(QueryParameters parameters) =>
+    private static KevaFailure? Validate(QueryParameters parameters) =>
         parameters.Tags.Values.All(expression => BoundedExpression.TryCompile(expression, matchesWhole: false, out _))
             ? null
             : new KevaFailure(KevaError.BadRequest, "A regular expression of 'tags' is malformed, too long, or looks back or ahead.");
 
-    private static QueryLine LineOf(QueryProgress progress) => progress switch
+    private static QueryLine ToLine(QueryProgress progress) => progress switch
     {
         QueryAcknowledgement acknowledgement => new QueryLine("ack", acknowledgement.From),
-        QueryAnswer answer => LineOf(answer),
+        QueryAnswer answer => ToLine(answer),
         QueryEnded ended => new QueryLine("done", Acks: ended.Acknowledgements, Responses: ended.Answers),
         _ => throw new InvalidOperationException($"progress without a name: {progress.GetType().Name}"),
     };
 
-    private static QueryLine LineOf(QueryAnswer answer)
+    private static QueryLine ToLine(QueryAnswer answer)
     {
         var (text, bytes) = GossipModels.PayloadOf(answer.Payload);
         return new QueryLine("response", answer.From, text, bytes);

@@ -70,12 +70,12 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
         }
 
         WriteValue(exchange, outcome.Value);
-        await exchange.SendJsonOfReadAsync();
+        await exchange.SendReadJsonAsync();
     }
 
     private async ValueTask WriteAsync(HttpExchange exchange, JsonCommand command)
     {
-        var outcome = await WriteAsync(exchange, command, IdempotencyKeys.Of(exchange.RequestHeaders));
+        var outcome = await WriteAsync(exchange, command, IdempotencyKeys.ReadKey(exchange.RequestHeaders));
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)
         {

@@ -16,18 +16,18 @@ internal static class IdempotencyKeys
     private const int MaxCharacters = 256;
     private const int MaxAnswered = 128;
 
-    private static readonly KevaFailure Bad = new(
+    private static readonly KevaFailure InvalidKey = new(
         KevaError.BadRequest,
         $"An Idempotency-Key is one text of 1 to {MaxCharacters} characters, such as a new UUID for each write; nothing was done.");
 
     /// <summary>Returns an error if the idempotency key is invalid; otherwise null.</summary>
     public static KevaFailure? Check(IHeaderDictionary headers) =>
         headers[KevaHeaders.IdempotencyKey] is { Count: > 0 } given && (given.Count > 1 || given[0]!.Trim().Length is 0 or > MaxCharacters)
-            ? Bad
+            ? InvalidKey
             : null;
 
     /// <summary>Returns the idempotency key; empty if there is none. Call <see cref="Check"/> first.</summary>
-    public static ReadOnlyMemory<byte> Of(IHeaderDictionary headers) =>
+    public static ReadOnlyMemory<byte> ReadKey(IHeaderDictionary headers) =>
         headers[KevaHeaders.IdempotencyKey] is { Count: > 0 } given ? Encoding.UTF8.GetBytes(given[0]!.Trim()) : default;
 
     /// <summary>

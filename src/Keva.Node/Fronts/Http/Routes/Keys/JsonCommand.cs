@@ -22,7 +22,7 @@ public sealed record JsonCommand(CommandVerb Verb, byte[] Key, byte[]? Value)
     public long TimeToLive { get; init; }
 
     /// <summary>Returns the transaction step that carries out the command. Throws for <c>list</c>, which has no step.</summary>
-    internal TransactionStep ToStep() => CommandForm.Of(Verb).Step is { } kind
+    internal TransactionStep ToStep() => CommandSpec.ForVerb(Verb).Step is { } kind
         ? new TransactionStep(kind, Key, Value) { TimeToLive = TimeToLive }
         : throw new InvalidOperationException($"a command without a step: {Verb}");
 }
@@ -30,9 +30,9 @@ public sealed record JsonCommand(CommandVerb Verb, byte[] Key, byte[]? Value)
 /// <summary>Describes one kind of command: which arguments it takes, and what it does to the store.</summary>
 /// <param name="Verb">The command.</param>
 /// <param name="Step">The transaction step that gets the command's key, value and time to live; null if the command has no step.</param>
-internal sealed record CommandForm(CommandVerb Verb, StepKind? Step)
+internal sealed record CommandSpec(CommandVerb Verb, StepKind? Step)
 {
-    private static readonly CommandForm[] All =
+    private static readonly CommandSpec[] All =
     [
         new(CommandVerb.Set, StepKind.Set) { TakesValue = true, TakesTimeToLive = true },
         new(CommandVerb.Get, StepKind.Get),
@@ -43,7 +43,7 @@ internal sealed record CommandForm(CommandVerb Verb, StepKind? Step)
     ];
 
     /// <summary>The names of all commands.</summary>
-    public static IEnumerable<string> Names => All.Select(form => form.Name);
+    public static IEnumerable<string> Names => All.Select(spec => spec.Name);
 
     public string Name { get; private init; } = Verb.ToString().ToLowerInvariant();
 
@@ -54,8 +54,8 @@ internal sealed record CommandForm(CommandVerb Verb, StepKind? Step)
 
     public bool NeedsTimeToLive { get; private init; }
 
-    public static CommandForm Of(CommandVerb verb) => Array.Find(All, form => form.Verb == verb)!;
+    public static CommandSpec ForVerb(CommandVerb verb) => Array.Find(All, spec => spec.Verb == verb)!;
 
     /// <summary>Returns the command with this name; null if there is none.</summary>
-    public static CommandForm? Find(string name) => Array.Find(All, form => form.Name == (name == "del" ? "delete" : name));
+    public static CommandSpec? Find(string name) => Array.Find(All, spec => spec.Name == (name == "del" ? "delete" : name));
 }

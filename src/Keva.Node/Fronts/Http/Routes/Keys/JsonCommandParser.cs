@@ -18,9 +18,9 @@ namespace Keva.Node.Gateway.Http;
 /// </summary>
 public ref struct JsonCommandParser
 {
-    private const int ShownCharacters = 64;
+    private const int MaxQuotedLength = 64;
 
-    private static readonly string Names = $"{string.Join(", ", CommandForm.Names.SkipLast(1))} and {CommandForm.Names.Last()}";
+    private static readonly string Names = $"{string.Join(", ", CommandSpec.Names.SkipLast(1))} and {CommandSpec.Names.Last()}";
 
     private readonly int maxKeyBytes;
     private readonly int maxValueBytes;
@@ -118,15 +118,15 @@ public ref struct JsonCommandParser
 
         return name switch
         {
-            "cmd" => Once(name, ref verb, Encoding.UTF8.GetString(content!)),
-            "key" => Once(name, ref key, content!),
-            "key64" => reader.TryGetBytesFromBase64(out var exact) ? Once(name, ref key, exact) : Refuse("'key64' is not base64."),
-            "val" => Once(name, ref text, content!),
+            "cmd" => SetOnce(name, ref verb, Encoding.UTF8.GetString(content!)),
+            "key" => SetOnce(name, ref key, content!),
+            "key64" => reader.TryGetBytesFromBase64(out var exact) ? SetOnce(name, ref key, exact) : Refuse("'key64' is not base64."),
+            "val" => SetOnce(name, ref text, content!),
             "val64" => reader.TryGetBytesFromBase64(out var bytes)
-                ? Once(name, ref this.bytes, bytes)
+                ? SetOnce(name, ref this.bytes, bytes)
                 : Refuse("'val64' is not base64."),
-            "ttl" => Once(name, ref timeToLive, Encoding.UTF8.GetString(content!)),
-            _ => Refuse($"There is no property '{Shorten(name)}'; a command has 'cmd', 'key', 'val' or 'val64', and 'ttl'."),
+            "ttl" => SetOnce(name, ref timeToLive, Encoding.UTF8.GetString(content!)),
+            _ => Refuse($"There is no property '{Truncate(name)}'; a command has 'cmd', 'key', 'val' or 'val64', and 'ttl'."),
         };
     }
 
@@ -138,9 +138,9 @@ public ref struct JsonCommandParser
             return Refuse($"'cmd' is missing; it is one of {Names}.");
         }
 
-        if (CommandForm.Find(verb) is not { } form)
+        if (CommandSpec.Find(verb) is not { } spec)
         {
-            return Refuse($"There is no cmd '{Shorten(verb)}'; it is one of {Names}.");
+            return Refuse($"There is no cmd '{Truncate(verb)}'; it is one of {Names}.");
         }
 
         if (key is null)
@@ -153,30 +153,30 @@ public ref struct JsonCommandParser
             return KeyRules.Reserved;
         }
 
-        if ((form.Verb == CommandVerb.List && key.Length == 0 ? null : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } badKey)
+        if ((spec.Verb == CommandVerb.List && key.Length == 0 ? null : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } badKey)
         {
             return badKey;
         }
 
-        if (CheckValue(form, out var value) is { } badValue)
+        if (CheckValue(spec, out var value) is { } badValue)
         {
             return badValue;
         }
 
-        if (CheckTimeToLive(form, out var timeToLive) is { } badTime)
+        if (CheckTimeToLive(spec, out var timeToLive) is { } badTime)
         {
             return badTime;
         }
 
-        command = new JsonCommand(form.Verb, key, value) { TimeToLive = (long)timeToLive.TotalMilliseconds };
+        command = new JsonCommand(spec.Verb, key, value) { TimeToLive = (long)timeToLive.TotalMilliseconds };
         return null;
     }
 
     // A client with one record for all commands may also send an empty string for the properties that it does not use.
-    private readonly KevaFailure? CheckValue(CommandForm form, out byte[]? value)
+    private readonly KevaFailure? CheckValue(CommandSpec spec, out byte[]? value)
     {
         value = null;
-        if (form.Verb == CommandVerb.Increment)
+        if (spec.Verb == CommandVerb.Increment)
         {
             var inText = text is null or [] ? 1 : Counters.Parse(text);
             var amount = bytes is [_, ..] ? null : inText;
@@ -184,7 +184,7 @@ public ref struct JsonCommandParser
             return value is null ? Refuse("""The 'val' of an incr is the amount: a 64-bit integer such as "5" or "-1".""") : null;
         }
 
-        if (!form.TakesValue)
+        if (!spec.TakesValue)
         {
             return text is null or [] && bytes is null or [] ? null : Refuse($"A {verb} takes no value.");
         }
@@ -192,44 +192,44 @@ public ref struct JsonCommandParser
         value = text is [_, ..] ? text : bytes ?? text;
         if (value is null)
         {
-            return Refuse($"A {form.Name} needs 'val', or 'val64' with base64.");
+            return Refuse($"A {spec.Name} needs 'val', or 'val64' with base64.");
         }
 
         if (text is [_, ..] && bytes is [_, ..])
         {
-            return Refuse($"A {form.Name} takes 'val' or 'val64', not both.");
+            return Refuse($"A {spec.Name} takes 'val' or 'val64', not both.");
         }
 
         return value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null;
     }
 
-    private readonly KevaFailure? CheckTimeToLive(CommandForm form, out TimeSpan timeToLive)
+    private readonly KevaFailure? CheckTimeToLive(CommandSpec spec, out TimeSpan timeToLive)
     {
         timeToLive = default;
         if (this.timeToLive is null)
         {
-            return form.NeedsTimeToLive ? Refuse($"A {form.Name} needs 'ttl', such as 30s.") : null;
+            return spec.NeedsTimeToLive ? Refuse($"A {spec.Name} needs 'ttl', such as 30s.") : null;
         }
 
-        if (!form.TakesTimeToLive)
+        if (!spec.TakesTimeToLive)
         {
             return Refuse($"A {verb} takes no 'ttl'.");
         }
 
-        var failure = TimeText.Read("ttl", this.timeToLive, TimeText.MaxTimeToLive, out var given);
+        var failure = DurationParser.Read("ttl", this.timeToLive, DurationParser.MaxTimeToLive, out var given);
         timeToLive = given ?? default;
         return failure;
     }
 
-    private static KevaFailure? Once<T>(string name, ref T? place, T value)
+    private static KevaFailure? SetOnce<T>(string name, ref T? target, T value)
         where T : class
     {
-        if (place is not null)
+        if (target is not null)
         {
             return Refuse($"'{name}' is given twice.");
         }
 
-        place = value;
+        target = value;
         return null;
     }
 
@@ -268,6 +268,6 @@ public ref struct JsonCommandParser
 
     private static KevaFailure Refuse(string sentence) => new(KevaError.BadRequest, sentence);
 
-    private static string Shorten(string text) =>
-        text.Length <= ShownCharacters ? text : string.Concat(WholeCharacters.First(text, ShownCharacters), "…");
+    private static string Truncate(string text) =>
+        text.Length <= MaxQuotedLength ? text : string.Concat(TextTruncation.Truncate(text, MaxQuotedLength), "…");
 }

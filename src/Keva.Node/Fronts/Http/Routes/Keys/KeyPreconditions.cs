@@ -55,7 +55,7 @@ internal sealed class KeyPreconditions
 
     /// <summary>Whether the key fulfils the conditions.</summary>
     /// <param name="revision">The revision of the key's last change; 0 if the key does not exist.</param>
-    public bool Allow(long revision) => match?.Has(revision) != false && noneMatch?.Has(revision) != true;
+    public bool AreMetBy(long revision) => match?.Contains(revision) != false && noneMatch?.Contains(revision) != true;
 
     /// <summary>Combines the conditions into a single condition for the store. Returns null if that is not possible.</summary>
     public Condition? AsCondition(ReadOnlyMemory<byte> key) => (match, noneMatch) switch
@@ -86,7 +86,7 @@ internal sealed class KeyPreconditions
             return new TagList(IsAny: false, [.. tags.Where(tag => takesWeak || !tag.IsWeak).Select(RevisionOf).OfType<long>()]);
         }
 
-        public bool Has(long revision) => IsAny ? revision > 0 : Revisions.Contains(revision);
+        public bool Contains(long revision) => IsAny ? revision > 0 : Revisions.Contains(revision);
 
         private static long? RevisionOf(EntityTagHeaderValue tag)
         {

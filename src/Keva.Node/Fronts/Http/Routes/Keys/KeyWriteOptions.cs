@@ -42,14 +42,14 @@ internal readonly record struct KeyWriteOptions
             var failure = name switch
             {
                 _ when method == "DELETE" =>
-                    new KevaFailure(KevaError.BadRequest, $"This request takes no query parameter '{ReadParameters.Shorten(name)}'."),
+                    new KevaFailure(KevaError.BadRequest, $"This request takes no query parameter '{ReadParameters.Truncate(name)}'."),
                 "ttl" when timeToLive is not null => ReadParameters.GivenTwice("ttl"),
-                "ttl" => TimeText.Read("ttl", value, TimeText.MaxTimeToLive, out timeToLive),
+                "ttl" => DurationParser.Read("ttl", value, DurationParser.MaxTimeToLive, out timeToLive),
                 "session" when session != UInt128.Zero => ReadParameters.GivenTwice("session"),
-                "session" => SessionText.Read(value, out session),
+                "session" => SessionIdText.Read(value, out session),
                 _ => new KevaFailure(
                     KevaError.BadRequest,
-                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; a write takes 'ttl' and 'session'."),
+                    $"There is no query parameter '{ReadParameters.Truncate(name)}'; a write takes 'ttl' and 'session'."),
             };
             if (failure is not null)
             {
@@ -65,7 +65,7 @@ internal readonly record struct KeyWriteOptions
             Preconditions = preconditions,
             TimeToLive = (long)(timeToLive?.TotalMilliseconds ?? 0),
             Session = session,
-            IdempotencyKey = refusal is null ? IdempotencyKeys.Of(headers) : default,
+            IdempotencyKey = refusal is null ? IdempotencyKeys.ReadKey(headers) : default,
         };
 
         // For each idempotency key, the store keeps the answer to only one transaction. So refuse a write with an idempotency key if

@@ -20,7 +20,7 @@ internal static class KeysJson
 
         ReadHeaders.Add(exchange, outcome);
         Write(exchange.StartJson(), exchange.Body, range, outcome);
-        await exchange.SendJsonOfReadAsync();
+        await exchange.SendReadJsonAsync();
     }
 
     private static void Write(Utf8JsonWriter json, JsonBody body, KeyRange range, ListOutcome outcome)

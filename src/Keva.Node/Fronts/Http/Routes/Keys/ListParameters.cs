@@ -68,7 +68,7 @@ internal sealed class ListParameters
         "consistency" => ReadParameters.SetConsistency(value, ref consistency),
         _ => new KevaFailure(
             KevaError.BadRequest,
-            $"There is no query parameter '{ReadParameters.Shorten(name)}'; "
+            $"There is no query parameter '{ReadParameters.Truncate(name)}'; "
             + "a listing takes 'prefix', 'after', 'limit', 'values', 'delimiter', 'count', 'revision', 'consistency' "
             + "and 'skip-unavailable'."),
     };
@@ -97,7 +97,7 @@ internal sealed class ListParameters
         return isNumber && limit is >= 1 and <= KeyRange.MaxLimit
             ? null
             : new KevaFailure(
-                KevaError.BadRequest, $"'{ReadParameters.Shorten(value)}' is not a limit; it is a number from 1 to {KeyRange.MaxLimit}.");
+                KevaError.BadRequest, $"'{ReadParameters.Truncate(value)}' is not a limit; it is a number from 1 to {KeyRange.MaxLimit}.");
     }
 
     private KevaFailure? SetRevision(ReadOnlySpan<char> value)
@@ -111,7 +111,7 @@ internal sealed class ListParameters
         return revision > 0
             ? null
             : new KevaFailure(
-                KevaError.BadRequest, $"'{ReadParameters.Shorten(value)}' is not a revision; use the revision of the first page.");
+                KevaError.BadRequest, $"'{ReadParameters.Truncate(value)}' is not a revision; use the revision of the first page.");
     }
 
     public static KevaFailure? SetSwitch(string name, ReadOnlySpan<char> value, ref bool? isOn)
@@ -125,6 +125,6 @@ internal sealed class ListParameters
         return value is "true" or "false"
             ? null
             : new KevaFailure(
-                KevaError.BadRequest, $"The query parameter '{name}' is true or false, not '{ReadParameters.Shorten(value)}'.");
+                KevaError.BadRequest, $"The query parameter '{name}' is true or false, not '{ReadParameters.Truncate(value)}'.");
     }
 }

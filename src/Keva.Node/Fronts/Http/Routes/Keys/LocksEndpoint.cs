@@ -10,7 +10,7 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 /// <summary><c>/v1/locks/{name}</c>: POST acquires a lock for a session, DELETE releases it.</summary>
 internal sealed class LocksEndpoint
 {
-    private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
+    private static readonly JsonBodyRules BodyRules = new(64 * 1024) { MayBeEmpty = true };
 
     private readonly KevaHttpOptions options;
 
@@ -24,17 +24,17 @@ internal sealed class LocksEndpoint
 
     private async ValueTask<KevaFailure?> AcquireAsync(HttpExchange exchange)
     {
-        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var request = await JsonRequest.ReadAsync(exchange, BodyRules);
         var sessionText = request.Text("session");
         var waitText = request.Text("wait");
         var session = UInt128.Zero;
         TimeSpan? wait = null;
         var keepsPlace = false;
-        var failure = request.Failure ?? SessionText.Read(sessionText, out session);
+        var failure = request.Failure ?? SessionIdText.Read(sessionText, out session);
         failure ??= ReadPlace(exchange, out keepsPlace);
-        failure ??= waitText is { } text ? TimeText.Read("wait", text, TimeText.MaxWait, out wait) : null;
+        failure ??= waitText is { } text ? DurationParser.Read("wait", text, DurationParser.MaxWait, out wait) : null;
         if (failure is not null
-            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
+            || !KeyDecoder.TryDecode(Route.ParameterIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {
             return failure;
         }
@@ -60,7 +60,7 @@ internal sealed class LocksEndpoint
         BodyReader.LeaveUnread(exchange);
         var failure = ReadSession(exchange, out var session);
         if (failure is not null
-            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
+            || !KeyDecoder.TryDecode(Route.ParameterIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {
             return failure;
         }
@@ -77,14 +77,14 @@ internal sealed class LocksEndpoint
 
     // Anybody who knows a session's id can end the session, and with it all of its keys and locks. If the cluster uses tokens, only
     // operators are shown the id of the session that holds the lock. Other clients get a hash of the id.
-    private static string? TextOf(UInt128 holder, AccessToken? asker)
+    private static string? TextOf(UInt128 holder, AccessToken? requester)
     {
         if (holder == UInt128.Zero)
         {
             return null;
         }
 
-        return asker is null or { Rights.MayOperate: true } ? SessionText.Of(holder) : SessionText.HashOf(holder);
+        return requester is null or { Rights.MayOperate: true } ? SessionIdText.Format(holder) : SessionIdText.HashOf(holder);
     }
 
     private static KevaFailure? ReadPlace(HttpExchange exchange, out bool keepsPlace)
@@ -107,10 +107,10 @@ internal sealed class LocksEndpoint
             {
                 return new KevaFailure(
                     KevaError.BadRequest,
-                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; the release of a lock takes 'session'.");
+                    $"There is no query parameter '{ReadParameters.Truncate(name)}'; the release of a lock takes 'session'.");
             }
 
-            failure = session != UInt128.Zero ? ReadParameters.GivenTwice("session") : SessionText.Read(value, out session);
+            failure = session != UInt128.Zero ? ReadParameters.GivenTwice("session") : SessionIdText.Read(value, out session);
         }
 
         return failure

@@ -13,23 +13,23 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 /// </summary>
 internal sealed class SessionsEndpoint
 {
-    private static readonly JsonForm Form = new(64 * 1024) { MayBeEmpty = true };
+    private static readonly JsonBodyRules BodyRules = new(64 * 1024) { MayBeEmpty = true };
 
-    private HttpRoute? one;
+    private HttpRoute? itemRoute;
 
     public IEnumerable<HttpRoute> Routes =>
     [
         new("/v1/sessions", RouteAccess.Keys, ("POST", CreateAsync)),
-        one ??= new HttpRoute("/v1/sessions/{id}", RouteAccess.Keys, ("PUT", RenewAsync), ("DELETE", EndAsync)),
+        itemRoute ??= new HttpRoute("/v1/sessions/{id}", RouteAccess.Keys, ("PUT", RenewAsync), ("DELETE", EndAsync)),
     ];
 
     private static async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
-        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var request = await JsonRequest.ReadAsync(exchange, BodyRules);
         var text = request.Text("ttl");
         TimeSpan? timeToLive = null;
         return request.Failure
-            ?? (text is null ? null : TimeText.Read("ttl", text, SessionService.MaxTimeToLive, out timeToLive))
+            ?? (text is null ? null : DurationParser.Read("ttl", text, SessionService.MaxTimeToLive, out timeToLive))
             ?? await SendAsync(exchange, await exchange.Services.Sessions.CreateAsync(timeToLive));
     }
 
@@ -51,7 +51,8 @@ internal sealed class SessionsEndpoint
     {
         BodyReader.LeaveUnread(exchange);
         session = UInt128.Zero;
-        return ReadParameters.RefuseAny(exchange.Target.Query) ?? SessionText.Read(one!.NameIn(exchange.Target.Path), out session);
+        return ReadParameters.RefuseAny(exchange.Target.Query)
+            ?? SessionIdText.Read(itemRoute!.ParameterIn(exchange.Target.Path), out session);
     }
 
     private static async ValueTask<KevaFailure?> SendAsync(HttpExchange exchange, SessionOutcome outcome)
@@ -60,7 +61,7 @@ internal sealed class SessionsEndpoint
         {
             var json = exchange.StartJson();
             json.WriteStartObject();
-            json.WriteString("id"u8, SessionText.Of(outcome.Session));
+            json.WriteString("id"u8, SessionIdText.Format(outcome.Session));
             json.WriteNumber("ttl"u8, (long)outcome.TimeToLive.TotalMilliseconds / 1000m);
             json.WriteEndObject();
             await exchange.SendJsonAsync();

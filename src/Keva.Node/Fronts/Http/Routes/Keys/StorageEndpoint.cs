@@ -12,8 +12,8 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 
 /// <summary><c>/v1/storage/key/{key}</c>: reads and writes one key. The body is the value, without any encoding.</summary>
 /// <param name="limits">The longest key and the longest value.</param>
-/// <param name="waiter">Serves reads that wait for a change.</param>
-internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
+/// <param name="longPoll">Serves reads that wait for a change.</param>
+internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyLongPoll longPoll)
 {
     public const string PathPrefix = "/v1/storage/key/";
 
@@ -79,7 +79,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
             }
 
             exchange.BeginWait();
-            outcome = await waiter.WaitAsync(exchange, key, outcome, timeout);
+            outcome = await longPoll.WaitAsync(exchange, key, outcome, timeout);
             exchange.EndWait();
             if (outcome.Error is { } late)
             {
@@ -88,7 +88,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
             }
         }
 
-        if (!exchange.HasRoomForAnswer(outcome.Value.Length))
+        if (!exchange.HasCapacityFor(outcome.Value.Length))
         {
             await exchange.SendErrorAsync(BodySender.Busy);
             return;
@@ -97,7 +97,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
         ReadHeaders.Add(exchange, outcome);
         if (!outcome.Found)
         {
-            var isAwaited = wait is not null && KeyWaiter.IsUnchanged(exchange, outcome);
+            var isAwaited = wait is not null && KeyLongPoll.IsUnchanged(exchange, outcome);
             await exchange.SendStatusAsync(isAwaited ? StatusCodes.Status304NotModified : StatusCodes.Status204NoContent);
             return;
         }
@@ -213,7 +213,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
         {
             var transaction = options.ToTransaction(step, guard);
             var outcome = step.Kind == StepKind.Delete && !transaction.IdempotencyKey.IsEmpty
-                ? await BriefDeletion.RunAsync(store, transaction, routing)
+                ? await DeleteWithoutValue.RunAsync(store, transaction, routing)
                 : await store.TransactAsync(transaction, routing);
             if (outcome.Error is not null)
             {
@@ -227,7 +227,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyWaiter waiter)
             }
 
             var revision = steps[0].IsNone ? 0 : steps[0].ModRevision;
-            if (!options.Preconditions!.Allow(revision))
+            if (!options.Preconditions!.AreMetBy(revision))
             {
                 return outcome with { Error = Refusal(wanted, revision) };
             }

@@ -31,7 +31,7 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
         }
 
         var deletion =
-            Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders) };
+            Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { IdempotencyKey = IdempotencyKeys.ReadKey(exchange.RequestHeaders) };
         var outcome = await exchange.Store.TransactAsync(deletion with { IsBatch = isAtomic == false }, routing);
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)
@@ -70,7 +70,7 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
             {
                 return new KevaFailure(
                     KevaError.BadRequest,
-                    $"There is no query parameter '{ReadParameters.Shorten(name)}'; the deletion of keys takes 'prefix' and 'atomic'.");
+                    $"There is no query parameter '{ReadParameters.Truncate(name)}'; the deletion of keys takes 'prefix' and 'atomic'.");
             }
 
             if (prefix is not null)

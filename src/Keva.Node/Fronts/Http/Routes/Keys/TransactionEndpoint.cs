@@ -40,7 +40,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
 
         transaction = transaction with
         {
-            IdempotencyKey = IdempotencyKeys.Of(exchange.RequestHeaders),
+            IdempotencyKey = IdempotencyKeys.ReadKey(exchange.RequestHeaders),
             IsBatch = exchange.RequestHeaders[KevaHeaders.Batch] == "true",
         };
         var outcome = await exchange.Store.TransactAsync(transaction, routing);
@@ -78,7 +78,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
 
         json.WriteEndArray();
         json.WriteEndObject();
-        return transaction.OnlyReads ? exchange.SendJsonOfReadAsync() : exchange.SendJsonAsync();
+        return transaction.OnlyReads ? exchange.SendReadJsonAsync() : exchange.SendJsonAsync();
     }
 
     private static void WriteResult(Utf8JsonWriter json, JsonBody body, StepAnswer answer, KeyValueRecord record, long revision)

@@ -26,7 +26,7 @@ internal sealed class TransactionParser
 
     private readonly int maxKeyBytes;
     private readonly int maxValueBytes;
-    private string place = "";
+    private string path = "";
 
     private TransactionParser(int maxKeyBytes, int maxValueBytes)
     {
@@ -101,25 +101,25 @@ internal sealed class TransactionParser
             }
         }
 
-        place = "";
+        path = "";
         var transaction = new Transaction(conditions, then, otherwise);
         if (then.IsEmpty && otherwise.IsEmpty)
         {
             throw Refuse("does nothing: give it commands in 'then' or 'else'");
         }
 
-        var most = maxKeyBytes + maxValueBytes;
-        return transaction.ContentBytes <= most
+        var max = maxKeyBytes + maxValueBytes;
+        return transaction.ContentBytes <= max
             ? transaction
             : throw new RefusedException(new KevaFailure(
                 KevaError.ValueTooLarge,
-                $"The keys and values of the transaction are longer than the {most} bytes that are allowed for all of them.",
-                most));
+                $"The keys and values of the transaction are longer than the {max} bytes that are allowed for all of them.",
+                max));
     }
 
     private ImmutableArray<T> ReadList<T>(JsonProperty list, Func<JsonElement, T> read)
     {
-        place = list.Name;
+        path = list.Name;
         if (list.Value.ValueKind != JsonValueKind.Array)
         {
             throw Refuse("must be a list");
@@ -133,7 +133,7 @@ internal sealed class TransactionParser
         var items = ImmutableArray.CreateBuilder<T>(list.Value.GetArrayLength());
         foreach (var item in list.Value.EnumerateArray())
         {
-            place = string.Create(CultureInfo.InvariantCulture, $"{list.Name}[{items.Count}]");
+            path = string.Create(CultureInfo.InvariantCulture, $"{list.Name}[{items.Count}]");
             if (item.ValueKind != JsonValueKind.Object)
             {
                 throw Refuse("must be an object");
@@ -219,7 +219,7 @@ internal sealed class TransactionParser
     {
         if (!JsonCommandParser.TryParse(JsonMarshal.GetRawUtf8Value(item), maxKeyBytes, maxValueBytes, out var command, out var failure))
         {
-            throw new RefusedException(failure with { Message = $"{place}: {failure.Message}" });
+            throw new RefusedException(failure with { Message = $"{path}: {failure.Message}" });
         }
 
         return command.Verb == CommandVerb.List ? throw Refuse("is a list, which has no place in a transaction") : command.ToStep();
@@ -229,7 +229,7 @@ internal sealed class TransactionParser
     {
         var key = ReadBytes(property);
         return (SystemKeys.Contains(key) ? KeyRules.Reserved : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } bad
-            ? throw new RefusedException(bad with { Message = $"{place}: {bad.Message}" })
+            ? throw new RefusedException(bad with { Message = $"{path}: {bad.Message}" })
             : key;
     }
 
@@ -266,10 +266,10 @@ internal sealed class TransactionParser
         }
     }
 
-    private static string OneLineOf(string text) => WholeCharacters.First(text, 64).ToString();
+    private static string OneLineOf(string text) => TextTruncation.Truncate(text, 64).ToString();
 
     private RefusedException Refuse(string problem) =>
-        new(new KevaFailure(KevaError.BadRequest, $"{(place.Length == 0 ? "The transaction" : $"'{place}'")} {problem}."));
+        new(new KevaFailure(KevaError.BadRequest, $"{(path.Length == 0 ? "The transaction" : $"'{path}'")} {problem}."));
 
     /// <summary>Thrown to abort parsing, so that nested methods need not return errors.</summary>
     private sealed class RefusedException(KevaFailure failure) : Exception(failure.Message)

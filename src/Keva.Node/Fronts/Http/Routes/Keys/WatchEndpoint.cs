@@ -52,7 +52,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
 
         using var watch = followsAllGroups
             ? await exchange.Store.WatchGroupsAsync(prefix, since, exchange.Aborted)
-            : MergedWatch.Of(await exchange.Store.WatchAsync(prefix, since?.Revision, exchange.Aborted), since?.Revision);
+            : MergedWatch.FromWatch(await exchange.Store.WatchAsync(prefix, since?.Revision, exchange.Aborted), since?.Revision);
         if (watch.Error is { } error)
         {
             return error;
@@ -181,7 +181,7 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
                 default:
                     failure = new KevaFailure(
                         KevaError.BadRequest,
-                        $"There is no query parameter '{ReadParameters.Shorten(name)}'; "
+                        $"There is no query parameter '{ReadParameters.Truncate(name)}'; "
                         + "a watch takes 'prefix', 'since', 'groups' and 'previous'.");
                     break;
             }

@@ -23,10 +23,10 @@ internal sealed class BackupEndpoint(
 {
     public const string Path = "/v1/backup";
 
-    private static readonly KevaFailure AnotherUnderWay = new(
+    private static readonly KevaFailure AlreadyInProgress = new(
         KevaError.Busy, "This node is already sending a backup. Ask another node, or wait until that backup has ended.");
 
-    private int isUnderWay;
+    private int isInProgress;
 
     public HttpRoute Route => new(Path, RouteAccess.Admins, ("GET", HandleAsync));
 
@@ -39,9 +39,9 @@ internal sealed class BackupEndpoint(
         }
 
         // Allow only one backup at a time, because two would put twice the load on the node.
-        if (Interlocked.Exchange(ref isUnderWay, 1) == 1)
+        if (Interlocked.Exchange(ref isInProgress, 1) == 1)
         {
-            return AnotherUnderWay;
+            return AlreadyInProgress;
         }
 
         try
@@ -59,7 +59,7 @@ internal sealed class BackupEndpoint(
         }
         finally
         {
-            Volatile.Write(ref isUnderWay, 0);
+            Volatile.Write(ref isInProgress, 0);
         }
 
         return null;
@@ -70,9 +70,9 @@ internal sealed class BackupEndpoint(
         var revision = snapshot.Metadata.Revision;
         exchange.SetRevision(revision);
         var body = exchange.StartStream(KevaHeaders.OctetStream, isEndless: false);
-        var pace = new BackupPace();
+        var throttle = new BackupThrottle();
         using var writer = new BackupWriter();
-        await SendAsync(exchange, body, writer.Begin(opening.Describe(service.View, clock.GetUtcNow())), pace);
+        await SendAsync(exchange, body, writer.Begin(opening.Describe(service.View, clock.GetUtcNow())), throttle);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             var begin = clock.GetTimestamp();
@@ -85,9 +85,9 @@ internal sealed class BackupEndpoint(
             }
 
             isLast = chunk.IsLast;
-            var piece = writer.Add(chunk.Records);
-            var rest = pace.Worked(clock.GetElapsedTime(begin));
-            if (!await SendAsync(exchange, body, piece, pace))
+            var bytes = writer.Add(chunk.Records);
+            var rest = throttle.DelayAfter(clock.GetElapsedTime(begin));
+            if (!await SendAsync(exchange, body, bytes, throttle))
             {
                 return;
             }
@@ -98,7 +98,7 @@ internal sealed class BackupEndpoint(
             }
         }
 
-        if (await SendAsync(exchange, body, writer.End(), pace))
+        if (await SendAsync(exchange, body, writer.End(), throttle))
         {
             BackupLog.Given(logger, revision, writer.Count);
         }
@@ -112,13 +112,13 @@ internal sealed class BackupEndpoint(
     }
 
     /// <summary>Returns false if the client was too slow and the node has closed the connection.</summary>
-    private async Task<bool> SendAsync(HttpExchange exchange, PipeWriter body, ReadOnlyMemory<byte> piece, BackupPace pace)
+    private async Task<bool> SendAsync(HttpExchange exchange, PipeWriter body, ReadOnlyMemory<byte> bytes, BackupThrottle throttle)
     {
         var begin = clock.GetTimestamp();
-        var sending = exchange.WritePieceAsync(body, piece).AsTask();
+        var sending = exchange.WriteChunkAsync(body, bytes).AsTask();
         try
         {
-            await sending.WaitAsync(pace.TimeLeft, clock);
+            await sending.WaitAsync(throttle.TimeLeft, clock);
         }
         catch (TimeoutException)
         {
@@ -130,7 +130,7 @@ internal sealed class BackupEndpoint(
             return false;
         }
 
-        pace.Sent(piece.Length, clock.GetElapsedTime(begin));
+        throttle.OnSent(bytes.Length, clock.GetElapsedTime(begin));
         return true;
     }
 }

@@ -9,7 +9,7 @@ namespace Keva.Node.Fronts.Http.Routes.Placement;
 internal static class GroupRights
 {
     /// <summary>Returns null if the request may change the space or part with this name. A part has keys with any prefix.</summary>
-    public static KevaFailure? WhyNotChange(HttpExchange exchange, byte[] name) =>
+    public static KevaFailure? CheckMayChange(HttpExchange exchange, byte[] name) =>
         exchange.Token is { } token ? MissingRight.ForPrefix(token, Home.IsPartName(name) ? [] : name, isWrite: true) : null;
 
     /// <summary>Returns null if the request may make the node poll all replicas.</summary>
@@ -17,6 +17,6 @@ internal static class GroupRights
         exchange.Token is { Rights.MayOperate: false } token ? MissingRight.Named(token, "operate") : null;
 
     /// <summary>Returns null if the request may move keys.</summary>
-    public static KevaFailure? WhyNotMoveKeys(HttpExchange exchange) =>
+    public static KevaFailure? CheckMayMoveKeys(HttpExchange exchange) =>
         exchange.Token is { Rights.IsAdmin: false } token ? MissingRight.Named(token, "admin") : null;
 }

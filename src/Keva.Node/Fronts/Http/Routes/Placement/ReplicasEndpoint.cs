@@ -7,7 +7,7 @@ using Keva.Node.Placement.Repairs;
 namespace Keva.Node.Fronts.Http.Routes.Placement;
 
 /// <summary>Serves <c>GET /v1/replicas</c>. A layout contains the names of keys, so only an administrator may ask.</summary>
-internal sealed class ReplicasEndpoint(OwnReplicas replicas)
+internal sealed class ReplicasEndpoint(ReplicaInventory replicas)
 {
     public HttpRoute Route => new("/v1/replicas", RouteAccess.Admins, ("GET", HandleAsync));
 

@@ -21,21 +21,22 @@ namespace Keva.Node.Fronts.Http.Routes.Placement;
 /// <c>PUT /v1/restore</c> fills an empty cluster. With <c>prepare=true</c>, the node reads only the description, and founds the groups.
 /// With <c>missing=true</c>, both routes only add the keys that the cluster lacks.
 /// </summary>
-internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spread, MissingKeys missing)
+internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spread, MissingKeysRestorer missing)
 {
     private static readonly string[] Parameters = ["dry-run", "force", "missing"];
     private static readonly string[] SpreadParameters = ["prepare", "force", "missing"];
 
-    private static readonly KevaFailure AnotherUnderWay = new(KevaError.Busy, "This node is already restoring a backup; try again later.");
+    private static readonly KevaFailure AlreadyInProgress =
+        new(KevaError.Busy, "This node is already restoring a backup; try again later.");
 
     private HttpRoute? route;
-    private int isUnderWay;
+    private int isInProgress;
 
     public IEnumerable<HttpRoute> Routes => [new("/v1/restore", RouteAccess.Admins, ("PUT", HandleSpreadAsync)), Route];
 
     private HttpRoute Route => route ??= new HttpRoute("/v1/restore/{prefix}", RouteAccess.Operators, ("PUT", HandleAsync));
 
-    private static KevaFailure? WhyNotFlags(string[] names, Func<string, string?> valueOf) =>
+    private static KevaFailure? ValidateFlags(string[] names, Func<string, string?> valueOf) =>
         names.FirstOrDefault(name => valueOf(name) is not (null or "true" or "false")) is { } wrong
             ? new KevaFailure(KevaError.BadRequest, $"The query parameter '{wrong}' is true or false.")
             : null;
@@ -49,8 +50,8 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
                 return await AddMissingAsync(exchange, Encoding.UTF8.GetString(request.Prefix));
             }
 
-            failure = await RestoreAloneAsync(exchange, (backup, description) => request.IsDryRun
-                ? recovery.WhyNotRestoreAsync(request.Prefix, description, request.Force)
+            failure = await RestoreExclusiveAsync(exchange, (backup, description) => request.IsDryRun
+                ? recovery.ValidateRestoreAsync(request.Prefix, description, request.Force)
                 : recovery.RestoreAsync(request.Prefix, backup, description, request.Force, exchange.Aborted));
         }
 
@@ -63,12 +64,13 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         {
             var onlyPrepares = given.Last("prepare") == "true";
             var force = given.Last("force") == "true";
-            if (given.Last("missing") == "true" && WhyNotFlags(SpreadParameters, given.Last) is null)
+            if (given.Last("missing") == "true" && ValidateFlags(SpreadParameters, given.Last) is null)
             {
                 return await AddMissingAsync(exchange, group: null);
             }
 
-            failure = WhyNotFlags(SpreadParameters, given.Last) ?? await RestoreAloneAsync(exchange, (backup, description) => onlyPrepares
+            failure = ValidateFlags(SpreadParameters, given.Last)
+                ?? await RestoreExclusiveAsync(exchange, (backup, description) => onlyPrepares
                 ? spread.PrepareAsync(description, force)
                 : spread.RestoreAsync(backup, description, force, exchange.Aborted));
         }
@@ -79,7 +81,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
     private async ValueTask<KevaFailure?> AddMissingAsync(HttpExchange exchange, string? group)
     {
         MissingKeysModel? counts = null;
-        var failure = await RestoreAloneAsync(exchange, async (backup, _) =>
+        var failure = await RestoreExclusiveAsync(exchange, async (backup, _) =>
         {
             (counts, var problem) = await missing.RestoreAsync(group, backup, exchange.Aborted);
             return problem;
@@ -100,23 +102,23 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
     {
         request = null;
         if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var given, out failure)
-            || !KeyDecoder.TryDecode(Route.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out var prefix, out failure))
+            || !KeyDecoder.TryDecode(Route.ParameterIn(exchange.Target.Path), SpaceOperations.MaxPrefixBytes, out var prefix, out failure))
         {
             return false;
         }
 
-        failure = WhyNotFlags(Parameters, given.Last) ?? GroupRights.WhyNotChange(exchange, prefix);
+        failure = ValidateFlags(Parameters, given.Last) ?? GroupRights.CheckMayChange(exchange, prefix);
         request = new Request(prefix, given.Last("dry-run") == "true", given.Last("force") == "true", given.Last("missing") == "true");
         return failure is null;
     }
 
     // One restore at a time bounds the memory, and keeps two restores from counting on the same room.
-    private async Task<KevaFailure?> RestoreAloneAsync(
+    private async Task<KevaFailure?> RestoreExclusiveAsync(
         HttpExchange exchange, Func<BackupReader, BackupDescription, Task<KevaFailure?>> run)
     {
-        if (Interlocked.Exchange(ref isUnderWay, 1) == 1)
+        if (Interlocked.Exchange(ref isInProgress, 1) == 1)
         {
-            return AnotherUnderWay;
+            return AlreadyInProgress;
         }
 
         try
@@ -136,7 +138,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         }
         finally
         {
-            Volatile.Write(ref isUnderWay, 0);
+            Volatile.Write(ref isInProgress, 0);
         }
     }
 

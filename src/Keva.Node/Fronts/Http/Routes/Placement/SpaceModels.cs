@@ -12,7 +12,7 @@ namespace Keva.Node.Fronts.Http.Routes.Placement;
 internal static class SpaceModels
 {
     /// <param name="hasAnswered">Whether a member of the space has answered.</param>
-    public static SpaceModel Of(Space space, SpaceHealth health, bool hasAnswered)
+    public static SpaceModel ToModel(Space space, SpaceHealth health, bool hasAnswered)
     {
         var known = SpaceMembers.Known(space);
         var removed = Sorted(health.Removed.Where(member => known.IsVoter(member.Id)).Select(member => member.Name));
@@ -28,10 +28,10 @@ internal static class SpaceModels
             IsEnding: space.IsEnding,
             IsLost: health.IsLost,
             IsRestoring: health.IsRestoring,
-            Health: HealthModels.Of(health));
+            Health: HealthModels.ToModel(health));
     }
 
-    public static RebuildModel Of(LostSpace lost, bool isRebuilt)
+    public static RebuildModel ToModel(LostSpace lost, bool isRebuilt)
     {
         var replicas = new List<SurvivorModel>();
         foreach (var (node, status) in lost.Survivors)

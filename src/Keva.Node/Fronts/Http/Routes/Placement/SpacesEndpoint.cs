@@ -24,23 +24,23 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
     /// <summary>How long a request for the list of spaces waits for the members of a space.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    private static readonly SpaceStatus NobodyAnswers =
+    private static readonly SpaceStatus UnreachableStatus =
         SpaceStatus.Unknown(new KevaFailure(KevaError.NotReady, "No member of the space answers."));
 
     private static readonly string[] CreateParameters = ["force", "move-keys", "replicas"];
 
-    private static readonly JsonForm Form = new(4096)
+    private static readonly JsonBodyRules BodyRules = new(4096)
     {
         Usage = """The body is {"move":{"from":"host1","to":"host4"}} with the names of two members, {"cancel_move":true}, """
         + """or {"rebuild":{"nodes_are_stopped":false}}.""",
     };
 
-    private HttpRoute? one;
+    private HttpRoute? itemRoute;
 
     public IEnumerable<HttpRoute> Routes =>
     [
         new(Path, RouteAccess.Clients, ("GET", ListAsync)),
-        one ??= new HttpRoute(
+        itemRoute ??= new HttpRoute(
             Path + "/{prefix}", RouteAccess.Operators, ("PUT", CreateAsync), ("POST", ChangeAsync), ("DELETE", DeleteAsync)),
     ];
 
@@ -60,7 +60,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
         var all = directory.Table.All;
         var spaces = all.Where(space => MaySee(exchange.Token, space)).ToArray();
         var states = await Task.WhenAll(spaces.Select(StatusOfAsync));
-        var models = spaces.Zip(states, (space, status) => ModelOf(space, status, showsSize: MaySeeSize(exchange.Token, space)));
+        var models = spaces.Zip(states, (space, status) => ToModel(space, status, showsSize: MaySeeSize(exchange.Token, space)));
         await exchange.SendJsonAsync(new SpacesModel([.. models], Hidden: all.Length - spaces.Length), ApiJson.Default.SpacesModel);
         return null;
     }
@@ -87,7 +87,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
             return new KevaFailure(KevaError.BadRequest, "'force' and 'move-keys' are true or false, and 'replicas' is 3 or 5.");
         }
 
-        if (moveKeys == "true" && GroupRights.WhyNotMoveKeys(exchange) is { } forbidden)
+        if (moveKeys == "true" && GroupRights.CheckMayMoveKeys(exchange) is { } forbidden)
         {
             return forbidden;
         }
@@ -99,7 +99,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
 
     private async ValueTask<KevaFailure?> ChangeAsync(HttpExchange exchange)
     {
-        var request = await JsonRequest.ReadAsync(exchange, Form);
+        var request = await JsonRequest.ReadAsync(exchange, BodyRules);
         var move = request.Object("move");
         var cancels = request.Flag("cancel_move");
         var rebuild = request.Object("rebuild");
@@ -119,7 +119,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
         var (lost, failure) = await recovery.RebuildAsync(prefix, isDryRun: !nodesAreStopped, mayBeEmpty);
         if (failure is null)
         {
-            await exchange.SendJsonAsync(SpaceModels.Of(lost!, isRebuilt: nodesAreStopped), ApiJson.Default.RebuildModel);
+            await exchange.SendJsonAsync(SpaceModels.ToModel(lost!, isRebuilt: nodesAreStopped), ApiJson.Default.RebuildModel);
         }
 
         return failure;
@@ -137,12 +137,12 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
         var refusal = takesParameters ? null : ReadParameters.RefuseAny(exchange.Target.Query);
         prefix = null;
         if (refusal is not null
-            || !KeyDecoder.TryDecode(one!.NameIn(exchange.Target.Path), SpaceOperations.MostPrefixBytes, out prefix, out refusal))
+            || !KeyDecoder.TryDecode(itemRoute!.ParameterIn(exchange.Target.Path), SpaceOperations.MaxPrefixBytes, out prefix, out refusal))
         {
             return refusal;
         }
 
-        return GroupRights.WhyNotChange(exchange, prefix);
+        return GroupRights.CheckMayChange(exchange, prefix);
     }
 
     private async ValueTask<KevaFailure?> AnswerAsync(
@@ -157,7 +157,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
         if (directory.Table.All.FirstOrDefault(space => space.Prefix.Span.SequenceEqual(prefix)) is { } space)
         {
             var status = await StatusOfAsync(space);
-            await exchange.SendJsonAsync(ModelOf(space, status), ApiJson.Default.SpaceModel);
+            await exchange.SendJsonAsync(ToModel(space, status), ApiJson.Default.SpaceModel);
         }
         else
         {
@@ -181,17 +181,17 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
                 }
                 catch (AskTimeoutException)
                 {
-                    return NobodyAnswers;
+                    return UnreachableStatus;
                 }
 
             default:
-                return NobodyAnswers;
+                return UnreachableStatus;
         }
     }
 
-    private SpaceModel ModelOf(Space space, SpaceStatus status, bool showsSize = true)
+    private SpaceModel ToModel(Space space, SpaceStatus status, bool showsSize = true)
     {
-        var health = SpaceJudge.Judge(space, directory.Table.RefillOf(space), status, views.Current);
-        return SpaceModels.Of(space, showsSize ? health : health with { Keys = null, Bytes = null }, status.Error is null);
+        var health = SpaceHealthMonitor.Evaluate(space, directory.Table.RefillOf(space), status, views.Current);
+        return SpaceModels.ToModel(space, showsSize ? health : health with { Keys = null, Bytes = null }, status.Error is null);
     }
 }

@@ -17,13 +17,13 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
 {
     private static readonly string[] Parameters = ["prefix", "dry-run", "force"];
 
-    private static readonly JsonForm Form = new(128 * 1024)
+    private static readonly JsonBodyRules BodyRules = new(128 * 1024)
     {
         MayBeEmpty = true,
         Usage = """The body is like {"prefix":"order/","together":"/","keep":["order/open/"],"dry_run":true}; each property is optional.""",
     };
 
-    public HttpRoute Route => new("/v1/spread", RouteAccess.Clients, ("GET", ShowAsync), ("PUT", SpreadAsync), ("DELETE", UnspreadAsync));
+    public HttpRoute Route => new("/v1/spread", RouteAccess.Clients, ("GET", GetAsync), ("PUT", SpreadAsync), ("DELETE", UnspreadAsync));
 
     private static bool Fits(string text, int maxBytes) => Encoding.UTF8.GetByteCount(text) <= maxBytes;
 
@@ -37,15 +37,15 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         return failure;
     }
 
-    private ValueTask<KevaFailure?> ShowAsync(HttpExchange exchange) => SendAsync(
+    private ValueTask<KevaFailure?> GetAsync(HttpExchange exchange) => SendAsync(
         exchange,
-        SpreadModels.Of(directory.Table, views.Current, exchange.Token?.Rights, exchange.IsSecured),
+        SpreadModels.ToModel(directory.Table, views.Current, exchange.Token?.Rights, exchange.IsSecured),
         ApiJson.Default.SpreadModel,
         ReadParameters.RefuseAny(exchange.Target.Query));
 
     private async ValueTask<KevaFailure?> SpreadAsync(HttpExchange exchange)
     {
-        var body = await JsonRequest.ReadAsync(exchange, Form);
+        var body = await JsonRequest.ReadAsync(exchange, BodyRules);
         var request = new SpreadRequest
         {
             Prefix = body.Text("prefix") ?? "",
@@ -62,7 +62,7 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
             request.Keep.Count <= LayoutRules.MaxCount
                 && request.Keep.Append(request.Prefix).All(one => Fits(one, LayoutRules.MaxPrefixBytes)),
             $"There are at most {LayoutRules.MaxCount} prefixes, of at most {LayoutRules.MaxPrefixBytes} bytes.");
-        var refusal = GroupRights.WhyNotMoveKeys(exchange) ?? body.Failure;
+        var refusal = GroupRights.CheckMayMoveKeys(exchange) ?? body.Failure;
         var (plan, failure) = refusal is null ? await operations.SpreadAsync(request) : (null, refusal);
         return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);
     }
@@ -72,14 +72,14 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         BodyReader.LeaveUnread(exchange);
         if (!UrlParameters.TryParse(exchange.Target.Query, Parameters, out var given, out var refusal))
         {
-            return GroupRights.WhyNotMoveKeys(exchange) ?? refusal;
+            return GroupRights.CheckMayMoveKeys(exchange) ?? refusal;
         }
 
         var prefix = given.Last("prefix") ?? "";
         var dryRun = given.Last("dry-run");
         var force = given.Last("force");
         var isValid = Fits(prefix, LayoutRules.MaxPrefixBytes) && (dryRun, force) is (null or "true" or "false", null or "true" or "false");
-        refusal = GroupRights.WhyNotMoveKeys(exchange) ?? (isValid ? null : new KevaFailure(
+        refusal = GroupRights.CheckMayMoveKeys(exchange) ?? (isValid ? null : new KevaFailure(
             KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes. 'dry-run' and 'force' are true or false."));
         var (plan, failure) = refusal is null ? await operations.UnspreadAsync(prefix, dryRun == "true", force == "true") : (null, refusal);
         return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);

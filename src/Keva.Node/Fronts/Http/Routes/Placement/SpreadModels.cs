@@ -15,14 +15,15 @@ namespace Keva.Node.Fronts.Http.Routes.Placement;
 internal static class SpreadModels
 {
     /// <param name="rights">Null for all rights. A prefix says something about the keys, so not every client sees it.</param>
-    public static SpreadModel Of(SpaceTable table, ClusterView view, AccessRights? rights, bool isSecured)
+    public static SpreadModel ToModel(SpaceTable table, ClusterView view, AccessRights? rights, bool isSecured)
     {
         var layout = table.Layout;
-        var spaces = view.JudgeSpaces();
+        var spaces = view.EvaluateSpaces();
         var isOperator = rights?.MayOperate != false;
         bool MaySee(string prefix) => isOperator || rights!.MayReadAnyBelow(Encoding.UTF8.GetBytes(prefix));
         GroupLeaderModel GroupOf(string name, string? leader) => new(
-            name, leader, view.Members.FirstOrDefault(member => member.Name == leader) is { } node ? MemberUrl.Of(node, isSecured) : null);
+            name, leader,
+            view.Members.FirstOrDefault(member => member.Name == leader) is { } node ? MemberUrl.Format(node, isSecured) : null);
         var parts = spaces.Where(space => table.Named(space.Prefix)?.IsPart == true).ToArray();
         return new SpreadModel(
             layout.Number,
@@ -45,7 +46,7 @@ internal static class SpreadModels
             return new MoveModel(KeysMoved: 0, KeysToMove: 0, Obstacle: null);
         }
 
-        var obstacle = MoveRule.ObstacleOf(layout);
+        var obstacle = MoveRule.BlockedReason(layout);
         if (rights?.MayReadAllBelow([]) == false && obstacle?.StartsWith(Mover.NamesKey, StringComparison.Ordinal) == true)
         {
             obstacle = "A key belongs to a session, and cannot move. A token that may read all keys sees its name.";

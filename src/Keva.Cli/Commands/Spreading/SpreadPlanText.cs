@@ -1,0 +1,111 @@
+using Keva.Api;
+using Keva.Cli.Commands.Gossip;
+using Keva.Node.Base.Text;
+using static Keva.Cli.Commands.Spreading.SpreadText;
+
+namespace Keva.Cli.Commands.Spreading;
+
+/// <summary>Describes a plan, so that a person can decide whether to carry it out.</summary>
+internal static class SpreadPlanText
+{
+    public static string FormatSpread(SpreadPlanModel plan, string prefix, string? together) => Join(
+        $"{KeysOf(prefix)} will be spread over {Count(plan.Parts, "part")} with {Count(plan.Replicas, "replica")} each.\n"
+        + AmountOf(plan),
+        plan.LargeStem is { } stem
+            ? $"Most of these keys begin with '{Terminal.OneLine(stem)}', so they stay in one part. Spread that prefix itself instead."
+            : "",
+        LossesOf(together),
+        KeptOf(plan),
+        CountingOf(plan),
+        NodesOf(plan),
+        FailuresOf(plan));
+
+    public static string FormatUnspread(SpreadPlanModel plan, string prefix) => Join(
+        $"{KeysOf(prefix)} will return to the main group.\n{AmountOf(plan)}",
+        "Sessions, prefix deletes, transactions and etcd's clients will work on these keys again.\n"
+        + "Every node will hold a copy of these keys.",
+        NodesOf(plan),
+        FailuresOf(plan));
+
+    /// <summary>Empty if the plan keeps nothing.</summary>
+    public static string KeptOf(SpreadPlanModel plan) => plan.Kept.Count == 0
+        ? ""
+        : "These prefixes stay in the main group, where everything works as before:\n" + Columns.Align(
+        [
+            ["prefix", "keys", "size", "reason"],
+            .. plan.Kept.Select(kept => new[] { NameOf(kept.Prefix), Number(kept.Keys), RoundedSize.Short(kept.Bytes), ReasonOf(kept) }),
+        ]);
+
+    public static string ReasonOf(KeptPrefixModel kept) => kept.Reason switch
+    {
+        "asked" => "you asked for it with --keep",
+        "leases" => "Akka.NET keeps its leases here",
+        "etcd" => "etcdctl or Kubernetes uses this key",
+        "watches" => "a program watches these keys, and a member is down or runs an older release",
+        "sessions" => "a program ties these keys to sessions",
+        "prefix_deletes" => "a program deletes these keys by prefix",
+        "transactions" => "a program uses several of these keys in one transaction",
+        var other => other,
+    };
+
+    private static string Join(params string[] sections) => string.Join("\n\n", sections.Where(section => section.Length > 0));
+
+    private static string KeysOf(string prefix) =>
+        prefix.Length == 0 ? "The keys outside spaces" : $"The keys that begin with '{Terminal.OneLine(prefix)}'";
+
+    private static string AmountOf(SpreadPlanModel plan) =>
+        $"About {Count(plan.KeysToMove, "key")} ({RoundedSize.Short(plan.BytesToMove)}) will move.\n"
+        + "The cluster keeps serving meanwhile, and the keys keep their revisions and deadlines.";
+
+    private static string LossesOf(string? together) => string.Join(
+        '\n',
+        "Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.",
+        "For spread keys, you lose:",
+        together is null
+            ? "- atomic deletes of a prefix, and writing transactions over several keys"
+            : "- atomic prefix deletes and writing transactions over several stems; "
+                + $"a stem ends with the first '{Terminal.OneLine(together)}' after the prefix",
+        "- keys that end with a session",
+        "- access for etcd's clients",
+        "'keva unspread' brings these features back. But the nodes can never again be downgraded to an older release.");
+
+    private static string CountingOf(SpreadPlanModel plan) =>
+        $"The nodes have counted for {TimeOf(plan.CountedSeconds)} how programs use the keys. "
+        + "If a program runs less often, name its prefix with --keep."
+        + (plan.Uncounted.Count == 0 ? "" : $"\nThe plan lacks the counts of {string.Join(", ", plan.Uncounted)}.");
+
+    private static string TimeOf(long seconds) => seconds switch
+    {
+        < 2 * TimeSpan.SecondsPerMinute => Count(seconds, "second"),
+        < 2 * TimeSpan.SecondsPerHour => Count(seconds / TimeSpan.SecondsPerMinute, "minute"),
+        < 2 * TimeSpan.SecondsPerDay => Count(seconds / TimeSpan.SecondsPerHour, "hour"),
+        _ => Count(seconds / TimeSpan.SecondsPerDay, "day"),
+    };
+
+    private static string NodesOf(SpreadPlanModel plan) => plan.Nodes.Count == 0 ? "" : Columns.Align(
+    [
+        ["node", "now", "afterwards", "limit"],
+        .. plan.Nodes.Select(node => new[]
+        {
+            node.Name,
+            RoundedSize.Short(node.BytesBefore),
+            RoundedSize.Short(node.BytesAfter),
+            node.MaxBytes is { } limit ? RoundedSize.Short(limit) : "-",
+        }),
+    ]);
+
+    private static string FailuresOf(SpreadPlanModel plan)
+    {
+        var before = plan.FailuresSurvivedBefore;
+        var after = plan.FailuresSurvivedAfter;
+        if (Math.Min(before, after) < 0)
+        {
+            return "Some keys are not available now: see keva cluster status.";
+        }
+
+        return before == after
+            ? $"All keys stay available with {Count(after, "failed node")}, as they do now."
+            : $"All keys stay available with {Count(after, "failed node")}, instead of {Number(before)} now."
+                + (after < before && plan.Replicas == 3 ? " With --replicas 5, they stay available with 2." : "");
+    }
+}

@@ -1,0 +1,55 @@
+using System.Globalization;
+using System.Text;
+
+namespace Keva.Client;
+
+/// <summary>Converts what users pass to the client into the form that requests need.</summary>
+internal static class RequestText
+{
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <exception cref="ArgumentException">
+    /// The text contains a lone surrogate, which UTF-8 cannot represent. The node would receive a different text.
+    /// </exception>
+    public static byte[] BytesOf(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return StrictUtf8.GetBytes(text);
+    }
+
+    /// <summary>Escapes a key or a name for use in a URL.</summary>
+    /// <exception cref="ArgumentException">The text cannot be a key.</exception>
+    public static string Escape(string key)
+    {
+        CheckKey(key);
+        return Uri.EscapeDataString(key);
+    }
+
+    /// <exception cref="ArgumentException">The text cannot be a key: it is empty, or it contains NUL or a lone surrogate.</exception>
+    public static void CheckKey(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        if (key.Length == 0 || key.Contains('\0', StringComparison.Ordinal))
+        {
+            throw new ArgumentException("A key must not be empty, and must not contain NUL.", nameof(key));
+        }
+
+        _ = StrictUtf8.GetByteCount(key);
+    }
+
+    /// <summary>Escapes a part of a key, such as a prefix. Unlike a whole key, the part may be empty.</summary>
+    /// <exception cref="ArgumentException">The text contains a lone surrogate.</exception>
+    public static string EscapePart(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        _ = StrictUtf8.GetByteCount(text);
+        return Uri.EscapeDataString(text);
+    }
+
+    /// <exception cref="ArgumentOutOfRangeException">The time is shorter than a millisecond.</exception>
+    public static string FormatDuration(TimeSpan time)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.FromMilliseconds(1));
+        return string.Create(CultureInfo.InvariantCulture, $"{(long)Math.Ceiling(time.TotalMilliseconds)}ms");
+    }
+}

@@ -1,0 +1,196 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Keva.Client.Json;
+using Keva.Client.Routing;
+using Keva.Client.Telemetry;
+
+namespace Keva.Client.Requests;
+
+/// <summary>
+/// Reads single keys. Reads that arrive while earlier reads still wait for their answers are batched into one request. That request costs
+/// hardly more than a single read. A batched read is still linearizable, because the batch is sent only after every read in it has begun.
+/// </summary>
+internal sealed class BatchedReads
+{
+    /// <summary>
+    /// The approximate limit on the total size of the values in one batch, in bytes. The client estimates the size of the values from the
+    /// last answers. Without this limit, reads of small values would be delayed by large values in the same batch.
+    /// </summary>
+    private const int MaxBytes = 256 * 1024;
+
+    private readonly Requester requester;
+    private readonly KeyRequests keys;
+    private readonly KeyGroup? group;
+    private readonly CallBatcher<WaitingRead> batcher;
+    private int averageBytes = 1;
+
+    public BatchedReads(Requester requester, KeyRequests keys, KeyGroup? group)
+    {
+        this.requester = requester;
+        this.keys = keys;
+        this.group = group;
+        batcher = new CallBatcher<WaitingRead>(TakeBatch, SendAsync, requester.Clock, group);
+    }
+
+    public Task<KevaEntry?> GetAsync(string key, CancellationToken cancellation)
+    {
+        if (ClientTelemetry.IsTraced)
+        {
+            // Send a traced read on its own, because a batched read would not appear in its caller's trace.
+            return keys.GetAsync(key, KevaConsistency.Linearizable, cancellation);
+        }
+
+        if (batcher.TryBegin())
+        {
+            return GetSingleAsync(key, cancellation);
+        }
+
+        var read = new WaitingRead(key, requester.Clock.GetTimestamp(), cancellation);
+        batcher.Add(read);
+        return cancellation.CanBeCanceled ? read.Task.WaitAsync(cancellation) : read.Task;
+    }
+
+    private async Task<KevaEntry?> GetSingleAsync(string key, CancellationToken cancellation)
+    {
+        try
+        {
+            return await keys.GetAsync(key, KevaConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            batcher.End();
+        }
+    }
+
+    private List<WaitingRead> TakeBatch(ConcurrentQueue<WaitingRead> waiting)
+    {
+        var max = Math.Clamp(MaxBytes / Math.Max(1, Volatile.Read(ref averageBytes)), 2, WaitingRead.MaxBatchSize);
+        var reads = new List<WaitingRead>(Math.Min(max, waiting.Count));
+        while (reads.Count < max
+            && waiting.TryPeek(out var next)
+            && (reads.Count == 0 || next.CanBatchWith(reads[0], requester.Clock))
+            && waiting.TryDequeue(out var read))
+        {
+            if (!read.Cancellation.IsCancellationRequested)
+            {
+                reads.Add(read);
+            }
+        }
+
+        return reads;
+    }
+
+    /// <summary>
+    /// A batch waits for all its spaces. So if a batch stalls, its reads are sent once more, with one request for each folder. The keys of
+    /// a folder are always in the same space. The first answer counts. A batch for one space or part is never divided.
+    /// </summary>
+    private async Task SendAsync(List<WaitingRead> reads)
+    {
+        var whole = SendOnceAsync(reads);
+        if (group is null or { IsMain: true } && reads.Exists(read => !read.Folder.SequenceEqual(reads[0].Folder)))
+        {
+            await whole.WaitAsync(CallBatcher<WaitingRead>.StallTimeout, requester.Clock)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (var folder in reads.Where(read => !read.Task.IsCompleted).GroupBy(read => $"{read.Folder}", StringComparer.Ordinal))
+            {
+                _ = SendOnceAsync([.. folder]);
+            }
+        }
+
+        await whole.ConfigureAwait(false);
+    }
+
+    private Task SendOnceAsync(List<WaitingRead> reads) => BatchRequest.SendAsync(
+        reads, SendBatchAsync, read => keys.GetAsync(read.Key, KevaConsistency.Linearizable, read.Cancellation, read.Began));
+
+    private async Task<KevaEntry?[]> SendBatchAsync(List<WaitingRead> reads)
+    {
+        var request = new NodeRequest("get", HttpMethod.Post, "/v1/storage/txn")
+        {
+            Key = reads[0].Key,
+            Group = group,
+            Body = BodyFor(reads),
+            IsJson = true,
+            BatchSize = reads.Count,
+            Began = reads[0].Began,
+        };
+        var answer = await requester.AskAsync(request, CancellationToken.None).ConfigureAwait(false);
+        var entries = ReadAnswers(answer.Body.Span, reads);
+        Volatile.Write(ref averageBytes, answer.Body.Length / reads.Count);
+        return entries;
+    }
+
+    private static byte[] BodyFor(List<WaitingRead> reads)
+    {
+        var buffer = new ArrayBufferWriter<byte>(64 + (reads.Count * 48));
+        using var json = new Utf8JsonWriter(buffer, KevaJson.BatchOptions);
+        json.WriteStartObject();
+        json.WriteStartArray("then"u8);
+        foreach (var read in reads)
+        {
+            json.WriteStartObject();
+            json.WriteString("cmd"u8, "get"u8);
+            json.WriteString("key"u8, read.Key);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+        json.Flush();
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    /// <summary>
+    /// Reads
+    /// <c>{"succeeded":true,"revision":9,"results":[{"val":"7","revision":3},{"error":"…","code":"not_found"}]}</c>.
+    /// </summary>
+    /// <exception cref="JsonException">The body has another form, or contains fewer results than there are reads.</exception>
+    private static KevaEntry?[] ReadAnswers(ReadOnlySpan<byte> body, List<WaitingRead> reads)
+    {
+        var json = new Utf8JsonReader(body);
+        while (json.Read() && !(json.TokenType == JsonTokenType.PropertyName && json.ValueTextEquals("results"u8)))
+        {
+            // Skip what comes before the results.
+        }
+
+        json.Read();
+        var entries = new KevaEntry?[reads.Count];
+        for (var i = 0; i < entries.Length; i++)
+        {
+            entries[i] = json.Read() && json.TokenType == JsonTokenType.StartObject
+                ? ReadEntry(ref json, reads[i].Key)
+                : throw new JsonException("a result is missing");
+        }
+
+        return entries;
+    }
+
+    private static KevaEntry? ReadEntry(ref Utf8JsonReader json, string key)
+    {
+        var value = Array.Empty<byte>();
+        var revision = 0L;
+        while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        {
+            var isText = json.ValueTextEquals("val"u8);
+            var isBytes = json.ValueTextEquals("val64"u8);
+            var isRevision = json.ValueTextEquals("revision"u8);
+            json.Read();
+            if (isText || isBytes)
+            {
+                value = isText ? TextBytesConverter.ReadText(ref json) : json.GetBytesFromBase64();
+            }
+
+            revision = isRevision ? json.GetInt64() : revision;
+        }
+
+        return revision == 0 ? null : new KevaEntry(key, value, revision);
+    }
+
+    private sealed class WaitingRead(string key, long began, CancellationToken cancellation)
+        : WaitingCall<KevaEntry?>(key, began, cancellation)
+    {
+        /// <summary>The key up to its last slash.</summary>
+        public ReadOnlySpan<char> Folder => Key.AsSpan(0, Key.LastIndexOf('/') + 1);
+    }
+}

@@ -1,0 +1,168 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Keva.Client.Routing;
+
+namespace Keva.Client.Requests;
+
+/// <summary>
+/// Lets calls of the same kind share requests. The first few calls are sent at once, each in a request of its own. While those requests are
+/// in flight, further calls wait in a queue. The queued calls then share the next request.
+/// </summary>
+/// <param name="take">Removes from the queue as many calls as the next request can contain.</param>
+/// <param name="send">Sends a request with these calls, and completes them. This function never throws.</param>
+/// <param name="clock">Measures how long no request has ended.</param>
+/// <param name="group">The group of all calls; null if the client has no layout.</param>
+internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Func<List<T>, Task> send, TimeProvider clock, KeyGroup? group)
+{
+    /// <summary>A request that takes this long may be waiting for a space that has stopped. Other keys must not wait for it.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A request with this many calls shows that the application is busy.</summary>
+    public const int BusyCalls = 16;
+
+    /// <summary>The application counts as busy for this long after such a request.</summary>
+    public static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
+
+    // An application's calls are divided among all parts. With four requests for each part, few calls would be left to share a request.
+    private readonly int maxInFlight = group is { IsPart: true } ? 2 : 4;
+
+    private readonly ConcurrentQueue<T> waiting = new();
+    private int inFlight;
+    private int turns;
+    private long busyAt;
+    private bool isMonitoringStall;
+
+    // A request costs the nodes far more than one more call in a request. So a busy application has only one request in flight for each
+    // part, unless enough calls are waiting to fill a second request.
+    private int Limit => Volatile.Read(ref busyAt) is not 0 and var since && clock.GetElapsedTime(since) < BusyTime
+        && waiting.Count < WaitingCall<T>.MaxBatchSize
+            ? 1
+            : maxInFlight;
+
+    /// <summary>
+    /// Returns whether another request may be sent now. If so, the caller must call <see cref="End"/> when that request has ended.
+    /// </summary>
+    public bool TryBegin()
+    {
+        var now = Volatile.Read(ref inFlight);
+        while (now < Limit)
+        {
+            var before = Interlocked.CompareExchange(ref inFlight, now + 1, now);
+            if (before == now)
+            {
+                return true;
+            }
+
+            now = before;
+        }
+
+        return false;
+    }
+
+    /// <summary>Call this when a request has ended. It sends the waiting calls in the next request.</summary>
+    public void End() => _ = SendWaitingAsync();
+
+    public void Add(T call)
+    {
+        waiting.Enqueue(call);
+
+        // The last running request may have ended before this call was in the queue. Nothing would send the call then, so try to send it
+        // now.
+        if (TryBegin())
+        {
+            End();
+        }
+        else if (!Interlocked.Exchange(ref isMonitoringStall, true))
+        {
+            _ = MonitorStallAsync();
+        }
+    }
+
+    /// <summary>If all running requests stall, sends the waiting calls beside them.</summary>
+    private async Task MonitorStallAsync()
+    {
+        Activity.Current = null;
+        do
+        {
+            var before = Volatile.Read(ref turns);
+            await Task.Delay(StallTimeout, clock).ConfigureAwait(false);
+            for (var left = maxInFlight; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
+            {
+                _ = send(calls);
+            }
+
+            Interlocked.Exchange(ref isMonitoringStall, false);
+        }
+        while (!waiting.IsEmpty && !Interlocked.Exchange(ref isMonitoringStall, true));
+    }
+
+    private async Task SendWaitingAsync()
+    {
+        // Keep the following requests out of the trace of the request that has just ended.
+        Activity.Current = null;
+        while (true)
+        {
+            Interlocked.Increment(ref turns);
+            var calls = Volatile.Read(ref inFlight) > Limit ? [] : take(waiting);
+            if (calls.Count > 0)
+            {
+                if (calls.Count >= BusyCalls && group is { IsPart: true })
+                {
+                    Volatile.Write(ref busyAt, clock.GetTimestamp());
+                }
+
+                await send(calls).ConfigureAwait(false);
+                continue;
+            }
+
+            Interlocked.Decrement(ref inFlight);
+            if (waiting.IsEmpty || !TryBegin())
+            {
+                return;
+            }
+        }
+    }
+}
+
+/// <summary>A call that waits for the next shared request.</summary>
+/// <param name="key">The key that the call is about.</param>
+/// <param name="began">When the call began.</param>
+/// <param name="cancellation">Cancels the call.</param>
+internal class WaitingCall<TResult>(string key, long began, CancellationToken cancellation)
+    : TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    /// <summary>
+    /// The maximum number of calls in one request. The calls become the commands of a transaction, and a transaction may have at most this
+    /// many.
+    /// </summary>
+    public const int MaxBatchSize = 128;
+
+    /// <summary>
+    /// A call can join a request only if it began within this time of the request's first call. All calls in a request time out together
+    /// with the oldest call, so a much later call would lose too much of its timeout.
+    /// </summary>
+    private static readonly TimeSpan MaxStartGap = TimeSpan.FromSeconds(1);
+
+    public string Key { get; } = key;
+
+    public long Began { get; } = began;
+
+    public CancellationToken Cancellation { get; } = cancellation;
+
+    /// <summary>Whether this call can join the request that begins with the other call.</summary>
+    public bool CanBatchWith(WaitingCall<TResult> first, TimeProvider clock) =>
+        clock.GetElapsedTime(first.Began, Began).Duration() < MaxStartGap;
+
+    /// <summary>Runs <paramref name="send"/>, and completes the call with that function's result or exception.</summary>
+    public async Task CompleteAsync(Func<Task<TResult>> send)
+    {
+        try
+        {
+            TrySetResult(await send().ConfigureAwait(false));
+        }
+        catch (Exception exception)
+        {
+            TrySetException(exception);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using System.Net.ServerSentEvents;
+using System.Text.Json.Serialization.Metadata;
+using Keva.Client.Json;
+using Keva.Client.Requests;
+
+namespace Keva.Client.Watching;
+
+/// <summary>
+/// Reads server-sent events from one node at a time. If the node fails, hangs or loses contact with the cluster, the stream ends. The
+/// caller then opens another stream that continues at the same position.
+/// </summary>
+internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) : IAsyncDisposable
+{
+    /// <summary>A node sends something every ten seconds, even if there is no event.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(25);
+
+    /// <summary>If the node sends nothing for this long, the client checks whether the node can still serve requests.</summary>
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(3);
+
+    private readonly Requester requester = asker.Background;
+    private HttpResponseMessage? response;
+    private SseParser<T>? parser;
+    private IAsyncEnumerator<SseItem<T>>? events;
+    private CancellationTokenSource? left;
+
+    [MemberNotNullWhen(true, nameof(events))]
+    public bool IsOpen => events is not null;
+
+    public SseItem<T> Current => events!.Current;
+
+    /// <summary>
+    /// The last event id that the node has sent. A node can also send an id without an event. This property keeps its value after the
+    /// stream has ended.
+    /// </summary>
+    public string? LastId { get; private set; }
+
+    public async ValueTask OpenAsync(NodeRequest request, CancellationToken cancellation)
+    {
+        (var node, response) = await requester.OpenStreamAsync(request, cancellation).ConfigureAwait(false);
+        var body = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
+        left = CancellationTokenSource.CreateLinkedTokenSource(requester.Ended);
+
+        // The parser updates its last id as soon as it has read the line with the id. But the rest of the event may never arrive, so copy
+        // the id only when the event is complete.
+        var stream = new IdleTimeoutStream(body, IdleTimeout, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
+        parser = SseParser.Create(stream, (_, data) => KevaJson.Read(data, type));
+        events = parser.EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
+        _ = MonitorAsync(node, stream, left);
+    }
+
+    /// <summary>Waits for the next event. If the stream has ended, closes the stream and returns false.</summary>
+    public async ValueTask<bool> MoveNextAsync()
+    {
+        try
+        {
+            if (IsOpen && await events.MoveNextAsync().ConfigureAwait(false))
+            {
+                LastId = parser!.LastEventId;
+                return true;
+            }
+        }
+        catch (IOException)
+        {
+            // Treat this like the end of the stream.
+        }
+
+        await DisposeAsync().ConfigureAwait(false);
+        return false;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (left is not null)
+        {
+            await left.CancelAsync().ConfigureAwait(false);
+            left.Dispose();
+            left = null;
+        }
+
+        if (events is not null)
+        {
+            await events.DisposeAsync().ConfigureAwait(false);
+            events = null;
+        }
+
+        response?.Dispose();
+        response = null;
+    }
+
+    /// <summary>
+    /// Ends a quiet stream if its node cannot serve requests and another node can. An open connection does not prove that the node can
+    /// serve requests: a node that hangs keeps its connections open, and a node that is cut off from the cluster keeps sending keep-alives.
+    /// </summary>
+    private async Task MonitorAsync(Uri node, IdleTimeoutStream stream, CancellationTokenSource end)
+    {
+        // The watch may outlive the operation that started it, so keep these checks out of that operation's trace.
+        Activity.Current = null;
+        var isOver = end.Token;
+        while (true)
+        {
+            await Task.Delay(ProbeInterval, requester.Clock, isOver).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isOver.IsCancellationRequested)
+            {
+                return;
+            }
+
+            try
+            {
+                if (stream.IdleTime >= ProbeInterval && await requester.FindNodeAsync(isOver).ConfigureAwait(false) != node)
+                {
+                    await end.CancelAsync().ConfigureAwait(false);
+                }
+            }
+            catch (KevaException)
+            {
+                // No other node can serve requests either, so keep the stream.
+            }
+            catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
+            {
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,27 @@
+using Keva.Node.Base.Text;
+using Keva.Node.Gateway;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Group.Requests;
+
+/// <summary>The errors for a store that has reached its limit.</summary>
+internal static class StoreFullErrors
+{
+    private const string Advice = "Nothing was written. Delete keys, or raise store.max-bytes and the node's memory.";
+
+    public static KevaFailure OnUnknownNode { get; } = new(KevaError.StoreFull, $"The store is full. {Advice}");
+
+    public static KevaFailure OnNode(string node, NodeCapacity capacity) => new(
+        KevaError.StoreFull,
+        $"The store is full: {node} uses {RoundedSize.Format(capacity.UsedBytes)} of {RoundedSize.Format(capacity.MaxBytes)}. {Advice}",
+        capacity.MaxBytes)
+    {
+        Used = capacity.UsedBytes,
+    };
+
+    public static KevaFailure ForRestore(string node, NodeCapacity capacity) => OnNode(node, capacity) with
+    {
+        Message = $"The backup's keys need more than the {RoundedSize.Format(Math.Max(0, capacity.FreeBytes))} that {node} has left of its "
+            + $"{RoundedSize.Format(capacity.MaxBytes)}. {Advice}",
+    };
+}

@@ -1,0 +1,22 @@
+using Keva.Node.Base.Security;
+using Keva.Node.Configuration;
+using Keva.Node.Gateway.Http;
+
+namespace Keva.Node.Hosting.Settings;
+
+/// <summary>Converts the settings of the HTTP interface into the options of its server.</summary>
+internal static class HttpOptionsFactory
+{
+    /// <param name="settings">The node's settings.</param>
+    /// <param name="certificates">The node's certificate; null without TLS.</param>
+    public static KevaHttpOptions Create(NodeSettings settings, CertificateStore? certificates) => new()
+    {
+        Host = settings.Http.ListenEverywhere ? KevaHttpOptions.AnyHost : settings.HttpEndpoint.Host,
+        Port = settings.HttpEndpoint.Port,
+        MaxKeyBytes = settings.Store.MaxKeyBytes,
+        MaxValueBytes = settings.Store.MaxValueBytes,
+        Settings = settings.Http,
+        KeepsPreviousValues = settings.KeepsPreviousValues,
+        Certificates = certificates,
+    };
+}

@@ -1,0 +1,11 @@
+using Keva.Node.Configuration;
+using Keva.Node.Platform.Telemetry;
+
+namespace Keva.Node.Hosting.Settings;
+
+/// <summary>Selects those of a node's settings that its telemetry needs.</summary>
+internal static class TelemetrySetupFactory
+{
+    public static TelemetrySetup Create(NodeSettings settings) =>
+        new(settings.Identity, settings.ClusterName, settings.Telemetry, settings.Warnings);
+}

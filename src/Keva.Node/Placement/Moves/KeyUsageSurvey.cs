@@ -1,0 +1,85 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Keva.Node.Base.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Replicas;
+using Keva.Node.Remoting;
+using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
+using Keva.Node.State;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Placement.Moves;
+
+/// <summary>What all nodes know about uses of keys that spreading would break.</summary>
+/// <param name="Seconds">The shortest time for which a node has counted.</param>
+/// <param name="Uncounted">The nodes that did not answer.</param>
+/// <param name="ServesEtcd">Whether a node serves etcd's clients, which can use only the keys of group 0.</param>
+internal sealed record ClusterKeyUsage(IReadOnlyList<KeptPrefix> Uses, long Seconds, IReadOnlyList<string> Uncounted, bool ServesEtcd);
+
+/// <summary>Asks the nodes which programs would be hurt if keys left group 0, for a space or to be spread.</summary>
+/// <param name="servesEtcd">Whether this node has an etcd port.</param>
+internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder views, bool servesEtcd)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly KeyUsageReport NoAnswer = new(null, []);
+
+    private bool ServesEtcd => servesEtcd || views.Current.Members.Any(member => member.EtcdUrl.Length > 0);
+
+    /// <summary>Leaves out silent nodes and older releases.</summary>
+    public async Task<KevaFailure?> ValidateNewSpaceAsync(byte[] prefix)
+    {
+        if (ServesEtcd)
+        {
+            return new KevaFailure(
+                KevaError.PreconditionFailed,
+                "The cluster serves etcd's clients, and they would lose these keys and every range that overlaps them. Nothing was done. "
+                + "To create the space anyway, add --force (in HTTP: ?force=true).");
+        }
+
+        if (views.Current.CommandVersion >= CommandVersions.OneOrder)
+        {
+            return null;
+        }
+
+        var members = views.Current.Members.Where(member => member.Capabilities?.HasFlag(NodeAbilities.WatchCount) == true).ToArray();
+        var counts = await Task.WhenAll(members.Select(member => AskAsync(member, new CountWatches(prefix), new WatchCount(0))));
+        var watched = members.Zip(counts).Where(one => one.Second.Count > 0).Select(one => $"{one.Second.Count} on {one.First.Name}");
+        return string.Join(", ", watched) is { Length: > 0 } places
+            ? new KevaFailure(
+                KevaError.PreconditionFailed,
+                $"The space would end watches of a shorter prefix, whose programs cannot follow several Raft groups: {places}. Nothing was "
+                + "done. Run keva cluster upgrade first, or let the programs watch with groups=all. To end the watches, add --force (in "
+                + "HTTP: ?force=true).")
+            : null;
+    }
+
+    /// <summary>Collects each node's <see cref="KeyUsage"/>, and the keys that belong to sessions now. This node must serve.</summary>
+    public async Task<ClusterKeyUsage> RunAsync()
+    {
+        var view = views.Current;
+        var members = view.Members.Where(member => view.IsMember(member.Id)).ToArray();
+        var unable = view.UpgradeBlockers(CommandVersions.Layouts);
+        var reports = await Task.WhenAll(members.Select(member => unable.Contains(member.Name, StringComparer.Ordinal)
+            ? Task.FromResult(NoAnswer)
+            : AskAsync(member, AskKeyUsage.Instance, NoAnswer)));
+
+        // If the store does not answer, the mover still stops at such a key.
+        var bound = new KeyUsage();
+        var found = await actors.Get<StoreActor>().AskLightly(FindSessionKeys.Instance, Timeout, inTurn: false, _ => new SessionKeys([]));
+        foreach (var key in found.Keys)
+        {
+            bound.RecordSessionKey(key.Span);
+        }
+
+        return new ClusterKeyUsage(
+            [.. reports.SelectMany(report => report.Uses), .. bound.All],
+            reports.Min(report => report.Seconds) ?? 0,
+            [.. members.Where((_, index) => reports[index].Seconds is null).Select(member => member.Name)],
+            ServesEtcd);
+    }
+
+    private Task<T> AskAsync<T>(MemberView member, object request, T noAnswer) => actors.TryGet<SpacesActor>(out var spaces)
+        ? spaces.AskLightly(new AskMember(member.Id, request), Timeout, inTurn: false, _ => noAnswer)
+        : Task.FromResult(noAnswer);
+}

@@ -1,0 +1,120 @@
+using Keva.Api;
+using Keva.Node.Base.Health;
+using Keva.Node.Gateway;
+using Keva.Node.Routing;
+using Keva.Node.Security.Tls;
+using Keva.Node.State;
+using Keva.Raft;
+using Keva.Raft.Messages;
+using Keva.Store;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Placement.Repairs;
+
+/// <summary>Describes what this running node has of each Raft group, for the plan of a repair.</summary>
+/// <param name="cluster">Group 0.</param>
+/// <param name="store">The statistics of group 0.</param>
+/// <param name="newestAt">The time after which no write has reached group 0 on this node; null if that is not known.</param>
+internal sealed class ReplicaInventory(
+    IKeyValueStore cluster,
+    ClusterViewHolder views,
+    SpaceDirectory directory,
+    ReplicaSurvey survey,
+    StoreStatistics store,
+    Func<DateTimeOffset?> newestAt)
+{
+    public static LogEntryModel ModelOf(EntryId entry) => new(entry.Term.Value, entry.Index.Value);
+
+    public static byte[]? Encode(Layout? layout) => layout is null ? null : LayoutCodec.Encode("", layout);
+
+    /// <param name="isMember">Whether a node is a member of the cluster.</param>
+    public static string? RefillOf(Space space, SpaceTable table, Func<NodeId, bool> isMember) => table.RefillOf(space) switch
+    {
+        null => null,
+        { Origin: not null } refill when isMember(new NodeId(refill.Node)) => StoredGroupModel.IsRebuilt,
+        _ => StoredGroupModel.Waits,
+    };
+
+    public static IReadOnlyList<IReadOnlyList<string>> VoterSetsOf(IEnumerable<NodeId> voters, IEnumerable<NodeId> outgoing) =>
+        [.. new[] { voters, outgoing }.Select(set => set.Select(id => id.ToString()).ToArray()).Where(set => set.Length > 0)];
+
+    public async Task<(ReplicasModel? Replicas, KevaFailure? Failure)> DescribeAsync()
+    {
+        if (!await survey.AwaitOwnDataAsync())
+        {
+            return (null, new KevaFailure(KevaError.NotReady, "This node is still loading its data; try again."));
+        }
+
+        var view = views.Current;
+        var table = directory.Table;
+        List<StoredGroupModel> groups = [new("", 0, Refill: null, DescribeMain(view, table))];
+        foreach (var space in table.All.Where(space => !space.IsEnding))
+        {
+            var status = await survey.AskSelfAsync(space);
+            if (!directory.Table.HasSameGroups(table))
+            {
+                // A node that catches up with group 0 may learn that the space was deleted or replaced.
+                return await DescribeAsync();
+            }
+
+            if (status.Error is not null)
+            {
+                return (null, new KevaFailure(KevaError.NotReady, $"This node is still reading its replica of '{space.Name}'; try again."));
+            }
+
+            groups.Add(new StoredGroupModel(space.Name, space.Group, RefillOf(space, table, view.IsMember), Describe(status)));
+        }
+
+        var origin = RecoveryOrigin.Decode((await cluster.GetAsync(SystemKeys.RecoveredFrom, ReadConsistency.Stale)).Value.Span);
+        var members = view.Members.Select(member => new KnownMemberModel(
+            member.Id.ToString(),
+            member.Name,
+            member.PeerAddress,
+            member.HttpAddress,
+            member.Tls?.NameOf(),
+            Joining: !view.IsMember(member.Id),
+            Silent: member.Standing == MemberStanding.Silent));
+        var recoveredFrom = origin is { } entry ? ModelOf(entry) : null;
+        var former = FormerMembersOf(table, view);
+        var formerIds = await FormerClusters.ReadAsync(cluster);
+        return (new(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former, formerIds), null);
+    }
+
+    private static KnownMemberModel[] FormerMembersOf(SpaceTable table, ClusterView view) =>
+    [
+        .. table.All.SelectMany(space => SpaceMembers.Known(space).Members.Concat(SpaceMembers.Wanted(space).Members))
+            .Where(member => view.FindMember(member.Id) is null)
+            .Select(member => new KnownMemberModel(member.Id.ToString(), member.Name, member.PeerAddress, member.HttpAddress))
+            .Distinct(),
+    ];
+
+    private static IReadOnlyList<IReadOnlyList<string>> VotersOf(ClusterHealth health)
+    {
+        IEnumerable<NodeId> In(VotingPart part) => health.Members.Where(member => member.Part.HasFlag(part)).Select(member => member.Id);
+        return VoterSetsOf(In(VotingPart.Voter), In(VotingPart.OutgoingVoter));
+    }
+
+    private static ReplicaModel? Describe(SpaceStatus status) => status is { LastEntry: { } last, Content: { } content }
+        ? new(ModelOf(last), VotersOf(status.Health), status.Leader, content.Keys, Revision: null, status.NewestAt, Encode(content.Layout))
+        : null;
+
+    // Without a leader, a restarted node has applied only its checkpoint. So its table may be older than its log.
+    private ReplicaModel? DescribeMain(ClusterView view, SpaceTable table)
+    {
+        if (views.Statistics is not { } log || view.Health.Voters == 0)
+        {
+            return null;
+        }
+
+        var leader = view.LeaderMember?.Name;
+        var isApplied = leader is not null || store.AppliedIndex >= log.LastIndex;
+        return new ReplicaModel(
+            new LogEntryModel(log.LastTerm, log.LastIndex),
+            VotersOf(view.Health),
+            leader,
+            isApplied ? store.Keys : null,
+            store.Revision,
+            newestAt(),
+            Encode(GroupsWithoutLayout.LayoutToCopy(table)));
+    }
+}

@@ -1,0 +1,17 @@
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Platform.Memory;
+
+/// <summary>The voter with the least room limits the whole cluster. So a learner must have room before it may vote.</summary>
+internal static class LearnerCapacity
+{
+    // The automatic limits of equal machines differ a little.
+    private const double EqualLimitRatio = 0.95;
+
+    /// <summary>
+    /// Whether the learner would stop writes as a voter. A learner that is as large as a voter makes nothing worse, and so it can replace a
+    /// voter of a full cluster.
+    /// </summary>
+    public static bool IsTooSmall(NodeCapacity learner, IEnumerable<NodeCapacity> voters) =>
+        learner.BytesAbove(EvictionFloor.HighWatermark) > 0 && voters.All(voter => learner.MaxBytes < EqualLimitRatio * voter.MaxBytes);
+}

@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Remote.Transport;
+using Keva.Node.Base.Network;
+using Keva.Node.Platform.Remoting.Tcp;
+using Keva.Node.Remoting;
+
+namespace Keva.Node.Platform.Remoting.Associations;
+
+/// <summary>
+/// Remembers at which network address each node answered last. Akka.Remote addresses nodes by identity only, so when Akka asks for a
+/// connection, this class looks up the network address.
+/// </summary>
+internal sealed class PeerAddressCache(PeerNetworkOptions options, PeerTls? tls)
+{
+    private readonly ConcurrentDictionary<string, CachedAddress> entries = new(StringComparer.Ordinal);
+
+    /// <param name="remote">The node that answered.</param>
+    /// <param name="address">The network address at which it answered.</param>
+    /// <param name="handshake">This node's greeting on that connection.</param>
+    public void Record(PeerHello remote, string address, PeerHello handshake) =>
+        entries[AkkaAddress.HostOf(remote.Name, remote.Node)] = new CachedAddress(address, handshake);
+
+    /// <exception cref="InvalidAssociationException">The node has not answered yet, or another node answers at its address.</exception>
+    public async Task<EstablishedSocket> DialAsync(Address node, PeerLane lane)
+    {
+        if (node.Host is not { } host || !entries.TryGetValue(host, out var entry))
+        {
+            throw new InvalidAssociationException($"{node.Host} has not been met yet");
+        }
+
+        EstablishedSocket connection;
+        try
+        {
+            connection = await OutboundHandshake.DialAsync(entry.Address, lane, entry.Handshake, options, tls, CancellationToken.None);
+        }
+        catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
+        {
+            throw new InvalidAssociationException(exception.Message, exception);
+        }
+
+        if (AkkaAddress.HostOf(connection.Remote.Name, connection.Remote.Node) == host)
+        {
+            return connection;
+        }
+
+        connection.Dispose();
+        throw new InvalidAssociationException($"{host} is not at {entry.Address} any more");
+    }
+
+    private sealed record CachedAddress(string Address, PeerHello Handshake);
+}

@@ -1,0 +1,135 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Keva.Node.Base.Network;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Framing;
+using Keva.Node.Remoting;
+using Keva.Node.Security.Tls;
+
+namespace Keva.Node.Platform.Remoting.Tcp;
+
+/// <summary>Thrown if the other side is not a Keva node, or refuses to talk. The exception's message is a complete sentence.</summary>
+internal sealed class HandshakeException(string message) : IOException(message);
+
+/// <summary>Connects to another node and exchanges greetings with it. <see cref="InboundConnection"/> is the other side.</summary>
+internal static class OutboundHandshake
+{
+    /// <exception cref="HandshakeException">
+    /// There is no connection, because the peer refused it, sent a wrong answer, or did not answer.
+    /// </exception>
+    public static async Task<EstablishedSocket> DialAsync(
+        string address, PeerLane lane, PeerHello handshake, PeerNetworkOptions options, PeerTls? tls, CancellationToken closing)
+    {
+        if (!PeerAddress.TryParse(address, out var host, out var port))
+        {
+            throw new HandshakeException($"'{address}' is not an address of the form host:port");
+        }
+
+        var socket = await PeerDialer.ConnectAsync(host, port, options, closing);
+        PeerChannel? channel = null;
+        FrameReader? reader = null;
+        try
+        {
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(closing);
+            deadline.CancelAfter(options.Settings.HandshakeTimeout);
+            channel = tls is { DialsTls: true }
+                ? await SecureAsync(tls, socket, address, host, deadline.Token)
+                : new PeerChannel(socket);
+            reader = new FrameReader(channel.Input);
+            if (channel.RefusalReason is { } problem)
+            {
+                await RefuseAsync(channel, problem, deadline.Token);
+                throw new HandshakeException($"{address} is not trusted: {problem}");
+            }
+
+            await SendAsync(channel, lane, handshake, deadline.Token);
+            var (version, remote) = await ReadAnswerAsync(reader, address, options, deadline.Token);
+            return channel.ValidateName(remote.Name) is { } another
+                ? throw new HandshakeException($"{address} is not trusted: {another}")
+                : new EstablishedSocket(channel, reader, version, remote);
+        }
+        catch (Exception exception)
+        {
+            socket.Dispose();
+            channel?.Dispose();
+            reader?.Dispose();
+            if (exception is OperationCanceledException && !closing.IsCancellationRequested)
+            {
+                throw new HandshakeException(
+                    $"{address} did not answer the greeting within {options.Settings.HandshakeTimeout.TotalSeconds:0.###} s");
+            }
+
+            throw;
+        }
+    }
+
+    private static async Task<PeerChannel> SecureAsync(
+        PeerTls tls, Socket socket, string address, string host, CancellationToken cancellation)
+    {
+        try
+        {
+            return await tls.DialAsync(socket, host, cancellation);
+        }
+        catch (Exception exception)
+            when (exception is AuthenticationException || (exception is IOException && !cancellation.IsCancellationRequested))
+        {
+            // A node without TLS closes the connection without an answer.
+            throw new HandshakeException(
+                $"{address} does not speak TLS with this node: {ConnectionErrors.Describe(exception)}; does it have certificates yet?");
+        }
+    }
+
+    /// <summary>Tells the other side why this node sends it no greeting.</summary>
+    private static async Task RefuseAsync(PeerChannel channel, string problem, CancellationToken cancellation)
+    {
+        using var batch = new FrameBatch();
+        batch.Append(Preface.Own);
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, HandshakeCodec.EncodeRefusal(problem));
+        await channel.SendAsync(batch, cancellation);
+        await channel.ShutdownSendAsync();
+    }
+
+    private static async Task SendAsync(PeerChannel channel, PeerLane lane, PeerHello handshake, CancellationToken cancellation)
+    {
+        using var batch = new FrameBatch();
+        batch.Append(Preface.Own);
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Handshake, HandshakeCodec.Encode(handshake, lane));
+        await channel.SendAsync(batch, cancellation);
+    }
+
+    private static async Task<(byte Version, PeerHello Remote)> ReadAnswerAsync(
+        FrameReader reader, string address, PeerNetworkOptions options, CancellationToken cancellation)
+    {
+        var (preface, prefaceProblem) = await reader.ReadPrefaceAsync(cancellation);
+        if (preface is null)
+        {
+            throw new HandshakeException($"{address} did not answer the greeting: {prefaceProblem ?? "it closed the connection"}");
+        }
+
+        var frame = await reader.ReadAsync(FrameHeader.HandshakeVersion, options.MaxHandshakeBytes, cancellation);
+        if (frame.IsEnd || frame.Problem is not null)
+        {
+            throw new HandshakeException($"{address} did not answer the greeting: {frame.Problem ?? "it closed the connection"}");
+        }
+
+        var version = Preface.Own.Agree(preface.Value, out var problem);
+        if (version == 0)
+        {
+            throw new HandshakeException($"{address}: {problem}");
+        }
+
+        if (frame.Type == FrameType.Refusal)
+        {
+            throw new HandshakeException($"refused by {address}: {HandshakeCodec.DecodeRefusal(frame.Body.Span)}");
+        }
+
+        if (frame.Type != FrameType.Handshake)
+        {
+            throw new HandshakeException($"{address} answered the greeting with a frame of type {(byte)frame.Type}");
+        }
+
+        return HandshakeCodec.TryDecode(frame.Body.Span, out var remote, out _, out problem)
+            ? (version, remote)
+            : throw new HandshakeException($"{address}: {problem}");
+    }
+}

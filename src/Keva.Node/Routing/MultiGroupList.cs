@@ -1,0 +1,151 @@
+using Keva.Node.Gateway;
+using Keva.Store;
+using Keva.Store.Layouts;
+
+namespace Keva.Node.Routing;
+
+/// <summary>
+/// Lists keys over several Raft groups, one range after the other. Each request names the range and its home, and the group refuses it
+/// unless its own layout agrees. So a page is right even if this node's layout is old, and a move elsewhere does not disturb it.
+/// </summary>
+internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadConsistency consistency)
+{
+    private const int MinKeysPerPart = 16;
+    private const int MaxPageBytes = 4 << 20;
+
+    /// <summary>The revision that all groups have reached; null if each group is read at a moment of its own.</summary>
+    private ReadPoint? ReadPoint { get; init; }
+
+    /// <summary>For groups that share one order of revisions. Only a stale list reads each group at a moment of its own.</summary>
+    public async Task<ListOutcome> ListAtOneRevisionAsync(KeyRange range, CommonRevision common)
+    {
+        var isInOneGroup = table.Layout.OwnerOfAll(range.Prefix) is not null;
+        var isStale = consistency == ReadConsistency.Stale;
+        if (range.Revision == 0 ? isInOneGroup || isStale : isInOneGroup && isStale)
+        {
+            return await ListAsync(range);
+        }
+
+        // The groups of later pages count, too. Otherwise those pages could lack an acknowledged write at this revision.
+        var names = table.Layout.OwnerOfAll(range.Prefix) is { } owner
+            ? [owner]
+            : RangesOf(range).SelectMany(within => within.Home.Groups).Distinct(StringComparer.Ordinal);
+        Space?[] groups = [.. names.Select(table.Named).Distinct().Where(space => isInOneGroup || !IsSkipped(space, range))];
+        var point = groups.Length == 0 ? null : await common.ReachForListAsync(groups, consistency, range.Revision);
+        if (point?.Failures.FirstOrDefault(IsNeeded) is ({ } name, { } failure))
+        {
+            var isNamed = name.Length > 0 && !isInOneGroup && !failure.IsWrongGroup;
+            return new ListOutcome { Error = isNamed ? PageMerge.GroupFailure(name, failure) : failure, Served = consistency };
+        }
+
+        var page = await new MultiGroupList(stores, table, consistency) { ReadPoint = point }
+            .ListAsync(range with { Revision = point?.Revision ?? range.Revision });
+        return page.Error is { Error: KevaError.Compacted } && range.Revision == 0
+            ? page with { Error = KevaFailure.WrongGroup }
+            : page with { StoreRevision = point?.Revision ?? page.StoreRevision };
+
+        bool IsNeeded(KeyValuePair<string, KevaFailure> failed) =>
+            failed.Key.Length == 0 || isInOneGroup || !range.SkipsUnavailable || failed.Value.IsWrongGroup;
+    }
+
+    public async Task<ListOutcome> ListAsync(KeyRange range)
+    {
+        var layout = table.Layout;
+        if (layout.OwnerOfAll(range.Prefix) is { } owner)
+        {
+            var whole = new HomeRange(KeyInterval.ForPrefix(range.Prefix), layout.Homes.At(range.Prefix.Span));
+            return await AskAsync(table.Named(owner), range with { Within = whole });
+        }
+
+        if (range.Revision > 0 && ReadPoint is null)
+        {
+            return new ListOutcome { Error = PageMerge.NoCommonRevision, Served = consistency };
+        }
+
+        ListOutcome? page = null;
+        foreach (var within in RangesOf(range))
+        {
+            if (!range.WithCount && IsBefore(page?.Next, within))
+            {
+                break;
+            }
+
+            var more = await ListRangeAsync(range with { Within = within });
+            if (more.Error is { } error)
+            {
+                // Waiting for closed keys could starve a list that follows the move. A short page gets the client further.
+                var last = page is null ? null : LastOf(page);
+                var endsEarly = error.IsWrongGroup && GroupsWithoutLayout.MayHaveMovedKeys(table) && !range.WithCount;
+                return endsEarly && IsBefore(last, within) ? page! with { Next = last } : more;
+            }
+
+            page = Merge(page, more, range);
+            page = page.Keys.Sum(key => (long)key.Key.Length + key.Value.Length) < MaxPageBytes ? page : page with { Next = LastOf(page) };
+        }
+
+        return page!;
+    }
+
+    private IEnumerable<HomeRange> RangesOf(KeyRange range)
+    {
+        // A count needs the keys before the page, too. A page behind all keys still needs a revision.
+        var keys = KeyInterval.ForPrefix(range.Prefix);
+        var rest = keys.Intersect(KeyInterval.UserKeys with { Start = range.After });
+        return GroupsWithoutLayout.RangesToList(table, range.WithCount || rest.IsEmpty ? keys : rest);
+    }
+
+    private bool IsSkipped(Space? space, KeyRange range) => range.SkipsUnavailable && space is not null
+        && (ReadPoint?.Groups.Contains(space.Name) == false
+            || stores.Main.View.EvaluateSpaces().Any(one => one.Group == space.Group && one.HasMajority == false));
+
+    // Any replica that has reached the revision has the same keys at that revision, so usually no leader need confirm the read.
+    private async Task<ListOutcome> AskAsync(Space? space, KeyRange range)
+    {
+        var page = await stores.ListAsync(space, range, ReadPoint is null ? consistency : ReadConsistency.Stale);
+        if (ReadPoint is null)
+        {
+            return page;
+        }
+
+        page = page.Error is null ? page : await stores.ListAsync(space, range, ReadConsistency.Linearizable);
+        return page with { Served = consistency, Age = null };
+    }
+
+    /// <summary>Asks all groups of one range in parallel. Each part is asked for twice its share of the page.</summary>
+    private async Task<ListOutcome> ListRangeAsync(KeyRange range)
+    {
+        var names = range.Within!.Value.Home.Groups;
+        var limit = Math.Clamp(range.Limit, 1, KeyRange.MaxLimit);
+        var share = range with { Limit = Math.Min(limit, Math.Max(MinKeysPerPart, 2 * limit / names.Count)) };
+        var pages = await Task.WhenAll(names.Select(name => ListGroupAsync(name, share)));
+        return pages.FirstOrDefault(page => page.Error is not null) ?? pages.Aggregate((page, more) => Merge(page, more, range));
+    }
+
+    private static bool IsBefore(ReadOnlyMemory<byte>? name, HomeRange range) =>
+        name is { } known && known.Span.SequenceCompareTo(range.Keys.Start.Span) < 0;
+
+    private static ReadOnlyMemory<byte>? LastOf(ListOutcome page) => (page.Keys, page.Prefixes) switch
+    {
+        ([.., var key], [.., var prefix]) => key.Key.Span.SequenceCompareTo(prefix.Span) > 0 ? key.Key : prefix,
+        ([.., var key], _) => key.Key,
+        (_, [.., var prefix]) => prefix,
+        _ => default(ReadOnlyMemory<byte>?),
+    };
+
+    private static ListOutcome Merge(ListOutcome? page, ListOutcome more, KeyRange range) =>
+        page is null ? more : PageMerge.Merge(page, more, Math.Clamp(range.Limit, 1, KeyRange.MaxLimit));
+
+    /// <summary>Asks one group of a range.</summary>
+    public async Task<ListOutcome> ListGroupAsync(string name, KeyRange range)
+    {
+        var space = table.Named(name);
+        var maySkip = range.SkipsUnavailable && space is not null;
+        var page = IsSkipped(space, range) ? null : await AskAsync(space, range);
+        return page switch
+        {
+            { Error: null or { IsWrongGroup: true } or { Error: KevaError.Compacted } } => page,
+            { Error: { } error } when !maySkip => space is null ? page : page with { Error = PageMerge.GroupFailure(name, error) },
+            _ => new ListOutcome { Served = consistency, Skipped = [name], Count = range.WithCount ? 0 : null },
+        };
+    }
+}

@@ -1,0 +1,143 @@
+using Keva.Raft.Quorum;
+
+namespace Keva.Raft.Progress;
+
+/// <summary>
+/// The servers to which a leader sends its log: the other members of the latest configuration, and any members that the leader has recently
+/// removed.
+/// </summary>
+internal sealed class ProgressTracker(RaftState state)
+{
+    // Maps each removed member to the number of ticks since its removal was committed. Removed members remain followers until they have
+    // learned of their removal.
+    private readonly SortedDictionary<NodeId, int> departing = [];
+
+    /// <summary>What the leader knows about each follower.</summary>
+    public SortedDictionary<NodeId, PeerProgress> ByNode { get; } = [];
+
+    public bool AnyDeparting => departing.Count > 0;
+
+    /// <summary>
+    /// How long a lease may last (§6.4.1). Each follower promises not to help another server become leader for a certain time, and this is
+    /// the shortest of those times.
+    /// </summary>
+    public TimeSpan LeaseTime
+    {
+        get
+        {
+            var shortest = state.Options.LeaseTime;
+            foreach (var progress in ByNode.Values)
+            {
+                shortest = progress.LeaseTime < shortest ? progress.LeaseTime : shortest;
+            }
+
+            return shortest;
+        }
+    }
+
+    /// <summary>Whether every follower has applied the whole log and can write to its disk.</summary>
+    public bool AreAllCaughtUp
+    {
+        get
+        {
+            foreach (var progress in ByNode.Values)
+            {
+                if (!progress.CanPersist || progress.MatchIndex != state.Log.LastIndex || progress.AppliedIndex != state.Log.LastIndex)
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>
+    /// Adds the members of the latest configuration, and marks the followers that are no longer in that configuration as departing.
+    /// </summary>
+    public void OnConfigurationChanged()
+    {
+        foreach (var member in state.Configuration.Members)
+        {
+            if (member.Id != state.Self)
+            {
+                ByNode.TryAdd(member.Id, new PeerProgress(state.Log.LastIndex.Next(), state.Options));
+                departing.Remove(member.Id);
+            }
+        }
+
+        foreach (var id in ByNode.Keys)
+        {
+            if (state.Configuration.Find(id) is null)
+            {
+                departing.TryAdd(id, 0);
+            }
+        }
+    }
+
+    public void Tick()
+    {
+        foreach (var progress in ByNode.Values)
+        {
+            progress.Tick();
+        }
+
+        ReleaseDeparted();
+    }
+
+    /// <summary>Whether the leader has heard from a quorum within the last election timeout (§6.2).</summary>
+    public bool IsQuorumActive =>
+        Majority.Count(state.Configuration, id => id == state.Self || (ByNode.TryGetValue(id, out var progress) && progress.IsActive))
+            == VoteResult.Won;
+
+    /// <summary>Of the followers that can lead, returns the one with the most entries, unless it is the last choice.</summary>
+    public NodeId? BestSuccessor()
+    {
+        if (!state.CanPersist && !OthersCanElect())
+        {
+            // This server cannot write a vote to its disk, and the others cannot elect a leader without that vote. So this server continues
+            // to lead.
+            return null;
+        }
+
+        NodeId? best = null;
+        foreach (var (id, progress) in ByNode)
+        {
+            if (state.Configuration.IsVoter(id) && progress is { IsActive: true, CanPersist: true, State: not ReplicationState.Snapshot }
+                && (best is null || RankOf(id).CompareTo(RankOf(best.Value)) > 0))
+            {
+                best = id;
+            }
+        }
+
+        return best;
+
+        // A new leader counts all followers as active. So a follower that has acknowledged nothing in this term may be dead.
+        (bool, bool, long) RankOf(NodeId id) =>
+            (ByNode[id].MatchIndex > LogIndex.Zero, !state.IsLastResort(id), ByNode[id].MatchIndex.Value);
+    }
+
+    /// <summary>
+    /// Stops replicating to removed members. Each such member first gets the log up to the entry that removed it, so that it knows about
+    /// its removal (§4.2.2). But the leader does not wait for ever, because the member may be gone.
+    /// </summary>
+    private void ReleaseDeparted()
+    {
+        foreach (var id in departing.Keys.ToArray())
+        {
+            var progress = ByNode[id];
+            var knows = state.IsConfigurationCommitted && progress.CommitSent >= state.Configurations.LatestIndex;
+            departing[id] += state.IsConfigurationCommitted ? 1 : 0;
+            if (knows || departing[id] > 2 * state.Options.ElectionTicks)
+            {
+                departing.Remove(id);
+                ByNode.Remove(id);
+            }
+        }
+    }
+
+    private bool OthersCanElect() =>
+        Majority.Count(state.Configuration, id =>
+            id != state.Self && ByNode.TryGetValue(id, out var progress) && progress is { IsActive: true, CanPersist: true })
+            == VoteResult.Won;
+}

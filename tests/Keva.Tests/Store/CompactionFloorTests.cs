@@ -1,0 +1,40 @@
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Ranges;
+
+namespace Keva.Tests.Store;
+
+public sealed class CompactionFloorTests
+{
+    private readonly StateMachine state = new();
+
+    [Theory]
+    [InlineData(CommandVersions.Ranges, 5)]
+    [InlineData(CommandVersions.OneOrder, 5)]
+    [InlineData(CommandVersions.Compaction, 3)]
+    public void A_compaction_only_raises_the_floor_and_takes_a_revision_only_below_its_version(int version, long revisionAfter)
+    {
+        for (var i = 0; i < 3; i++)
+        {
+            Apply(new SetCommand("k"u8.ToArray(), default));
+        }
+
+        foreach (var revision in (long[])[2, 3, 3, 1])
+        {
+            Assert.InRange(CommandVersions.Of(Apply(CompactionFloor.RaiseTo(revision, version)).Kind), CommandVersions.First, version);
+        }
+
+        Assert.True(state.TryGet(SystemKeys.Floor.Span, out var floor));
+        Assert.Equal((3, revisionAfter), (CompactionFloor.In(floor.Value.Span), state.Revision));
+        state.CheckInvariants();
+    }
+
+    [Fact]
+    public void A_compaction_gives_an_empty_store_its_first_revision()
+    {
+        Assert.Equal(1, Apply(CompactionFloor.RaiseTo(1, CommandVersions.Compaction)).Revision);
+        state.CheckInvariants();
+    }
+
+    private ApplyResult Apply(ICommand command) => state.Apply(state.AppliedIndex + 1, 1, command.Encode(default));
+}

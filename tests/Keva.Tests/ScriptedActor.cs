@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 
 namespace Keva.Tests;
 

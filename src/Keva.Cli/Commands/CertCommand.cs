@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Keva.Cli.Outputs;
 using Keva.Node.Base;
-using Keva.Node.Base.Configuration.KevaToml;
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.KevaToml;
 
 namespace Keva.Cli.Commands;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using Keva.Cli.Outputs;
-using Keva.Node.Base.Configuration.Layers;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
 using Keva.Node.Hosting.Settings;
 
 namespace Keva.Cli.Commands;

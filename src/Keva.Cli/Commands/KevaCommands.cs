@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Cluster;
 using Keva.Cli.Commands.Completion;
-using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Commands.ImportExport;
+using Keva.Cli.Commands.Keys;
 using Keva.Cli.Commands.Locks;
 using Keva.Cli.Commands.Shell;
+using Keva.Cli.Commands.Spaces;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cli.Commands.Verification;
 

@@ -5,7 +5,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Keva.Cli.Files;
 using Keva.Journal.Storage;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Cli;
 

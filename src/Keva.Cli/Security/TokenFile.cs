@@ -1,6 +1,6 @@
 using System.Text;
 using Keva.Journal.Storage;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Cli;
 

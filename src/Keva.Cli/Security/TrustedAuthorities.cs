@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Cli;
 

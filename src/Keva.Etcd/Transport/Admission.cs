@@ -1,8 +1,8 @@
 using System.Net;
 using Grpc.Core;
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
+using Keva.Node.Platform.Security;
 using Keva.Node.Service.Access;
 using static Keva.Etcd.Calls.EtcdErrors;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Government;
+using Keva.Node.Group.Membership;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
 using Keva.Node.Platform.Memory;

@@ -1,8 +1,8 @@
 using Keva.Journal.Directories;
-using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
 using Keva.Node.Platform.Remoting;
 using Keva.Node.Platform.Remoting.Tcp;
+using Keva.Node.Platform.Security;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
 

@@ -1,7 +1,6 @@
 using Keva.Journal.Checkpoints;
-using Keva.Journal.Directories;
-using Keva.Node.Base.Contracts;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Node.Gossip;
 using Keva.Node.Journaling;
 using Keva.Node.Remoting;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Configuration;
+using Keva.Node.Dispatch;
 using Keva.Node.Platform.Clustering;
 using Keva.Node.Platform.Remoting.Associations;
 using Microsoft.Extensions.DependencyInjection;

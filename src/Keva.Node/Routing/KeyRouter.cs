@@ -1,4 +1,4 @@
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Watching;

@@ -2,11 +2,10 @@ using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Statistics;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.State;
-using Keva.Raft;
 using Keva.Store;
 
 namespace Keva.Node.Routing;

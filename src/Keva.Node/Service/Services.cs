@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Security;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Security;
 using Keva.Node.Service.Access;
 using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using Keva.Serf.Queries;
-using Keva.Serf.Swim;
 
 namespace Keva.Serf.Members;
 

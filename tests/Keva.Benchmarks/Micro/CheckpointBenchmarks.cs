@@ -1,7 +1,6 @@
 using BenchmarkDotNet.Attributes;
 using Keva.Journal;
-using Keva.Journal.Checkpoints;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Store;
 
 namespace Keva.Benchmarks.Micro;

@@ -1,6 +1,5 @@
 using Keva.Api;
 using Keva.Cli;
-using Keva.Cli.Commands;
 using Keva.Cli.Commands.Cluster;
 using Keva.Client.Operations;
 

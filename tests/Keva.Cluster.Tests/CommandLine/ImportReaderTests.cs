@@ -1,5 +1,5 @@
 using System.Text;
-using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.ImportExport;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

@@ -1,7 +1,6 @@
 using Keva.Cli;
 using Keva.Cli.Commands;
 using Keva.Cli.Commands.Shell;
-using Keva.Tests;
 
 namespace Keva.Cluster.Tests.CommandLine;
 

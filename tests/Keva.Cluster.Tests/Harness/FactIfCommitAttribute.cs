@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Harness;
 

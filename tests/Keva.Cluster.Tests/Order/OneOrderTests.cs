@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using Keva.Benchmarks;
 using Keva.Client;
-using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Microsoft.Extensions.Configuration;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Keva.Tests;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 

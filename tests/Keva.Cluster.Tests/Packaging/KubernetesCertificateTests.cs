@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

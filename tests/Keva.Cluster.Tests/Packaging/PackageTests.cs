@@ -1,5 +1,4 @@
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

@@ -1,6 +1,5 @@
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Hosting;
-using Keva.Tests;
 
 namespace Keva.Cluster.Tests.Packaging;
 

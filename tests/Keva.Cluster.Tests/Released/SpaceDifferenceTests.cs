@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Keva.Cluster.Tests.Growing;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 

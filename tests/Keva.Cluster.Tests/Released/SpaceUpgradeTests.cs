@@ -1,6 +1,4 @@
-using System.Net;
 using Keva.Benchmarks;
-using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Telemetry;
+using Keva.Tests.Node.Platform.Telemetry;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Security;

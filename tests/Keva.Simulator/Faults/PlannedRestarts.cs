@@ -1,5 +1,4 @@
 using Keva.Raft;
-using Keva.Simulator.Rules;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
 using static Keva.Simulator.Rules.Rule;

@@ -4,7 +4,6 @@ using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
-using Keva.Store;
 using Keva.Store.Layouts;
 
 namespace Keva.Simulator.Faults;

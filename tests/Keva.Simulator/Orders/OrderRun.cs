@@ -1,5 +1,5 @@
 using Keva.Api;
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;

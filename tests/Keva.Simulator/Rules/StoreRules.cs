@@ -1,5 +1,4 @@
 using Keva.Node.Gateway;
-using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Simulator.Workload;
 using Keva.Store;

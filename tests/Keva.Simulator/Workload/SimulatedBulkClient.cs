@@ -1,6 +1,5 @@
 using System.Text;
 using Keva.Node.Gateway;
-using Keva.Simulator.Actors;
 using Keva.Simulator.World;
 using Keva.Store.Commands;
 

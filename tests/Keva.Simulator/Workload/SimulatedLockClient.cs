@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Keva.Node.Gateway;
-using Keva.Simulator.Actors;
 using Keva.Simulator.Rules;
 using Keva.Simulator.World;
 using Keva.Store;

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
-using Keva.Simulator.Actors;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Workload;

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 using Keva.Linearizability;
 using Keva.Node.Gateway;

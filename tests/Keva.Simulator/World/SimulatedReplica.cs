@@ -1,5 +1,4 @@
 using System.Globalization;
-using Keva.Journal;
 using Keva.Journal.Events;
 using Keva.Journal.Simulation;
 using Keva.Node.Consensus;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Keva.Client;
 using Keva.DistributedLock;
-using Keva.Tests.Coordination;
+using Keva.Tests.AkkaPlugins;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 

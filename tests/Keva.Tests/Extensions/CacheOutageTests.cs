@@ -3,7 +3,7 @@ using System.Net;
 using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Caching;
-using Keva.Tests.Clients;
+using Keva.Tests.Client;
 
 namespace Keva.Tests.Extensions;
 

@@ -1,7 +1,7 @@
 using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Caching;
-using Keva.Tests.Gateway;
+using Keva.Tests.Node.Fronts.Http;
 
 namespace Keva.Tests.Extensions;
 

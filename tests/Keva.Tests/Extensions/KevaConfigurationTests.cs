@@ -5,9 +5,9 @@ using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Configuration;
 using Keva.Node.Gateway;
-using Keva.Tests.Access;
-using Keva.Tests.Clients;
-using Keva.Tests.Gateway;
+using Keva.Tests.Client;
+using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Node.Service.Access;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Memory;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Keva.Journal;
 using Keva.Journal.Directories;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,4 +1,3 @@
-using Keva.Store;
 using Keva.Store.Commands;
 
 namespace Keva.Tests.Store;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Keva.Api;
-using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.Backups;
 using Keva.Client;
 using Keva.Client.Json;
 

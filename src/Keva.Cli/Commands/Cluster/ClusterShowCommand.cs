@@ -3,7 +3,6 @@ using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Outputs;
 using Spectre.Console;
-using Spectre.Console.Rendering;
 
 namespace Keva.Cli.Commands.Cluster;
 

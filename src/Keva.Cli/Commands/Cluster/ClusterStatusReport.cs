@@ -2,9 +2,9 @@ using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Commands.Spreading;
 using Keva.Cli.Outputs;
-using Keva.Node.Base.Health;
 using Keva.Node.Base.Text;
 using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Health;
 using Keva.Node.Hosting;
 using Keva.Node.Platform.Telemetry.Warnings;
 

@@ -1,4 +1,4 @@
-using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.Backups;
 using Keva.Cli.Files;
 using Keva.Node.Hosting;
 using Keva.Node.Offline;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Cluster;
-using Keva.Cli.Commands.Copies;
 using Keva.Cli.Commands.Spaces;
 using Keva.Node.Copies;
 using Keva.Node.Placement.Repairs;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Keva.Api;
-using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.Backups;
 using Keva.Client;
 using Keva.Client.Json;
 using Keva.Client.Operations;

@@ -1,4 +1,3 @@
-using Keva.Client;
 using Keva.Linearizability;
 
 namespace Keva.Cli.Commands.Verification;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Cli.Commands.Copies;
+using Keva.Cli.Commands.Backups;
 using Spectre.Console;
 
 namespace Keva.Cli.Commands.Verification;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Keva.Node.Group.Health;
+using Keva.Node.Group.FailureDetection;
 using Keva.Node.Platform.Memory;
 using Keva.Raft;
 using Keva.Raft.Membership;

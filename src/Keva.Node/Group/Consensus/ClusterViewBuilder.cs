@@ -1,10 +1,10 @@
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Health;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Group.Capacity;
-using Keva.Node.Group.Government;
+using Keva.Node.Group.Membership;
+using Keva.Node.Health;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Raft;

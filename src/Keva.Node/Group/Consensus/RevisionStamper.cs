@@ -1,5 +1,5 @@
-using Keva.Node.Base.Contracts;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;

@@ -1,9 +1,9 @@
-using Akka.Actor;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Messages;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Capacity;
-using Keva.Node.Group.Health;
+using Keva.Node.Group.Expiry;
+using Keva.Node.Group.FailureDetection;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Remoting;
 using Keva.Raft;

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Base.Messages;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway.Events;
 using Keva.Node.Group.Requests;
 using Keva.Node.State;

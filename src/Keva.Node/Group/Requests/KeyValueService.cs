@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Akka.Actor;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Dispatch;
-using Keva.Node.Base.Messages;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Platform.Memory;

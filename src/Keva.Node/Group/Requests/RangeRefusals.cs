@@ -1,4 +1,4 @@
-using Keva.Node.Base.Messages;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Ranges;

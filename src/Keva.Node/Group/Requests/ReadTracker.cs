@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Keva.Node.Base.Messages;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Store;

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.State;
 using Keva.Node.Watching;
 using Keva.Store;

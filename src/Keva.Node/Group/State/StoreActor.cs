@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Messages;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Capacity;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Group.Expiry;
 using Keva.Node.Group.State;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Group.Expiry;
 using Keva.Node.State;
 using Keva.Store;
 using Keva.Store.Ranges;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Keva.Node.Base.Configuration.Layers;
+using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.State;
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using Keva.Store;
 
 namespace Keva.Node.Group.Watching;
 

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using Keva.Node.Base.Messages;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Watching;
 using Keva.Node.Platform.Memory;

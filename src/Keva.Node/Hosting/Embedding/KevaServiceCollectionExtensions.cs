@@ -1,12 +1,11 @@
 using Keva.Node.Base;
-using Keva.Node.Base.Configuration.Layers;
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Embedding;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 // The class is in Microsoft's namespace, so that code that builds a host needs no extra "using" directive.

@@ -1,6 +1,6 @@
-using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Node.Hosting.Settings;
 

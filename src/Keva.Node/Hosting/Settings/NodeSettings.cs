@@ -7,8 +7,6 @@ using Keva.Node.Gossip;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;
-using Keva.Node.Platform.Gossip;
-using Keva.Node.Platform.Journaling.Sql;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Node.State;

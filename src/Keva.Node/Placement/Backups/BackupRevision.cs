@@ -1,5 +1,5 @@
 using Keva.Node.Base;
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
 

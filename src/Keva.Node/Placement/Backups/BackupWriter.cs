@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Copies;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Store.Backups;
 
 namespace Keva.Node.Placement.Backups;

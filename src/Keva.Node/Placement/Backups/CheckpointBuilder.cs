@@ -1,6 +1,6 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;

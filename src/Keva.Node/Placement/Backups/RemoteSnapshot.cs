@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.State;
 
 namespace Keva.Node.Placement.Backups;

@@ -2,6 +2,7 @@ using System.Globalization;
 using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
+using Keva.Node.Placement.Repairs;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

@@ -1,4 +1,5 @@
 using Keva.Journal.Checkpoints;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.State;
 using Keva.Store;
 

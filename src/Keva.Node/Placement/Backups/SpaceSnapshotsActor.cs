@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 

@@ -1,6 +1,5 @@
-using Akka.Actor;
 using Akka.Hosting;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;

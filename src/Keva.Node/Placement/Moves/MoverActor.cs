@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Government;
+using Keva.Node.Group.Membership;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Raft;

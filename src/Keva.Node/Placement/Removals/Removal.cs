@@ -1,7 +1,7 @@
 using System.Globalization;
-using Keva.Node.Base.Health;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Raft;

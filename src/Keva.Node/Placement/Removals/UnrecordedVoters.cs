@@ -1,5 +1,5 @@
-using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Store;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Keva.Node.Base;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;

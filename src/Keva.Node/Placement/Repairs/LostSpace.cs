@@ -1,6 +1,6 @@
-using Keva.Node.Base.Health;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;

@@ -1,5 +1,4 @@
 using Keva.Api;
-using Keva.Node.Base;
 using Keva.Node.Base.Text;
 using Keva.Node.Offline;
 using Keva.Store.Layouts;

@@ -1,6 +1,6 @@
 using Keva.Api;
-using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Routing;
 using Keva.Node.Security.Tls;
 using Keva.Node.State;

@@ -1,5 +1,5 @@
 using Keva.Journal.Checkpoints;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Raft.Membership;
 using Keva.Store;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;

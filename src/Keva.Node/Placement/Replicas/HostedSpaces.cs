@@ -1,7 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;

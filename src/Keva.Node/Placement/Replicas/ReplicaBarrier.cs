@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Node.Base;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;

@@ -4,7 +4,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Group;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.Journaling;
 using Keva.Node.Routing.Forwarding;
 using Keva.Raft;

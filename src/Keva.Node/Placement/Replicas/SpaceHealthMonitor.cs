@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Health;
+using Keva.Node.Group.FailureDetection;
+using Keva.Node.Health;
 using Keva.Node.Routing;
 using Keva.Raft;
 using Keva.Raft.Membership;

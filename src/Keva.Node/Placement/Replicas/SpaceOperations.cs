@@ -5,12 +5,11 @@ using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Removals;
+using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
-using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Replicas;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;

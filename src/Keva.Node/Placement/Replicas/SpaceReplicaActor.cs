@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Group.Requests;

@@ -1,15 +1,13 @@
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Base.Contracts;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group;
 using Keva.Node.Hosting;
-using Keva.Node.Journaling;
 using Keva.Node.Membership;
 using Keva.Node.Routing;
 using Keva.Raft;
-using Keva.Raft.Driver;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Placement.Replicas;

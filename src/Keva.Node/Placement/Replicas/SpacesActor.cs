@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Events;
 using Keva.Node.Placement.Moves;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Clustering;
+using Keva.Node.Dispatch;
 using Keva.Node.Platform.Remoting.Associations;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,4 +1,4 @@
-using Keva.Node.Base.Configuration.Layers;
+using Keva.Node.Configuration.Layers;
 using Keva.Store.Commands;
 
 namespace Keva.Node.Clustering;

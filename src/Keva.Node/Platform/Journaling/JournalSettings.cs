@@ -1,5 +1,5 @@
 using Keva.Journal.Directories;
-using Keva.Node.Base.Configuration.Layers;
+using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Journaling;
 

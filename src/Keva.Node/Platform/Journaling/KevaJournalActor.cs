@@ -2,8 +2,8 @@ using Akka.Actor;
 using Akka.Persistence;
 using Keva.Journal;
 using Keva.Journal.Events;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Raft;
 
 namespace Keva.Node.Journaling;

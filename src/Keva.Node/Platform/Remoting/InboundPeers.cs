@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
 using Akka.Actor;
-using Keva.Node.Base.Contracts;
 using Keva.Node.Base.Network;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Membership;
 using Keva.Raft;
 using Keva.Raft.Membership;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Remoting;
 using Keva.Raft;
 

@@ -1,4 +1,4 @@
-using Keva.Node.Base.Configuration.Layers;
+using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Telemetry;
 

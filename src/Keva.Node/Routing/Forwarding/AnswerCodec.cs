@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using Keva.Node.Base.Health;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store;

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Group.Requests;
 using Keva.Node.Remoting;
 using Keva.Node.Watching;

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Keva.Node.Base.Contracts;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Platform.Remoting;
 using Keva.Node.Remoting;
 using Keva.Raft;

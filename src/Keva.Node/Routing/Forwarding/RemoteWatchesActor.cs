@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Group.Requests;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Watching;

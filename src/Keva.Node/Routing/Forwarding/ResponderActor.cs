@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Google.Protobuf;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Contracts;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Raft;

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Raft;
 using Keva.Store.Snapshots;
 

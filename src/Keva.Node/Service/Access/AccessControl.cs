@@ -1,5 +1,5 @@
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Service.Access;

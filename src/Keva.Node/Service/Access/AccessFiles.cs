@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Keva.Journal.Storage;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Service.Access;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Node.Service.Access;
 

@@ -1,6 +1,6 @@
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Security;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Security;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;

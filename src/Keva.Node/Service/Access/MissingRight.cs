@@ -1,7 +1,7 @@
 using System.Text;
-using Keva.Node.Base.Security;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Node.Service.Access;
 

@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Security;
 using Keva.Store;
 
 namespace Keva.Node.Service.Access;

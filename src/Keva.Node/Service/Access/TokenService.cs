@@ -1,7 +1,7 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Security;
 using Keva.Node.Remoting;
 using Keva.Store;
 using Keva.Store.Commands;

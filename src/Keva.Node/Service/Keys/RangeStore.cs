@@ -1,5 +1,5 @@
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Messages;
+using Keva.Node.Contracts;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing;

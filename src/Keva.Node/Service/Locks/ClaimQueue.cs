@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Keva.Node.Base;
-using Keva.Node.Base.Messages;
+using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
 using Keva.Store;

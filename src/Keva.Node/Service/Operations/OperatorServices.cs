@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Events;
-using Keva.Node.Hosting;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Repairs;

@@ -1,5 +1,5 @@
 using Keva.Cluster.Tests.Harness;
-using Keva.Tests.Telemetry;
+using Keva.Tests.Node.Platform.Telemetry;
 
 namespace Keva.Cluster.Tests.Released.Lists;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Keva.Node.Configuration.Hocon;
 using Keva.Tests.Fuzzing.Engine;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
-using Keva.Node.Base.Configuration.Hocon;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Platform.Remoting.Tcp;

@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using Keva.Node.Copies;
 using Keva.Node.Placement.Backups;
 using Keva.Store.Backups;
-using Keva.Tests.Copies;
 using Keva.Tests.Fuzzing.Engine;
+using Keva.Tests.Node.Placement.Backups;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

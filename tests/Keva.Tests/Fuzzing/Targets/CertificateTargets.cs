@@ -1,8 +1,8 @@
 using System.Text;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 using Keva.Tests.Fuzzing.Engine;
-using Keva.Tests.Security;
-using Keva.Tests.Settings;
+using Keva.Tests.Node.Configuration;
+using Keva.Tests.Node.Platform.Security;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

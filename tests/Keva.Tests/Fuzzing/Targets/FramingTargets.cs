@@ -4,7 +4,7 @@ using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
 using Keva.Tests.Fuzzing.Engine;
-using Keva.Tests.Remoting;
+using Keva.Tests.Node.Platform.Remoting;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

@@ -4,7 +4,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
-using Keva.Tests.Settings.Hocon;
+using Keva.Tests.Node.Configuration.Hocon;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

@@ -1,14 +1,13 @@
 using System.Globalization;
 using System.Text;
 using System.Web;
-using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Service.Access;
+using Keva.Node.Platform.Security;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Tests.Fuzzing.Engine;

@@ -5,7 +5,7 @@ using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Tests.Fuzzing.Engine;
 using JournalSamples = Keva.Tests.Journal.Support.Samples;
-using TransportSamples = Keva.Tests.Remoting.Samples;
+using TransportSamples = Keva.Tests.Node.Platform.Remoting.Samples;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

@@ -3,7 +3,7 @@ using System.Text;
 using Keva.Node.Configuration;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
-using Keva.Tests.Settings;
+using Keva.Tests.Node.Configuration;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

@@ -1,15 +1,14 @@
 using System.Text;
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing.Forwarding;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Tests.Fuzzing.Engine;
-using Keva.Tests.Spaces;
-using Keva.Tests.Spreading;
+using Keva.Tests.Node.Placement.Moves;
+using Keva.Tests.Node.Routing.Forwarding;
 using Keva.Tests.Store;
 
 namespace Keva.Tests.Fuzzing.Targets;

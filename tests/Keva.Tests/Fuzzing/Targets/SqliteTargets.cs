@@ -2,7 +2,7 @@ using System.Globalization;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Sqlite;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Checkpoints;
 using Keva.Node.State;
 using Keva.Raft.Membership;
 using Keva.Store;

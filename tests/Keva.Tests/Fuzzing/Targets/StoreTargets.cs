@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Keva.Journal.Checkpoints;
-using Keva.Node.Group.State;
+using Keva.Node.Group.Snapshots;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Store;
@@ -11,7 +11,7 @@ using Keva.Store.Ranges;
 using Keva.Store.Snapshots;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Store;
-using TransportSamples = Keva.Tests.Remoting.Samples;
+using TransportSamples = Keva.Tests.Node.Platform.Remoting.Samples;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

@@ -4,7 +4,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Configuration.Toml;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Fuzzing.Grammars;
-using Keva.Tests.Settings.Toml;
+using Keva.Tests.Node.Configuration.Toml;
 
 namespace Keva.Tests.Fuzzing.Targets;
 

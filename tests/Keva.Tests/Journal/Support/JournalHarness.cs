@@ -1,4 +1,3 @@
-using Keva.Journal;
 using Keva.Raft;
 using Keva.Raft.Driver;
 

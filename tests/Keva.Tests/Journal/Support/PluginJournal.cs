@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Keva.Journal;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Journaling;
 using Keva.Raft;
 using Keva.Raft.Driver;

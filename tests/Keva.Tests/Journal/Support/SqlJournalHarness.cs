@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Keva.Journal.Sqlite;
 using Keva.Journal.Storage;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Journaling;
 using Keva.Node.Platform.Journaling.Sql;
 using Microsoft.Data.Sqlite;

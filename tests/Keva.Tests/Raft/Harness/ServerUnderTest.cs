@@ -5,7 +5,6 @@ using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
-using Keva.Raft.Roles;
 
 namespace Keva.Tests.Raft.Harness;
 

@@ -1,4 +1,3 @@
-using System.Net;
 using Keva.Serf;
 
 namespace Keva.Tests.Serf.Cluster;

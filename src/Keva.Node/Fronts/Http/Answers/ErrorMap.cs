@@ -1,4 +1,4 @@
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gateway;

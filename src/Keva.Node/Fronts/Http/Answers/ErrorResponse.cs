@@ -1,7 +1,6 @@
 using System.Globalization;
 using Keva.Api;
 using Keva.Node.Fronts.Http.Answers;
-using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Gateway.Http;
 

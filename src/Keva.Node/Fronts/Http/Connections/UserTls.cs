@@ -1,12 +1,11 @@
-using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Keva.Node.Base.Network;
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Security;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Microsoft.AspNetCore.Connections;

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Keva.Api;
 using Keva.Journal;
-using Keva.Node.Base.Health;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Events;
+using Keva.Node.Health;
 using Keva.Node.Platform.Telemetry.Measuring;
 
 namespace Keva.Node.Fronts.Http.Dashboard;

@@ -1,7 +1,7 @@
 using Keva.Node.Access;
-using Keva.Node.Base.Security;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Security;
 using Keva.Node.Service;
 using Keva.Node.Service.Access;
 using Microsoft.Extensions.Logging;

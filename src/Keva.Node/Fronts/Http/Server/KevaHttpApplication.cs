@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;

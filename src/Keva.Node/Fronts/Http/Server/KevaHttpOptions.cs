@@ -1,4 +1,4 @@
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Node.Gateway.Http;
 

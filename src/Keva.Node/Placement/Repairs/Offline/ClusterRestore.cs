@@ -1,7 +1,6 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
-using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Repairs;
@@ -9,7 +8,6 @@ using Keva.Node.Placement.Repairs.Offline;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Driver;
-using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;

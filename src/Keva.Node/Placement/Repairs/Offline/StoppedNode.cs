@@ -3,7 +3,6 @@ using Keva.Api;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
-using Keva.Node.Base;
 using Keva.Node.Copies;
 using Keva.Node.Hosting;
 using Keva.Node.Placement.Backups;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 
 namespace Keva.Node.Platform.Gossip.Sockets;
 

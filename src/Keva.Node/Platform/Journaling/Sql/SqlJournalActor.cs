@@ -3,11 +3,10 @@ using Akka.Persistence;
 using Keva.Journal;
 using Keva.Journal.Events;
 using Keva.Journal.Storage;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
-using Keva.Raft;
 
 namespace Keva.Node.Platform.Journaling.Sql;
 

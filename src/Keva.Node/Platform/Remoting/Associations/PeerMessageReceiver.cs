@@ -1,7 +1,5 @@
 using Akka.Actor;
 using Keva.Node.Remoting;
-using Keva.Raft;
-using Keva.Raft.Messages;
 
 namespace Keva.Node.Platform.Remoting.Associations;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 
 namespace Keva.Node.Platform.Remoting.Associations;
 

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
-using Keva.Node.Base.Dispatch;
 using Keva.Node.Base.Network;
+using Keva.Node.Dispatch;
 using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Remoting;

@@ -4,7 +4,6 @@ using Keva.Node.Base.Network;
 using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
-using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Platform.Remoting.Tcp;
 

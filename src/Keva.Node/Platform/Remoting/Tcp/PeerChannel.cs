@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Base.Security;
 using Keva.Node.Platform.Remoting.Framing;
+using Keva.Node.Platform.Security;
 
 namespace Keva.Node.Platform.Remoting.Tcp;
 

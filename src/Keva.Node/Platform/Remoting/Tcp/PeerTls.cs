@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 

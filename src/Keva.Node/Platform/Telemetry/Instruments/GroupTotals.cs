@@ -1,5 +1,5 @@
-using Keva.Node.Base.Statistics;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.State;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Telemetry.Warnings;
 
 namespace Keva.Node.Platform.Telemetry.Instruments;

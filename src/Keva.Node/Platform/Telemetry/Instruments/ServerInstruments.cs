@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using Keva.Api;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Health;
 using Keva.Node.Clustering;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Platform.Telemetry.Instruments;

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Keva.Node.Base.Statistics;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Store.Layouts;
 

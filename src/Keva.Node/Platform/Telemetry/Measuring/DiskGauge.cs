@@ -1,4 +1,4 @@
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 
 namespace Keva.Node.Platform.Telemetry.Measuring;
 

@@ -1,11 +1,10 @@
 using Keva.Journal;
-using Keva.Node.Base.Contracts;
-using Keva.Node.Base.Health;
-using Keva.Node.Base.Security;
-using Keva.Node.Base.Statistics;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Platform.Memory;
+using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Raft.Messages;
 using Keva.Store.Layouts;

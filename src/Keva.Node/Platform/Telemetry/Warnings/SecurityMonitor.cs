@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Base.Security;
 using Keva.Node.Configuration;
+using Keva.Node.Platform.Security;
 using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;

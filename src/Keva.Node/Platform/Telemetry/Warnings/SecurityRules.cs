@@ -1,5 +1,5 @@
 using System.Globalization;
-using Keva.Node.Base.Security;
+using Keva.Node.Platform.Security;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;

@@ -1,5 +1,5 @@
-using Keva.Node.Base.Health;
 using Keva.Node.Base.Text;
+using Keva.Node.Health;
 using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;

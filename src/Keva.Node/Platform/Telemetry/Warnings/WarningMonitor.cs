@@ -1,5 +1,5 @@
 using Keva.Node.Base;
-using Keva.Node.Base.Dispatch;
+using Keva.Node.Dispatch;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;

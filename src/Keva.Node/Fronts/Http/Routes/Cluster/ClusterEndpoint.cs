@@ -1,5 +1,5 @@
 using Keva.Api;
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Security.Tls;

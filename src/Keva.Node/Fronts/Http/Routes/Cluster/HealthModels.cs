@@ -1,5 +1,5 @@
 using Keva.Api;
-using Keva.Node.Base.Health;
+using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Messages;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using Keva.Api;
 using Keva.Node.Access;
-using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Security;
 using Keva.Node.Service.Access;
 using Microsoft.AspNetCore.Http;
 

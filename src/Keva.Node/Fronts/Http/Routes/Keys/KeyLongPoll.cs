@@ -1,7 +1,6 @@
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
 

@@ -1,8 +1,8 @@
 using Keva.Node.Access;
-using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;

@@ -1,7 +1,6 @@
-using System.Globalization;
 using System.Text.Json;
 using Keva.Node.Access;
-using Keva.Node.Base.Contracts;
+using Keva.Node.Contracts;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;

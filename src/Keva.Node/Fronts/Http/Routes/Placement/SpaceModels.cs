@@ -1,7 +1,7 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Base.Health;
 using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Health;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Store;

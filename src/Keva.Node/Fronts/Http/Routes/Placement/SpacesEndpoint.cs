@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Keva.Api;
 using Keva.Node.Access;
-using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
+using Keva.Node.Platform.Security;
 using Keva.Node.Routing;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;

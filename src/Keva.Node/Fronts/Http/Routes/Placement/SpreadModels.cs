@@ -1,10 +1,10 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Base.Health;
-using Keva.Node.Base.Security;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
+using Keva.Node.Health;
 using Keva.Node.Placement.Moves;
+using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Telemetry.Warnings;
 using Keva.Store;
 using Keva.Store.Layouts;

@@ -1,0 +1,55 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Keva.Cli.Commands.ImportExport;
+using Keva.Node.Copies;
+
+namespace Keva.Cli.Commands.Backups;
+
+/// <summary>Reads the keys with a given prefix from a backup, to write them into a running cluster.</summary>
+/// <param name="backup">The reader of the backup. It must already have read the description at the beginning of the backup.</param>
+/// <param name="prefix">The prefix of the keys.</param>
+/// <param name="clock">Used to determine which keys have expired since the backup was taken.</param>
+internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvider clock)
+{
+    private readonly byte[] begin = Encoding.UTF8.GetBytes(prefix);
+
+    /// <summary>
+    /// Returns the keys in bytewise order. If the enumeration ends without an exception, the whole backup has been read and is
+    /// undamaged.
+    /// </summary>
+    /// <exception cref="BackupException">The backup is incomplete or damaged.</exception>
+    public async IAsyncEnumerable<BackupKey> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        while (await backup.ReadAsync(cancellation) is { } records)
+        {
+            foreach (var key in Select(records))
+            {
+                yield return key;
+            }
+        }
+    }
+
+    private List<BackupKey> Select(BackupRecords records)
+    {
+        var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var selected = new List<BackupKey>();
+        foreach (var record in records)
+        {
+            if (record.Key.StartsWith(begin))
+            {
+                var timeToLive = record.EndsAt == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{record.EndsAt - now}ms");
+                var entry = ImportedEntry.Create(record.Key, record.Value.ToArray(), timeToLive);
+                selected.Add(new BackupKey(entry, record.ModRevision, HasExpired: record.EndsAt > 0 && record.EndsAt <= now));
+            }
+        }
+
+        return selected;
+    }
+}
+
+/// <summary>A key in a backup.</summary>
+/// <param name="Entry">The key with its value and its remaining time to live.</param>
+/// <param name="Revision">The revision of the key's last change.</param>
+/// <param name="HasExpired">Whether the key has expired since the backup.</param>
+internal readonly record struct BackupKey(ImportedEntry Entry, long Revision, bool HasExpired);

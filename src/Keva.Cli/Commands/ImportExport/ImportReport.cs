@@ -1,0 +1,77 @@
+using System.Globalization;
+using Keva.Cli.Outputs;
+using Keva.Node.Base.Text;
+
+namespace Keva.Cli.Commands.ImportExport;
+
+/// <summary>Counts what an import does with the keys, and warns about properties that Keva does not support.</summary>
+internal sealed class ImportReport(bool isDryRun)
+{
+    private const int MaxListedKeys = 10;
+    private const int MaxPrintedLength = 100;
+
+    private readonly Lock gate = new();
+    private long found;
+    private long refused;
+    private long withFlags;
+    private long withLease;
+    private long withNamespace;
+
+    public bool HasRefused => refused > 0;
+
+    public void Record(ImportedEntry entry)
+    {
+        found++;
+        withFlags += entry.HasFlags ? 1 : 0;
+        withLease += entry.HasLease ? 1 : 0;
+        withNamespace += entry.HasNamespace ? 1 : 0;
+    }
+
+    /// <summary>Counts a refused key. Only the first few refused keys are printed. Thread-safe.</summary>
+    public void RecordRefusal(ImportedEntry entry, string problem)
+    {
+        lock (gate)
+        {
+            if (++refused <= MaxListedKeys)
+            {
+                Terminal.Error(
+                    $"left out '{Terminal.OneLine(TextTruncation.Truncate(entry.Key, MaxPrintedLength).ToString())}"
+                    + $"{(entry.Key.Length > MaxPrintedLength ? "…" : "")}': {problem}");
+            }
+        }
+    }
+
+    public void Print(CommandOutput output, ImportRun run, bool hasMore)
+    {
+        Warn(refused - MaxListedKeys, "more left out");
+        Warn(withFlags, "with flags, which Keva does not have; their values are imported");
+        Warn(withLease, "with a lease or a session, which is not imported; in Keva these keys do not expire");
+        Warn(withNamespace, "in a namespace or partition, which Keva does not have; keys of the same name become one");
+        if (found == 0)
+        {
+            // Warn about a file without keys, because it may be the result of a failed export.
+            Terminal.Error("there is no key in it");
+        }
+
+        if (hasMore)
+        {
+            Terminal.Error("the file is not complete: it says that there were more keys");
+        }
+
+        output.Print(
+            new ImportOutput(found, run.Written, run.Existing, refused, isDryRun),
+            CliJson.Default.ImportOutput,
+            isDryRun ? string.Create(CultureInfo.InvariantCulture, $"{found - refused} keys can be imported; nothing was changed")
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{run.Written} keys imported{(run.Existing > 0 ? $", {run.Existing} existed already" : "")}"));
+    }
+
+    private static void Warn(long count, string what)
+    {
+        if (count > 0)
+        {
+            Terminal.Error(string.Create(CultureInfo.InvariantCulture, $"keys {what}: {count}"));
+        }
+    }
+}

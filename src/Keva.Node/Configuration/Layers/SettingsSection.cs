@@ -1,0 +1,244 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Keva.Node.Base;
+using Keva.Node.Base.Text;
+using Keva.Node.Configuration.Hocon;
+
+namespace Keva.Node.Configuration.Layers;
+
+/// <summary>
+/// Reads one group of settings, such as <c>raft</c>, and checks their types. For an invalid value, a method reports the problem and returns
+/// a valid substitute. So reading continues, and the user sees all problems at once.
+/// </summary>
+internal sealed class SettingsSection(SettingsBinder binder, string name)
+{
+    private const int MaxKeyBytes = 32;
+
+    /// <param name="key">The name of the setting in this group.</param>
+    /// <param name="min">The lowest valid value, written as in a configuration file.</param>
+    /// <param name="max">The highest valid value.</param>
+    public TimeSpan Duration(string key, string min, string max)
+    {
+        var minimum = Constant(min);
+        var value = Take(key);
+        if (value.NotSimple is not null || !DurationFormat.TryParse(value.Text, out var duration, out var hasUnit))
+        {
+            return Refuse(value, $"must be a time such as {min} (units: us, ms, s, m, h)", minimum);
+        }
+
+        // In keva.toml, a plain number for wait_time means seconds, but in HOCON a plain number means milliseconds. So other durations in
+        // keva.toml must have a unit, and nobody has to guess which is meant.
+        if (!hasUnit && value.Origin.Kind == OriginKind.Toml)
+        {
+            return Refuse(value, $"needs a unit, as in '{value.Text}s' or '{value.Text}ms'", minimum);
+        }
+
+        return duration < minimum || duration > Constant(max) ? RefuseRange(value, min, max, minimum) : duration;
+
+        static TimeSpan Constant(string text) => DurationFormat.TryParse(text, out var parsed, out _)
+            ? parsed
+            : throw new FormatException(text);
+    }
+
+    public long ByteSize(string key, string min, string max)
+    {
+        var minimum = Constant(min);
+        var value = Take(key);
+        if (value.NotSimple is not null || !ByteSizeFormat.TryParse(value.Text, out var bytes, out _))
+        {
+            return Refuse(value, "must be a size such as 64KiB (units: B, KiB, MiB, GiB, kB, MB, GB)", minimum);
+        }
+
+        return bytes < minimum || bytes > Constant(max) ? RefuseRange(value, min, max, minimum) : bytes;
+
+        static long Constant(string text) => ByteSizeFormat.TryParse(text, out var parsed, out _)
+            ? parsed
+            : throw new FormatException(text);
+    }
+
+    /// <summary>Reads a size, or the word "auto". Returns null for that word.</summary>
+    public long? ByteSizeOrAuto(string key, string min, string max) => Take(key) switch
+    {
+        { NotSimple: null, Text: "auto" } => null,
+        var value when value.NotSimple is not null || !ByteSizeFormat.TryParse(value.Text, out _, out _) =>
+            Refuse<long?>(value, "must be auto, or a size such as 2GiB (units: B, KiB, MiB, GiB, kB, MB, GB)", null),
+        _ => ByteSize(key, min, max),
+    };
+
+    /// <summary>Reads prefixes of keys: an array of texts, or one text with commas between them. An empty text means none.</summary>
+    public ImmutableArray<string> Prefixes(string key)
+    {
+        var value = binder.TakeText($"{name}.{key}");
+        var prefixes = value switch
+        {
+            { NotSimple: not null } => value.Items,
+            { Text.Length: 0 } => [],
+            _ => value.Text.Split(',', StringSplitOptions.TrimEntries),
+        };
+
+        // A shell or an environment variable passes an array on as text. Its brackets and quotes would match no key.
+        if (prefixes is null || value is { NotSimple: null, Text: ['[' or '"' or '\'', ..] })
+        {
+            return Refuse<ImmutableArray<string>>(value, "must be prefixes with commas between them, such as cache/,tmp/", []);
+        }
+
+        return prefixes.Contains("", StringComparer.Ordinal)
+            ? Refuse<ImmutableArray<string>>(value, "must not contain an empty prefix, which would match all keys", [])
+            : [.. prefixes];
+    }
+
+    public long Count(string key, long min, long max)
+    {
+        var value = Take(key);
+        if (value.NotSimple is not null
+            || !NumberParser.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out var count))
+        {
+            return Refuse(value, "must be a whole number", min);
+        }
+
+        return count < min || count > max
+            ? RefuseRange(value, min.ToString(CultureInfo.InvariantCulture), max.ToString(CultureInfo.InvariantCulture), min)
+            : count;
+    }
+
+    /// <summary>Reads the number of a version, or the word "latest".</summary>
+    public long VersionOrLatest(string key, long min, long latest) => Take(key) switch
+    {
+        { NotSimple: null, Text: "latest" } => latest,
+        var value when value.NotSimple is not null || !NumberParser.TryParse<long>(value.Text, NumberStyles.AllowLeadingSign, out _) =>
+            Refuse(value, "must be latest, or a whole number", latest),
+        _ => Count(key, min, latest),
+    };
+
+    public double Fraction(string key, double min, double max)
+    {
+        const NumberStyles Style = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint;
+        var value = Take(key);
+        if (value.NotSimple is not null || !NumberParser.TryParse<double>(value.Text, Style, out var fraction))
+        {
+            return Refuse(value, "must be a number such as 0.1", min);
+        }
+
+        return !(fraction >= min && fraction <= max)
+            ? RefuseRange(value, min.ToString(CultureInfo.InvariantCulture), max.ToString(CultureInfo.InvariantCulture), min)
+            : fraction;
+    }
+
+    /// <summary>
+    /// Reads a boolean: true, yes, on, false, no or off (HOCON, "Automatic type conversions"). Ignores case, because some programs write
+    /// "True" into environment variables.
+    /// </summary>
+    public bool Switch(string key)
+    {
+        var value = Take(key);
+        return (value.NotSimple is null ? value.Text.ToLowerInvariant() : "") switch
+        {
+            "true" or "yes" or "on" => true,
+            "false" or "no" or "off" => false,
+            _ => Refuse(value, "must be on or off", false),
+        };
+    }
+
+    /// <summary>Reads a setting whose value is one of a few words.</summary>
+    public T Choice<T>(string key, params ReadOnlySpan<(string Word, T Value)> choices)
+    {
+        var value = Take(key);
+        var words = new List<string>();
+        foreach (var (word, meant) in choices)
+        {
+            if (value.NotSimple is null && value.Text == word)
+            {
+                return meant;
+            }
+
+            words.Add(word);
+        }
+
+        return Refuse(value, $"must be {string.Join(" or ", words)}", choices[0].Value);
+    }
+
+    /// <summary>Reads an HTTP address. Returns null if the setting is empty.</summary>
+    public Uri? HttpAddress(string key)
+    {
+        var value = binder.TakeText($"{name}.{key}");
+        if (value is { NotSimple: null, Text: "" })
+        {
+            return null;
+        }
+
+        return value.NotSimple is null
+            && Uri.TryCreate(value.Text, UriKind.Absolute, out var address)
+            && (address.Scheme == Uri.UriSchemeHttp || address.Scheme == Uri.UriSchemeHttps)
+            && address is { Host.Length: > 0, UserInfo: "", Query: "", Fragment: "" }
+            ? address
+            : Refuse<Uri?>(value, "must be an address such as http://127.0.0.1:4318, without user, query or fragment, or empty", null);
+    }
+
+    /// <summary>Reads a name that follows the rule of <see cref="NodeName"/>.</summary>
+    public string Name(string key)
+    {
+        var value = Take(key);
+        return value.NotSimple is null && NodeName.Validate(value.Text) is null
+            ? value.Text
+            : Refuse(value, $"must be {NodeName.Rule}", "");
+    }
+
+    /// <summary>Like <see cref="Name"/>, but the value may also be empty.</summary>
+    public string OptionalName(string key)
+    {
+        var value = binder.TakeText($"{name}.{key}");
+        return value.NotSimple is null && (value.Text.Length == 0 || NodeName.Validate(value.Text) is null)
+            ? value.Text
+            : Refuse(value, $"must be empty, or {NodeName.Rule}", "");
+    }
+
+    /// <summary>Reads any text. The caller checks it.</summary>
+    public string Text(string key)
+    {
+        var value = binder.TakeText($"{name}.{key}");
+        return value.NotSimple is null ? value.Text : Refuse(value, "must be text", "");
+    }
+
+    /// <summary>Like <see cref="Text"/>, for a secret. The value never appears in error messages or in <c>keva config show</c>.</summary>
+    public string SecretText(string key)
+    {
+        var value = binder.TakeSecret($"{name}.{key}");
+        if (value.NotSimple is null)
+        {
+            return value.Text;
+        }
+
+        binder.Report(value, $"{value.WrittenAs} must be text");
+        return "";
+    }
+
+    /// <summary>
+    /// Reads an AES key in base64; empty if there is none. The key is a secret, so it never appears in error messages or in
+    /// <c>keva config show</c>.
+    /// </summary>
+    public ReadOnlyMemory<byte> EncryptionKey(string key)
+    {
+        var value = binder.TakeSecret($"{name}.{key}");
+        var bytes = new byte[MaxKeyBytes];
+        if (value.NotSimple is null && Convert.TryFromBase64String(value.Text, bytes, out var length) && length is 0 or 16 or 24 or 32)
+        {
+            return bytes.AsMemory(0, length);
+        }
+
+        binder.Report(value, $"{value.WrittenAs} must be 16, 24 or 32 bytes in base 64, or empty");
+        return ReadOnlyMemory<byte>.Empty;
+    }
+
+    private SettingValue Take(string key) => binder.Take($"{name}.{key}");
+
+    private T RefuseRange<T>(SettingValue value, string min, string max, T fallback) =>
+        Refuse(value, $"must be from {min} to {max}", fallback);
+
+    private T Refuse<T>(SettingValue value, string rule, T fallback)
+    {
+        // In keva.toml, single quotes delimit a string. In HOCON, they become part of the value.
+        var advice = value is { Origin.Kind: OriginKind.Hocon, Text: ['\'', .., '\''] } ? "; write double quotes, or none" : "";
+        binder.Report(value, $"{value.WrittenAs} {rule}; it is {value.NotSimple ?? $"'{value.Text}'"}{advice}");
+        return fallback;
+    }
+}

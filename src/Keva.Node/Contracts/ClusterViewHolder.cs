@@ -1,0 +1,68 @@
+using Keva.Node.Consensus;
+using Keva.Node.Health;
+using Keva.Raft;
+
+namespace Keva.Node.Gateway;
+
+/// <summary>The latest view of the cluster, readable from any thread. Only the gateway actor writes it.</summary>
+public sealed class ClusterViewHolder(ClusterView initial)
+{
+    private volatile ViewPublished latest = new(initial, null);
+    private volatile bool wasReady;
+
+    public ClusterView Current => latest.View;
+
+    /// <summary>Whether this node has been ready to serve at some time since it started.</summary>
+    public bool WasReady => wasReady;
+
+    /// <summary>Raft statistics from the same moment as <see cref="Current"/>; null until Raft runs on this node.</summary>
+    public ConsensusStatistics? Statistics => latest.Statistics;
+
+    /// <summary>
+    /// Records why other nodes cannot reach this node. While the node is not ready, this reason is appended to the
+    /// <see cref="ClusterView.NotReadyReason"/> of each published view. Call this before publishing the first view.
+    /// </summary>
+    public void Isolate(string reason)
+    {
+        Isolation = reason;
+        Publish(latest);
+    }
+
+    public void Publish(ViewPublished view)
+    {
+        wasReady |= view.View.IsReady;
+        if (SpaceEvaluator is { } evaluator)
+        {
+            view = view with
+            {
+                View =
+                    view.View with { SpaceEvaluator = evaluator, IsLeaving = IsLeaving, HasUnusableCertificate = HasUnusableCertificate },
+            };
+        }
+
+        latest = view.View is { IsReady: false, NotReadyReason: { } reason } && Isolation is not null
+            ? view with { View = view.View with { NotReadyReason = $"{reason}; {Isolation}" } }
+            : view;
+    }
+
+    /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceEvaluator"/>.</summary>
+    internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceEvaluator { get; set; }
+
+    /// <inheritdoc cref="ClusterView.IsLeaving"/>
+    internal Func<NodeId, bool> IsLeaving { get; set; } = static _ => false;
+
+    /// <inheritdoc cref="ClusterView.HasUnusableCertificate"/>
+    internal Func<bool> HasUnusableCertificate { get; set; } = static () => false;
+
+    /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
+    public string? Isolation { get; private set; }
+
+    /// <summary>The time on the leader's clock, which decides when keys expire; null if this node does not know that time.</summary>
+    public DateTimeOffset? LogTimeAt(TimeSpan now) => latest.LogTime?.TimeAt(now);
+
+    /// <summary>The time of day at which this node last heard from a leader; null if it never did.</summary>
+    internal DateTimeOffset? LastContact(TimeProvider clock) => clock.GetUtcNow() - AgeAt(clock.GetElapsedTime(0));
+
+    /// <summary>Time since this node last heard from a leader; null if it never did.</summary>
+    public TimeSpan? AgeAt(TimeSpan now) => latest.LeaderContact is { } contact ? now - contact : null;
+}

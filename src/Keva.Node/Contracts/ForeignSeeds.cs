@@ -1,0 +1,24 @@
+namespace Keva.Node.Contracts;
+
+/// <summary>
+/// Remembers the seeds that are in another cluster with this cluster's name. The gossip actor writes, and any thread may read.
+/// </summary>
+internal sealed class ForeignSeeds
+{
+    // A node tries a seed that it has not reached at least twice a minute.
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(2);
+
+    private volatile Observation latest = new([], TimeSpan.Zero);
+
+    public void Record(string[] seeds, TimeSpan now)
+    {
+        if (seeds.Length > 0)
+        {
+            latest = new Observation(seeds, now);
+        }
+    }
+
+    public IReadOnlyList<string> SeedsAt(TimeSpan now) => latest is var seen && now - seen.Time < Retention ? seen.Seeds : [];
+
+    private sealed record Observation(string[] Seeds, TimeSpan Time);
+}

@@ -1,0 +1,16 @@
+using Keva.Node.Remoting;
+
+namespace Keva.Node.Contracts;
+
+/// <summary>
+/// The abilities of this release. The value of <see cref="NodeAbilities.Latest"/> is part of the released API, so it cannot include them.
+/// </summary>
+internal static class LocalCapabilities
+{
+    public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
+        | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
+        | NodeAbilities.BriefDeletions;
+
+    /// <summary>Whether a node with these abilities can read reports of capacity, and refusals by a full store.</summary>
+    public static bool SupportsStoreLimit(NodeAbilities? capabilities) => capabilities?.HasFlag(NodeAbilities.StoreLimit) == true;
+}

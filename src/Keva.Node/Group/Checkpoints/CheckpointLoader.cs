@@ -1,0 +1,57 @@
+using Keva.Journal;
+using Keva.Journal.Checkpoints;
+using Keva.Journal.Directories;
+using Keva.Node.Group.Checkpoints;
+using Keva.Node.Group.State;
+using Keva.Raft.Membership;
+using Keva.Store;
+using Keva.Store.Checkpoints;
+
+namespace Keva.Node.State;
+
+/// <summary>The state in the checkpoint. If there is no checkpoint, the state is empty and there is no configuration.</summary>
+public sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? Configuration);
+
+/// <summary>The checkpoint cannot be used. The message says why and what to do.</summary>
+public sealed record CheckpointRefused(string Problem);
+
+/// <summary>
+/// Builds the store's state while the checkpoint is being read, and reports the result. Runs on the thread that reads the checkpoint.
+/// </summary>
+internal sealed class CheckpointLoader(Action<object> report) : ICheckpointLoad
+{
+    private StateMachineLoader? loader;
+    private CheckpointMetadata? metadata;
+
+    /// <summary>Called before the first record takes memory.</summary>
+    public Action? BeforeLoad { get; init; }
+
+    public void Describe(CheckpointMetadata description, long recordCount)
+    {
+        BeforeLoad?.Invoke();
+        metadata = description;
+        loader = new StateMachineLoader(CheckpointRecords.ToStore(description, recordCount));
+    }
+
+    public void Records(CheckpointRecord[] records)
+    {
+        loader!.Add(records.Length, i => CheckpointRecords.View(records[i]), ParallelLoop.Run);
+    }
+
+    public void Loaded(CheckpointMetadata? _)
+    {
+        if (loader is null)
+        {
+            report(new CheckpointLoaded(new StateMachine(), null));
+            return;
+        }
+
+        var result = loader.Complete();
+        report(result.StateMachine is { } state
+            ? new CheckpointLoaded(state, metadata!.Configuration)
+            : new CheckpointRefused(
+                $"the checkpoint is damaged: {result.Detail} Check the disk. Then {NodeReplacement.Advice}"));
+    }
+
+    public void Refused(StorageProblem problem) => report(new CheckpointRefused(problem.Message));
+}

@@ -1,0 +1,95 @@
+using Keva.Node.Clustering;
+using Keva.Node.Consensus;
+using Keva.Node.Gossip;
+using Keva.Node.Membership;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Raft.Membership;
+
+namespace Keva.Node.Group.Membership;
+
+/// <summary>
+/// Makes the leader's automatic changes to the Raft configuration, one change at a time. Membership changes come first, then the version of
+/// log commands, then the state of the Akka cluster. This class runs inside the consensus actor, so no decision is based on an outdated
+/// configuration. In the Raft group of a space (a key prefix with a group of its own), this class gets no input from gossip or
+/// Akka.Cluster. So in such a group, this class decides only the version of log commands.
+/// </summary>
+/// <param name="driver">Runs Raft on this node.</param>
+/// <param name="settings">The rules by which the leader adds and removes members.</param>
+/// <param name="self">This node.</param>
+/// <param name="downAfter">How long a node may be without contact before its application's actors are considered dead.</param>
+internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, NodeId self, TimeSpan downAfter)
+{
+    private readonly MembershipPolicy members = new(settings, self);
+    private readonly ActorClusterPolicy actorSystems = new(downAfter);
+    private readonly CommandVersionPolicy upgrade = new(self);
+
+    /// <inheritdoc cref="AutopilotState.IsNeededBySpace"/>
+    public required Func<NodeId, bool> IsNeededBySpace { get; init; }
+
+    /// <inheritdoc cref="AutopilotState.HasCapacity"/>
+    public required Func<NodeId, bool> HasCapacity { get; init; }
+
+    /// <summary>If this node leads, begins the next change. Returns that change if it concerns the members; otherwise null.</summary>
+    /// <param name="connected">The nodes that answer.</param>
+    /// <param name="candidates">The nodes of this cluster known through gossip.</param>
+    /// <param name="actorCluster">The Akka cluster; null if nothing is known about it yet.</param>
+    /// <param name="wantedCommands">The version of log commands that the cluster should move to.</param>
+    /// <param name="now">Monotonic time.</param>
+    public ConfigurationChange? Decide(
+        IReadOnlyDictionary<NodeId, PeerConnected> connected,
+        IReadOnlyList<GossipPeer> candidates,
+        ActorClusterView? actorCluster,
+        int wantedCommands,
+        TimeSpan now)
+    {
+        var core = driver.Core;
+        if (!driver.IsLeader)
+        {
+            members.Reset();
+            actorSystems.Reset();
+            return null;
+        }
+
+        if (core.Configuration.IsJoint || !core.IsConfigurationCommitted)
+        {
+            return null;
+        }
+
+        if (!core.IsConfigurationInLog && candidates.Any(peer => peer.IsJoining && core.Configuration.Find(peer.Node) is not null))
+        {
+            // One of the cluster's founders does not know that it is a member, and is still trying to join. The cluster's first
+            // configuration, which lists the founders, is normally not in the log. Write it to the log, so that this founder learns that it
+            // is a member.
+            driver.ChangeConfiguration(ConfigurationChange.ToWriteDown, out _);
+            return null;
+        }
+
+        foreach (var outsider in MembershipPolicy.NonMembers(core.Configuration, candidates))
+        {
+            driver.TellMembershipEnded(outsider);
+        }
+
+        var followers = core.Followers.ToDictionary(follower => follower.Id);
+        var state = new AutopilotState(core.Configuration, core.Log.LastIndex, candidates, followers, connected.ContainsKey, now)
+        {
+            IsNeededBySpace = IsNeededBySpace,
+            HasCapacity = HasCapacity,
+        };
+        if (members.Next(state) is { } change && driver.ChangeConfiguration(change, out _) == ConfigurationRefusal.None)
+        {
+            return change;
+        }
+
+        if (upgrade.Next(core.Configuration, connected, wantedCommands) is { } version)
+        {
+            driver.ChangeConfiguration(ConfigurationChange.ToHaveCommands(version), out _);
+        }
+        else if (actorCluster is { } seen && actorSystems.Next(state, seen) is { } decided)
+        {
+            driver.ChangeConfiguration(ConfigurationChange.ToHaveActors(decided), out _);
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,194 @@
+using System.Collections.Immutable;
+using Keva.Node.Gossip;
+using Keva.Node.Membership;
+using Keva.Raft;
+using Keva.Raft.Membership;
+using GossipStatus = Keva.Serf.MemberStatus;
+
+namespace Keva.Node.Group.Membership;
+
+/// <summary>What a leader knows when it decides who should be a member.</summary>
+/// <param name="Configuration">The configuration, committed and not joint.</param>
+/// <param name="LastIndex">The last index in the leader's log.</param>
+/// <param name="Peers">The nodes of this cluster known through gossip, including this node.</param>
+/// <param name="Followers">How far each member has replicated the log.</param>
+/// <param name="IsConnected">Whether the node answers.</param>
+/// <param name="Now">Monotonic time.</param>
+internal sealed record AutopilotState(
+    ClusterConfiguration Configuration,
+    LogIndex LastIndex,
+    IReadOnlyList<GossipPeer> Peers,
+    IReadOnlyDictionary<NodeId, FollowerStatus> Followers,
+    Func<NodeId, bool> IsConnected,
+    TimeSpan Now)
+{
+    /// <summary>Whether a space may lose its majority for good if this member is removed. Then only an operator may remove it.</summary>
+    public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
+
+    /// <summary>Whether a learner is known to have room for the data.</summary>
+    public Func<NodeId, bool> HasCapacity { get; init; } = static _ => true;
+}
+
+/// <summary>
+/// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. A learner that has caught up
+/// and has room becomes a voter (dissertation §4.2.1), as long as there are fewer voters than the settings ask for. If a member has a new
+/// address, the leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, a member
+/// that failed long ago is removed.
+/// </summary>
+internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
+{
+    // Under load, the log grows while entries are in flight, so a learner never has the whole log. A learner therefore counts as caught up
+    // if it has all entries that the leader had this long ago. A number of entries would say nothing, because their sizes differ.
+    private static readonly TimeSpan CatchUpWindow = TimeSpan.FromSeconds(1);
+
+    private readonly SortedDictionary<NodeId, TimeSpan> failedSince = [];
+    private (LogIndex Last, TimeSpan At)? previousSample;
+    private (LogIndex Last, TimeSpan At)? latestSample;
+
+    /// <summary>
+    /// This node is no longer the leader. Forgets all observations, because they will be out of date when the node leads again.
+    /// </summary>
+    public void Reset()
+    {
+        failedSince.Clear();
+        previousSample = null;
+        latestSample = null;
+    }
+
+    /// <summary>The next change; null if no change is needed.</summary>
+    public ConfigurationChange? Next(AutopilotState state)
+    {
+        TrackFailures(state);
+        SampleLastIndex(state);
+        return Admit(state) ?? UpdateAddresses(state) ?? PromoteLearners(state) ?? RemoveDeadMembers(state);
+    }
+
+    /// <summary>
+    /// The live nodes that are not members and do not ask to join. These nodes were removed while they were unreachable, and still believe
+    /// that they are members.
+    /// </summary>
+    public static IEnumerable<NodeId> NonMembers(ClusterConfiguration configuration, IReadOnlyList<GossipPeer> peers) =>
+        peers
+            .Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: false } && configuration.Find(peer.Node) is null)
+            .Select(peer => peer.Node);
+
+    private static RaftMember MemberOf(GossipPeer peer) => new(peer.Node, peer.Name, peer.PeerAddress, peer.HttpAddress);
+
+    private ConfigurationChange? Admit(AutopilotState state)
+    {
+        var put = ImmutableArray.CreateBuilder<RaftMember>();
+        var remove = ImmutableArray.CreateBuilder<NodeId>();
+        foreach (var peer in state.Peers.Where(peer => peer is { Status: GossipStatus.Alive, IsJoining: true }))
+        {
+            // Admit only connected nodes. Gossip reports a dead node as alive for a few more seconds. Without this check, a dead node that
+            // an operator has just removed could be admitted again.
+            if (state.Configuration.Find(peer.Node) is not null || !state.IsConnected(peer.Node))
+            {
+                continue;
+            }
+
+            if (state.Configuration.Members.FirstOrDefault(member => member.Name == peer.Name) is { } namesake)
+            {
+                // Replace one member at a time: a space may be able to do without either of two members, but not without both.
+                if (namesake.Id == self || state.IsConnected(namesake.Id) || state.IsNeededBySpace(namesake.Id) || remove.Count > 0)
+                {
+                    continue;
+                }
+
+                remove.Add(namesake.Id);
+            }
+
+            put.Add(MemberOf(peer));
+        }
+
+        return put.Count > 0 ? new ConfigurationChange(put.ToImmutable(), [], remove.ToImmutable()) : null;
+    }
+
+    private static ConfigurationChange? UpdateAddresses(AutopilotState state)
+    {
+        var moved = state.Peers
+            .Where(peer =>
+                peer.Status == GossipStatus.Alive && state.Configuration.Find(peer.Node) is { } member && member != MemberOf(peer))
+            .Select(MemberOf)
+            .ToImmutableArray();
+        return moved.IsEmpty ? null : new ConfigurationChange(moved, [], []);
+    }
+
+    private ConfigurationChange? PromoteLearners(AutopilotState state)
+    {
+        var vacancies = settings.Voters - state.Configuration.Voters.Length;
+        var ready = state.Configuration.Learners
+            .Where(learner => state.IsConnected(learner) && state.HasCapacity(learner)
+                && state.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
+                && follower.MatchIndex >= (previousSample ?? latestSample)?.Last)
+            .ToList();
+        var chosen = new List<NodeId>();
+        while (chosen.Count < vacancies && ready.Except(chosen).OrderBy(VotersInZoneOf).FirstOrDefault() is { IsNone: false } next)
+        {
+            chosen.Add(next);
+        }
+
+        return chosen.Count == 0 ? null : new ConfigurationChange([], [.. chosen], []);
+
+        int VotersInZoneOf(NodeId node) =>
+            ZoneOf(node) is { Length: > 0 } zone ? state.Configuration.Voters.Concat(chosen).Count(voter => ZoneOf(voter) == zone) : 0;
+
+        string? ZoneOf(NodeId node) => state.Peers.FirstOrDefault(peer => peer.Node == node)?.Zone;
+    }
+
+    private ConfigurationChange? RemoveDeadMembers(AutopilotState state)
+    {
+        if (settings.DeadServerCleanup == TimeSpan.Zero)
+        {
+            return null;
+        }
+
+        foreach (var (member, since) in failedSince)
+        {
+            if (state.Now - since >= settings.DeadServerCleanup && KeepsQuorum(state, member) && !state.IsNeededBySpace(member))
+            {
+                return ConfigurationChange.ToRemove(member);
+            }
+        }
+
+        return null;
+    }
+
+    // After a member is removed, the cluster must still be able to survive another failure. So at least three voters must remain, and a
+    // majority of them must answer.
+    private bool KeepsQuorum(AutopilotState state, NodeId removed)
+    {
+        if (!state.Configuration.IsVoter(removed))
+        {
+            return true;
+        }
+
+        var rest = state.Configuration.Voters.Where(voter => voter != removed).ToArray();
+        return rest.Length >= 3 && rest.Count(voter => voter == self || state.IsConnected(voter)) > rest.Length / 2;
+    }
+
+    private void SampleLastIndex(AutopilotState state)
+    {
+        if (latestSample is not { } last || state.Now - last.At >= CatchUpWindow)
+        {
+            previousSample = latestSample;
+            latestSample = (state.LastIndex, state.Now);
+        }
+    }
+
+    private void TrackFailures(AutopilotState state)
+    {
+        foreach (var back in failedSince.Keys.Where(id => state.IsConnected(id) || state.Configuration.Find(id) is null).ToArray())
+        {
+            failedSince.Remove(back);
+        }
+
+        foreach (var member in state.Configuration.Members)
+        {
+            if (member.Id != self && !state.IsConnected(member.Id))
+            {
+                failedSince.TryAdd(member.Id, state.Now);
+            }
+        }
+    }
+}

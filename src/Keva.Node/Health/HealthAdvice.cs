@@ -1,0 +1,222 @@
+using System.Globalization;
+using Keva.Api;
+using Keva.Node.Base.Text;
+using Keva.Raft;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Health;
+
+/// <summary>
+/// Describes an <see cref="OverallHealth"/> for people: what is wrong, how many failures the cluster survives, and what to do.
+/// </summary>
+internal sealed class HealthAdvice(OverallHealth overall)
+{
+    private const int MinToSurviveOne = 3;
+
+    private readonly ClusterHealth health = overall.Main;
+    private readonly SpaceSummary spaces = overall.Spaces;
+
+    /// <summary>How many voters are healthy, and how many more failures the cluster survives.</summary>
+    public string Summary => health switch
+    {
+        { Voters: 0 } => "no voters are known",
+        { HasLeader: false } => LeaderlessSummary,
+        { HasMajority: null } => $"{health}: not known to survive a failure",
+        { HasMajority: false } =>
+            $"{health}: NO QUORUM, nothing can be written until {Count(-health.Spare)} more {(health.Spare == -1 ? "serves" : "serve")}",
+        _ when spaces.WithoutQuorum + spaces.Restoring + spaces.Unknown > 0 => $"{health}, but {SpaceAdvice.ProblemsOf(spaces).First()}",
+        _ => $"{health}: {SpaceAdvice.DescribeTolerance(overall.Spare)}"
+            + (overall.Spare < health.Spare ? $", because a {spaces.Noun} has fewer voters" : ""),
+    };
+
+    /// <summary>What is wrong. Empty if all voters are healthy and reach each other, and all spaces are whole.</summary>
+    public IEnumerable<string> Problems =>
+    [
+        .. health.HasLeader || health.Voters == 0 ? [] : new[] { "no leader is known" },
+        .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves })
+            .Select(member => member.Problem),
+        .. health.BrokenLinks.Select(link => $"{NameOf(link.One)} and {NameOf(link.Other)} do not reach each other"),
+        .. health.UnusableCertificates.Select(name => $"{name} has an unusable certificate"),
+        .. SpaceAdvice.ProblemsOf(spaces),
+    ];
+
+    /// <summary>
+    /// Advice for the operator, the most urgent first. If there is a leader, the last item says which nodes, or how many, can safely be
+    /// stopped.
+    /// </summary>
+    public IEnumerable<string> Steps
+    {
+        get
+        {
+            if (health.Voters == 0)
+            {
+                return [];
+            }
+
+            return health.HasLeader
+                ? [.. CertificateRemedies(), .. Remedies(), DescribeSafeStops()]
+                : [.. CertificateRemedies(), .. DiskRemedies(), .. LeaderRemedies()];
+        }
+    }
+
+    // A node without a leader knows nothing about the other nodes. So this text gives the number of running voters only if the caller has
+    // asked each node directly, as 'keva cluster status' does.
+    private string LeaderlessSummary => (Running.Length, health.Quorum - Running.Length) switch
+    {
+        (0, _) => $"{health}: this node knows no leader",
+        (var running, > 0 and var missing) => string.Create(
+            CultureInfo.InvariantCulture,
+            $"{running} of {health.Voters} voters {(running == 1 ? "runs" : "run")}, {health.Quorum} are needed: ")
+            + $"NO QUORUM, nothing can be written until {Count(missing)} more {(missing == 1 ? "runs" : "run")}",
+        var (running, _) => string.Create(
+            CultureInfo.InvariantCulture,
+            $"{running} of {health.Voters} voters run, but none of them leads: NO QUORUM, nothing can be written"),
+    };
+
+    private string[] Running => Names(member => member.Answered == true);
+
+    /// <summary>The nodes that must not stop, because the main Raft group or a space would then accept no writes.</summary>
+    private string[] RequiredNodes =>
+    [
+        .. Names(member => member.Standing == MemberStanding.Serves && !health.SurvivesWithout(member.Id))
+            .Union(spaces.Needed, StringComparer.Ordinal)
+            .Order(StringComparer.Ordinal),
+    ];
+
+    private string DescribeSafeStops() => health switch
+    {
+        { HasMajority: not true } or { UnusableCertificates: not [] } => "until then, stop no node",
+        _ when overall.Spare > 0 && !Problems.Any() => $"safe: stopping any {Count(overall.Spare)} at a time",
+        { Spare: 0 } when !Problems.Any() =>
+            $"any failure stops writes: add nodes until there are {MinToSurviveOne} voters "
+            + $"(keva start --join {health.Members[0].Address})",
+        _ when overall.Spare <= 0 && RequiredNodes is { Length: > 0 } needed =>
+            $"{(Problems.Any() ? "until then" : "while replicas move")}, do not stop {List(needed, "or")}"
+            + (health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1 ? "; stop the others only one at a time" : ""),
+        _ => $"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped",
+    };
+
+    private IEnumerable<string> Remedies()
+    {
+        if (Names(member => member is { Standing: MemberStanding.Silent, Answered: true }) is { Length: > 0 } cutOff)
+        {
+            yield return $"{List(cutOff)} {Verb(cutOff, "runs", "run")}, but the leader gets no answer: "
+                + "look at the network between the nodes, on keva_port";
+        }
+
+        if (MissingNames() is { Length: > 0 } gone)
+        {
+            // This node cannot tell whether a member is silent because its process has stopped or because the network has failed. So the
+            // advice covers both cases.
+            yield return $"start {List(gone)} again with {Verb(gone, "its directory", "their directories")}, "
+                + "and kill a process that hangs first; "
+                + $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead"
+                + (spaces.WithoutQuorum > spaces.Lost ? "" : $"; if a disk is lost for good: keva cluster down {gone[0]}");
+        }
+
+        foreach (var remedy in DiskRemedies().Concat(SpaceAdvice.RepairsOf(spaces)))
+        {
+            yield return remedy;
+        }
+
+        if (Names(member =>
+            member.Standing == MemberStanding.LagsBehind || member is { Standing: MemberStanding.Unknown, Answered: not false })
+            is { Length: > 0 } behind)
+        {
+            yield return $"wait until {List(behind)} {Verb(behind, "is", "are")} ready";
+        }
+
+        if (Names(member => member is { Standing: MemberStanding.Unknown, Answered: false }) is { Length: > 0 } unresponsive)
+        {
+            yield return $"find out why {List(unresponsive)} {Verb(unresponsive, "does", "do")} not answer this command";
+        }
+
+        foreach (var link in health.BrokenLinks)
+        {
+            yield return $"look at the network between {NameOf(link.One)} and {NameOf(link.Other)}, on keva_port";
+        }
+
+        foreach (var member in spaces.Leaving)
+        {
+            yield return $"{member} is leaving, and gets no replicas: finish with keva cluster remove {member}, or add --cancel to keep it";
+        }
+
+        if (spaces.Missing.Count == 0 && spaces.Count > spaces.Whole + spaces.Lost + spaces.Restoring)
+        {
+            yield return $"wait until all {spaces.Noun}s have their replicas (keva space list)";
+        }
+    }
+
+    // A learner of the main Raft group can be a voter in a space.
+    private string[] MissingNames() =>
+    [
+        .. health.Members
+            .Where(member => member is { Standing: MemberStanding.Silent, Answered: not true })
+            .Where(member => member.IsVoter || spaces.Missing.Contains(member.Name, StringComparer.Ordinal))
+            .Select(member => member.Name)
+            .Order(StringComparer.Ordinal),
+    ];
+
+    private static bool IsRunning(MemberHealth member) => member.Standing != MemberStanding.Silent;
+
+    private IEnumerable<string> CertificateRemedies()
+    {
+        if (health.UnusableCertificates is { Length: > 0 } owners)
+        {
+            yield return $"give {List(owners)} valid files for TLS (keva config check), or nodes cannot reconnect after a restart";
+        }
+    }
+
+    private IEnumerable<string> DiskRemedies()
+    {
+        if (Voters(MemberStanding.DiskFull) is { Length: > 0 } full)
+        {
+            yield return $"free space on the disk of {List(full)}, or make it writable";
+        }
+
+        if (Voters(MemberStanding.DiskStalls) is { Length: > 0 } stalled)
+        {
+            yield return $"look at the disk of {List(stalled)}: it does not finish its writes (dmesg, iostat -x 1)";
+        }
+    }
+
+    private IEnumerable<string> LeaderRemedies()
+    {
+        var running = Running;
+        var silent = Names(member => member.Answered == false || (member.Answered is null && member.Standing == MemberStanding.Silent));
+        if (running.Length >= health.Quorum)
+        {
+            yield return $"{List(running)} run, but cannot agree on a leader: "
+                + "unless one leads within seconds, look at the network between the nodes, on keva_port";
+            yield return "until then, stop no node";
+        }
+        else if (running.Length > 0)
+        {
+            yield return $"start {List(silent)} again, with the directories they had; "
+                + "reads with ?consistency=stale work meanwhile (keva kv get --stale)";
+            yield return "only if they are lost for good: keva cluster repair";
+        }
+        else
+        {
+            // Without a leader, this node knows only which nodes it does not hear from. It cannot tell whether those nodes are down.
+            yield return silent.Length == 0
+                ? "wait for an election, which takes a second or two"
+                : $"see whether {List(silent)} {Verb(silent, "runs", "run")}; if so, look at the network between the nodes, on keva_port";
+            yield return "keva cluster status asks all nodes, and says more";
+        }
+    }
+
+    private string[] Voters(MemberStanding standing) => Names(member => member.Standing == standing);
+
+    private string[] Names(Func<MemberHealth, bool> predicate) =>
+        [.. health.Members.Where(member => member.IsVoter && predicate(member))
+            .Select(member => member.Name).Order(StringComparer.Ordinal)];
+
+    private string NameOf(NodeId id) => health.Members.FirstOrDefault(member => member.Id == id)?.Name ?? id.ToString();
+
+    private static string Verb(string[] names, string one, string several) => names.Length == 1 ? one : several;
+
+    private static string List(string[] names, string conjunction = "and") => NameList.Join(names, conjunction);
+
+    private static string Count(int number) => number == 1 ? "one" : number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,198 @@
+using Akka.Actor;
+using Keva.Journal.Directories;
+using Keva.Node.Base;
+using Keva.Node.Consensus;
+using Keva.Node.Gossip;
+using Keva.Node.Hosting;
+using Keva.Node.Membership;
+using Keva.Node.Platform.Gossip;
+using Keva.Node.Remoting;
+using Keva.Raft.Membership;
+
+namespace Keva.Node.Platform.Bootstrap;
+
+/// <summary>
+/// Forms or joins a cluster if this node does not belong to one yet. <see cref="ClusterSelection"/> chooses the cluster; this class
+/// connects to the other founders, saves the decision, and tells operators what the node is waiting for.
+/// </summary>
+/// <param name="setup">The settings and dependencies of the membership actor.</param>
+/// <param name="connections">The connections to other nodes.</param>
+/// <param name="serf">The gossip actor.</param>
+/// <param name="self">The membership actor.</param>
+/// <param name="timing">
+/// The membership actor, for access to its timers. The timers exist only after the actor's constructor has run.
+/// </param>
+internal sealed class NodeBootstrap(
+    MembershipActorSetup setup, PeerConnections connections, IActorRef serf, IActorRef self, IWithTimers timing)
+{
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
+
+    private MembershipOptions options = setup.Options;
+    private ClusterSelection selection = new(setup.Options);
+    private bool isSaving;
+
+    /// <summary>The identity of this node. The node belongs to a cluster only once its choice of that cluster is on disk.</summary>
+    public NodeIdentity Identity { get; private set; } = setup.Identities.Current;
+
+    /// <summary>The name of the cluster. If the settings name none, the node adopts the name of the cluster that it finds.</summary>
+    public string ClusterName => options.ClusterName;
+
+    /// <summary>Whether this node has just founded the cluster, and should become a candidate without waiting.</summary>
+    public bool StandsFirst => selection.Decision is { StandsFirst: true };
+
+    /// <summary>Lets other nodes connect to this one. If the node belongs to no cluster, looks for one.</summary>
+    public void Begin()
+    {
+        var handshake = PeerHelloFactory.Create(options, Identity);
+        if (Identity.IsFormed)
+        {
+            connections.SetHandshake(handshake);
+            return;
+        }
+
+        connections.SetHandshake(selection.Begin(handshake));
+        timing.Timers.StartPeriodicTimer("report", ReportDue.Instance, ReportInterval, ReportInterval);
+        Continue();
+    }
+
+    /// <summary>
+    /// The choice of a cluster is on disk, so the node may take part in its cluster and announce that it belongs to the cluster.
+    /// </summary>
+    public void OnSaved()
+    {
+        timing.Timers.Cancel("report");
+        Identity = setup.Identities.Current;
+        if (selection.Decision is { Joins: false })
+        {
+            NodeLog.ClusterFormed(setup.Logger, ClusterName, new ClusterId(Identity.Cluster).ToString());
+        }
+
+        connections.SetHandshake(PeerHelloFactory.Create(options, Identity));
+    }
+
+    /// <summary>The set of nodes known through gossip has changed.</summary>
+    public void OnGossip(GossipPeersChanged message)
+    {
+        selection.OnGossip(message.Peers, connections.Connected, message.OtherClusters);
+        if (selection.AdoptedName is { } name)
+        {
+            AdoptClusterName(name);
+        }
+
+        Continue();
+    }
+
+    /// <summary>Another node has introduced itself.</summary>
+    public void OnHandshake(PeerHello remote)
+    {
+        selection.OnHandshake(remote);
+        Continue();
+    }
+
+    /// <summary>There is a connection to this address.</summary>
+    public void OnReachable(string address) => selection.OnReachable(address);
+
+    /// <summary>There is no connection to the node any more.</summary>
+    public void OnLost(PeerHello remote) => selection.OnLost(remote);
+
+    /// <summary>There is no connection to the address. Logs each reason once.</summary>
+    public void OnUnreachable(PeerUnreachable message)
+    {
+        if (selection.OnUnreachable(message.Address, message.Reason))
+        {
+            NodeLog.PeerUnreachable(setup.Logger, message.Address, message.Reason);
+            PublishNotReadyReason();
+        }
+    }
+
+    /// <summary>
+    /// Logs what the node is waiting for. If outdated greetings may be preventing the cluster from forming, also asks the other nodes to
+    /// introduce themselves again.
+    /// </summary>
+    public void Report()
+    {
+        if (selection.NeedsNewHandshakes(connections.Connected))
+        {
+            connections.RepeatHandshakes();
+        }
+
+        if (selection.IsForming)
+        {
+            NodeLog.WaitingToForm(setup.Logger, selection.Obstacle);
+        }
+        else
+        {
+            NodeLog.WaitingToJoin(setup.Logger, selection.Obstacle);
+        }
+
+        PublishNotReadyReason();
+    }
+
+    private void Continue()
+    {
+        if (isSaving)
+        {
+            return;
+        }
+
+        if (selection.Handshake != connections.Handshake)
+        {
+            connections.SetHandshake(selection.Handshake);
+            connections.RepeatHandshakes();
+        }
+
+        connections.ConnectToFounders(selection.OtherFounders);
+        if (selection.Decision is { } decision)
+        {
+            isSaving = true;
+            Save(decision);
+        }
+    }
+
+    private void Save(ClusterDecision decision)
+    {
+        if (decision.Joins)
+        {
+            NodeLog.Joining(setup.Logger, ClusterName, decision.Cluster.ToString());
+        }
+
+        setup.Identities.Form(
+            decision.Cluster.Value,
+            ClusterName,
+            decision.FirstConfiguration is { } first ? ClusterConfigurationCodec.Encode(first) : ReadOnlyMemory<byte>.Empty,
+            problem => self.Tell(new IdentitySaved(problem), ActorRefs.NoSender));
+    }
+
+    private void AdoptClusterName(string name)
+    {
+        var excess = MemberTags.ExcessBytes(name, options.PeerEndpoint, options.HttpEndpoint, options.Rules.Zone, options.EtcdUrl);
+        if (excess > 0)
+        {
+            throw new NodeStartException(
+                $"the node's addresses and the cluster's name '{name}' are {excess} bytes too long together for gossip: "
+                + "give the node shorter addresses");
+        }
+
+        NodeLog.ClusterNameAdopted(setup.Logger, name);
+        options = options with { ClusterName = name, AdoptsClusterName = false };
+        selection = new ClusterSelection(options);
+        selection.Begin(PeerHelloFactory.Create(options, Identity));
+        serf.Tell(new ClusterNameAdopted(name));
+        connections.ResetGossipSeeds();
+    }
+
+    private void PublishNotReadyReason()
+    {
+        if (!Identity.IsFormed)
+        {
+            var view = setup.Views.Current with { ClusterName = ClusterName, NotReadyReason = selection.Obstacle };
+            setup.Gateway.Tell(new ViewPublished(view, LeaderContact: null));
+        }
+    }
+}
+
+/// <summary>The membership actor tells itself: log again what the node is waiting for.</summary>
+internal sealed record ReportDue
+{
+    public static readonly ReportDue Instance = new();
+}

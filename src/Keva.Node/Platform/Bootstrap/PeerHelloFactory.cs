@@ -1,0 +1,29 @@
+using Keva.Journal.Directories;
+using Keva.Node.Contracts;
+using Keva.Node.Membership;
+using Keva.Node.Remoting;
+using Keva.Raft.Membership;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Platform.Bootstrap;
+
+/// <summary>How a node introduces itself to others.</summary>
+internal static class PeerHelloFactory
+{
+    public static PeerHello Create(MembershipOptions options, NodeIdentity identity) =>
+        new(
+            options.ClusterName,
+            new ClusterId(identity.Cluster),
+            identity.Node,
+            identity.Name,
+            options.PeerEndpoint.ToString(),
+            options.HttpEndpoint.ToString(),
+            options.Version,
+            ClusterConfigurationCodec.TryDecode(identity.FirstConfiguration.Span, out var configuration) ? configuration : null)
+        {
+            CommandVersion = CommandVersions.Latest,
+            WantedCommandVersion = options.WantedCommandVersion,
+            Tls = options.Tls,
+            Abilities = LocalCapabilities.All,
+        };
+}

@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+using System.Text;
+
+namespace Keva.Node.Platform.Security;
+
+/// <summary>
+/// The rights of a token. Each right is a string: <c>read:app/*</c>, <c>write:app/ci/*</c> (which includes reading), <c>metrics</c>,
+/// <c>operate</c> for requests that change the cluster, or <c>admin</c> for everything.
+/// </summary>
+internal sealed class AccessRights
+{
+    /// <summary>The maximum number of rights of one token. Each right has at most <see cref="MaxBytes"/> bytes.</summary>
+    public const int MaxCount = 64;
+
+    public const int MaxBytes = 1024;
+
+    private const string Read = "read:";
+    private const string Write = "write:";
+    private const string Metrics = "metrics";
+    private const string Operate = "operate";
+    private const string Admin = "admin";
+
+    private readonly List<KeyPattern> readable = [];
+    private readonly List<KeyPattern> writable = [];
+
+    /// <param name="rights">
+    /// The rights as strings. An unknown right is not an error, because a later release may have added it. Such a right allows nothing.
+    /// </param>
+    public AccessRights(IEnumerable<string> rights)
+    {
+        Texts = [.. rights];
+        foreach (var right in Texts)
+        {
+            switch (right)
+            {
+                case Metrics:
+                    MayReadMetrics = true;
+                    break;
+                case Operate:
+                    MayReadMetrics = MayOperate = true;
+                    break;
+                case Admin:
+                    MayReadMetrics = MayOperate = IsAdmin = true;
+                    writable.Add(KeyPattern.All);
+                    break;
+                case var _ when PatternOf(right, Read) is { } pattern:
+                    readable.Add(pattern);
+                    break;
+                case var _ when PatternOf(right, Write) is { } pattern:
+                    writable.Add(pattern);
+                    break;
+            }
+        }
+
+        readable.AddRange(writable);
+    }
+
+    /// <summary>
+    /// The rights that every request has if the cluster has no tokens. Tokens store their rights as strings, and no string stands for these
+    /// rights. So no stored token can ever have them.
+    /// </summary>
+    public static AccessRights Unlimited { get; } = new([Admin]) { Texts = [] };
+
+    /// <summary>The rights as the user wrote them.</summary>
+    public ImmutableArray<string> Texts { get; private init; }
+
+    public bool MayReadMetrics { get; }
+
+    public bool MayOperate { get; }
+
+    public bool IsAdmin { get; }
+
+    /// <summary>Whether the token may write at least one key.</summary>
+    public bool IsWriter => writable.Count > 0;
+
+    /// <summary>Whether the token allows more than reading metrics.</summary>
+    public bool IsClient => MayOperate || readable.Count > 0;
+
+    /// <summary>Why a new token cannot have this right; null if it can.</summary>
+    public static string? Validate(string right)
+    {
+        if (Encoding.UTF8.GetByteCount(right) > MaxBytes)
+        {
+            return $"a right has {MaxBytes} bytes at most";
+        }
+
+        if (right is Metrics or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null)
+        {
+            return null;
+        }
+
+        return "a right is 'read:KEY', 'write:KEY', 'metrics', 'operate' or 'admin'; "
+            + "with a star at the end, KEY stands for all keys with this beginning, as in 'read:app/*'";
+    }
+
+    /// <summary>Why requests without a token cannot have this right; null if they can.</summary>
+    public static string? ValidateAnonymous(string right) => right == Admin
+        ? "requests without a token cannot have the right 'admin': anybody who reaches a node could create tokens"
+        : Validate(right);
+
+    /// <summary>Whether these rights contain every right of <paramref name="others"/>, compared by their exact text.</summary>
+    public bool ContainsAll(AccessRights others) => others.Texts.All(Texts.Contains);
+
+    public bool MayRead(ReadOnlySpan<byte> key) => Matches(readable, key);
+
+    public bool MayWrite(ReadOnlySpan<byte> key) => Matches(writable, key);
+
+    public bool MayReadAllBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(readable, prefix);
+
+    public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.MatchesAnyBelow(prefix.Span));
+
+    public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(writable, prefix);
+
+    private static KeyPattern? PatternOf(string right, string kind) =>
+        right.StartsWith(kind, StringComparison.Ordinal) ? KeyPattern.Parse(right[kind.Length..]) : null;
+
+    private static bool Matches(List<KeyPattern> patterns, ReadOnlySpan<byte> key)
+    {
+        foreach (var pattern in patterns)
+        {
+            if (pattern.Matches(key))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static bool MatchesAllBelow(List<KeyPattern> patterns, ReadOnlySpan<byte> prefix)
+    {
+        foreach (var pattern in patterns)
+        {
+            if (pattern.MatchesAllBelow(prefix))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

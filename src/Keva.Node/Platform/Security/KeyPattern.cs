@@ -1,0 +1,42 @@
+using System.Text;
+
+namespace Keva.Node.Platform.Security;
+
+/// <summary>
+/// The keys to which a right applies. A pattern that ends with a star matches all keys with that prefix; any other pattern matches one key.
+/// </summary>
+internal readonly struct KeyPattern
+{
+    private const byte Star = (byte)'*';
+
+    private readonly byte[] literal;
+    private readonly bool isPrefix;
+
+    private KeyPattern(byte[] literal, bool isPrefix)
+    {
+        this.literal = literal;
+        this.isPrefix = isPrefix;
+    }
+
+    public static KeyPattern All { get; } = new([], isPrefix: true);
+
+    /// <summary>Reads a pattern. Returns null if the text is empty.</summary>
+    public static KeyPattern? Parse(string text)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        return bytes switch
+        {
+            [] => null,
+            [.. var literal, Star] => new KeyPattern(literal, isPrefix: true),
+            _ => new KeyPattern(bytes, isPrefix: false),
+        };
+    }
+
+    public bool Matches(ReadOnlySpan<byte> key) => isPrefix ? key.StartsWith(literal) : key.SequenceEqual(literal);
+
+    /// <summary>Whether the pattern includes all keys that begin with <paramref name="prefix"/>.</summary>
+    public bool MatchesAllBelow(ReadOnlySpan<byte> prefix) => isPrefix && prefix.StartsWith(literal);
+
+    /// <summary>Whether the pattern includes any key that begins with <paramref name="prefix"/>.</summary>
+    public bool MatchesAnyBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(prefix) || literal.AsSpan().StartsWith(prefix);
+}

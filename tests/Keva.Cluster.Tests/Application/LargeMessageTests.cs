@@ -1,0 +1,30 @@
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Application;
+
+/// <summary>Consensus beside an application that sends large messages.</summary>
+[Trait(Tier.Name, Tier.Timed)]
+[Trait(Builds.Name, Builds.Both)]
+public sealed class LargeMessageTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Messages_of_20_MB_between_the_actors_of_applications_cost_no_leader()
+    {
+        const int Parcels = 3;
+        await using var cluster = await ApplicationCluster.StartAsync(
+            output, settings: [], environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000" });
+        var term = (await cluster.Nodes[0].Client.ClusterAsync()).Term;
+        await Eventually.BecomesTrueAsync(
+            () => cluster.Nodes.All(node => node.Output.Split("parcel").Length > Parcels),
+            $"each application has {Parcels} parcels",
+            TimeSpan.FromMinutes(2));
+        await Eventually.BecomesTrueAsync(async () => (await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess, "a write succeeds");
+
+        // On a busy machine, a node may pause for seconds and lose its leadership.
+        if (TimeLimit.AreEnforced)
+        {
+            Assert.Equal(term, (await cluster.Nodes[0].Client.ClusterAsync()).Term);
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.CommandLine;
+
+/// <summary>Commands and warnings report what has really happened.</summary>
+public sealed class ReportedOutcomeTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData("kv incr n", true)]
+    [InlineData("kv set k v --create", true)]
+    [InlineData("cluster down host3", true)]
+    [InlineData("kv get k", false)]
+    public async Task A_lost_response_is_reported_as_an_unknown_outcome_only_for_changes(string command, bool isChange)
+    {
+        using var server = new TcpListener(IPAddress.Loopback, port: 0);
+        server.Start();
+        var run = KevaProcess.RunAsync([.. command.Split(' '), "--address", $"http://{server.LocalEndpoint}"]);
+        for (var next = server.AcceptSocketAsync(); await Task.WhenAny(run, next) == next; next = server.AcceptSocketAsync())
+        {
+            using var connection = await next;
+            await connection.ReceiveAsync(new byte[4096]);
+        }
+
+        Assert.Equal(isChange, (await run).Errors.Contains("may or may not have happened", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_transaction_that_only_reads_leaves_the_command_version_alone()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
+        var client = cluster.Nodes[0].Client;
+        await client.SetAsync("k", "v");
+        var before = await VersionAsync();
+
+        var answer = await client.SendAsync(
+            HttpMethod.Post, "/v1/storage/txn", """{"if":[{"key":"k","version":1}],"then":[{"cmd":"get","key":"k"}]}"""u8.ToArray());
+
+        Assert.True(answer.Json.GetProperty("succeeded").GetBoolean(), answer.ToString());
+        Assert.Equal(before, await VersionAsync());
+
+        async Task<int> VersionAsync() =>
+            (await client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("command_version").GetInt32();
+    }
+
+    [Fact]
+    public async Task The_plan_estimates_mixed_value_sizes_and_a_restore_suggests_the_spread_rules_of_the_backup()
+    {
+        const int Half = 1_500;
+        const int Large = 4_000;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var (node, file, backup) =
+            (cluster.Nodes[0], Path.Combine(cluster.DirectoryPath, "keys.jsonl"), Path.Combine(cluster.DirectoryPath, "b.backup"));
+        await File.WriteAllLinesAsync(file, Enumerable.Range(0, 2 * Half).Select(number =>
+            JsonSerializer.Serialize(new { key = $"k/{number:d5}/a", val = new string('x', number < Half ? 20 : Large) })));
+        await node.DoAsync("import", file);
+        await node.DoAsync("spread", "k/", "--together", "/", "--keep", "k/admin/", "--parts", "1", "--force", "--yes");
+
+        var plan = await node.Client.SendAsync(HttpMethod.Delete, "/v1/spread?dry-run=true");
+        await node.DoAsync("backup", backup);
+        var restored =
+            await KevaProcess.RunAsync("restore", backup, "--working-directory", Path.Combine(cluster.DirectoryPath, "restored"));
+
+        Assert.InRange(plan.Json.GetProperty("bytes_to_move").GetInt64(), 0.8 * Half * Large, 1.3 * Half * Large);
+        Assert.Contains("keva spread k/ --together / --keep k/admin/", restored.Output + restored.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_spread_that_unspread_cancels_exits_with_an_error()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+
+        // A key of a session keeps the move from ending.
+        var session = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"5m"}"""u8.ToArray());
+        var path = $"{NodeClient.PathOf("k")}?session={session.Json.GetProperty("id").GetString()}";
+        Assert.True((await node.Client.SendAsync(HttpMethod.Put, path, "v"u8.ToArray())).IsSuccess);
+        var spreading = node.OperateAsync("spread", "--force", "--yes");
+        await Eventually.BecomesTrueAsync(node.IsMovingAsync, "the move has begun");
+
+        await node.DoAsync("unspread", "--yes");
+
+        var result = await spreading;
+        Assert.True(result.ExitCode == 1 && result.Errors.Contains("called this move off", StringComparison.Ordinal), result.Output);
+    }
+
+    [Fact]
+    public async Task Verify_names_a_node_that_never_becomes_ready_and_counts_no_error_for_it()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);
+        var (leader, cut) = (cluster.Nodes[0], cluster.Nodes[2]);
+        await cluster.MakeLeaderAsync(leader);
+        cluster.Network.Isolate(cut);
+        await cut.WaitUntilNotReadyAsync("leader");
+
+        var report = await leader.OperateAsync("verify", "--duration", "1s", "--format", "json");
+
+        Assert.Contains($"{cut.Name} was not verified: it has never become ready", report.Output, StringComparison.Ordinal);
+        using var json = JsonDocument.Parse(report.Output);
+        Assert.DoesNotContain(cut.Name, json.RootElement.GetProperty("failures").GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_warns_if_a_node_to_join_is_in_another_cluster_of_the_same_name()
+    {
+        await using var one = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var other = await ClusterUnderTest.StartAsync(output, size: 2);
+        var node = one.Nodes[0];
+        await node.StopAsync();
+
+        node.Seeds = [other.Nodes[0].PeerAddress];
+        node.Start();
+
+        await node.WaitForLogAsync("Another cluster of the same name runs at");
+    }
+
+    [Fact]
+    public async Task Status_does_not_blame_the_network_if_two_nodes_have_lost_their_directories()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
+        var (stays, wiped) = (cluster.Nodes[0], cluster.Nodes[1..]);
+        await Task.WhenAll(wiped.Select(node => node.KillAsync()));
+        await stays.WaitUntilNotReadyAsync("leader");
+        Array.ForEach(wiped, node => node.Wipe());
+        Array.ForEach(wiped, node => node.Start());
+        await Task.WhenAll(wiped.Select(node => node.WaitUntilNotReadyAsync("until the leader adds it")));
+
+        var status = (await stays.OperateAsync("cluster", "status")).Output;
+
+        output.WriteLine(status);
+        Assert.Contains("has lost its directory", status, StringComparison.Ordinal);
+        Assert.Contains("keva cluster repair", status, StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot agree on a leader", status, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,57 @@
+using Keva.Cluster.Tests.Capacity;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Failures;
+
+/// <summary>Nodes that die as by <c>kill -9</c> and are started again, while clients work.</summary>
+[Trait(Builds.Name, Builds.Both)]
+public sealed class CrashTests(ITestOutputHelper output)
+{
+    // Retain few log entries, so that a node that was down needs a snapshot.
+    private static readonly string[] ShortLog = ["raft.retained-log-entries=100", "journal.checkpoint-interval=200ms"];
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
+    public async Task After_the_death_of_the_leader_another_node_leads_and_nothing_acknowledged_is_lost()
+    {
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ElectionTimeouts.Quick);
+        var leader = await scenario.Cluster.LeaderAsync();
+        await leader.KillAsync();
+        await scenario.WaitForOtherLeaderAsync(leader, scenario.Cluster.AllBut(leader));
+        await scenario.Clients.WaitForMoreAsync(100);
+        leader.Start();
+        await scenario.AssertConsistentAsync();
+    }
+
+    [Fact]
+    public async Task A_killed_follower_catches_up_without_causing_an_election()
+    {
+        await using var scenario = await FaultScenario.StartAsync(output, settings: ShortLog);
+        var leader = await scenario.Cluster.LeaderAsync();
+        var follower = scenario.Cluster.AllBut(leader)[0];
+        var term = (await leader.Client.ClusterAsync()).Term;
+        await follower.KillAsync();
+        await scenario.Clients.WaitForMoreAsync(300);
+        await leader.WaitUntilLogIsTrimmedPastAsync(follower);
+        follower.Start();
+
+        await scenario.AssertConsistentAsync();
+        Assert.Contains("Installed the snapshot of entry", follower.Log, StringComparison.Ordinal);
+        Assert.Equal(term, (await leader.Client.ClusterAsync()).Term);
+    }
+
+    [Theory]
+    [InlineData("keva")]
+    [InlineData("sql")]
+    public async Task Acknowledged_writes_survive_a_crash_of_all_nodes(string journal)
+    {
+        await using var scenario = await FaultScenario.StartAsync(
+            output,
+            settings: [.. ElectionTimeouts.Quick, .. ShortLog, $"journal.plugin={journal}"],
+            program: journal == "sql" ? KevaProcess.OrdinaryPath : null);
+        await Task.WhenAll(scenario.Cluster.Nodes.Select(node => node.KillAsync()));
+        scenario.Cluster.StartAll();
+        await scenario.AssertConsistentAsync();
+    }
+}

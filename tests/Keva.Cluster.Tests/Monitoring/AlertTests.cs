@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Text.Json;
+using Keva.Cluster.Tests.Capacity;
+using Keva.Cluster.Tests.Harness;
+using Keva.Tests.Node.Platform.Telemetry;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Monitoring;
+
+/// <summary>Gives Prometheus the manual's alerts, and what real nodes report while faults hit only their parts.</summary>
+public sealed class AlertTests(ITestOutputHelper output)
+{
+    // The alerts wait for minutes. So Prometheus gets a time lapse, in which each minute adds this many times what the faults added.
+    private const int TimeLapse = 1000;
+    private const string InPart = "space=~'part:.*'";
+
+    private static readonly (string Name, string Labels)[] Alerts =
+    [
+        ("KevaWritesFail", "reason='store_full'"), ("KevaSlowReads", ""), ("KevaPeerLags", InPart), ("KevaApplyBehind", InPart),
+        ("KevaLeaderChangesOften", InPart), ("KevaCheckpointBehind", InPart),
+    ];
+
+    [FactIfProgram("promtool")]
+    public async Task Refused_writes_slow_reads_lags_and_elections_in_parts_raise_their_alerts()
+    {
+        string[] settings = [.. ElectionTimeouts.Quick, "store.max-bytes=1MiB", "http.request-timeout=18s", "http.leader-wait=15s"];
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: settings);
+        await cluster.Nodes[0].DoAsync("spread", "bulk/", "--parts", "3", "--yes");
+        await Eventually.BecomesTrueAsync(
+            async () => (await cluster.Nodes[0].SpacesAsync()).Select(LeaderOf).OfType<string>().Distinct().Count() == 3,
+            "each node leads a part");
+        var hung = cluster.AllBut(await cluster.LeaderAsync())[0];
+        var nodes = cluster.AllBut(hung);
+        var before = await ScrapeAsync(nodes);
+
+        hung.Pause();
+        await Task.WhenAll(Enumerable.Range(0, 30).Select(number => nodes[0].Client.GetAsync(BulkLoad.KeyOf(number))));
+        await FullStoreSteps.UntilRefusedAsync(nodes, "bulk/", valueBytes: 500);
+        var after = await Eventually.ResultOfAsync(
+            async () => await ScrapeAsync(nodes) is var series && series.Any(IsLaggingPeer) ? series : null, "a leader reports the lag");
+
+        // No fault from outside keeps a replica from applying entries. So this one series gets a value by hand.
+        after[after.Keys.First(name => name.StartsWith("keva_space_apply_lag_entries", StringComparison.Ordinal))] += 100;
+        var file = Path.Combine(cluster.DirectoryPath, "alerts-test.yml");
+        await File.WriteAllTextAsync(file, JsonSerializer.Serialize(TestOf(before, after)));
+        var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+    }
+
+    [FactIfProgram("promtool")]
+    public async Task Grafana_counts_each_key_once_before_and_after_the_keys_are_spread()
+    {
+        const int Keys = 100;
+        var dashboard = JsonSerializer.Deserialize<JsonElement>(
+            await File.ReadAllTextAsync(Repository.PathOf("docs", "grafana", "keva.json")));
+        var expr = dashboard.GetProperty("panels").EnumerateArray().Single(panel => panel.GetProperty("title").ValueEquals("Keys"))
+            .GetProperty("targets")[0].GetProperty("expr").GetString()!.Replace("$job", "", StringComparison.Ordinal);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
+        var node = cluster.Nodes[0];
+        await BulkLoad.RunAsync([node.UserPort], connections: 4, Keys - 1, "x"u8.ToArray());
+        Assert.True((await node.Client.SetAsync("main", "x")).IsSuccess);
+        await Eventually.BecomesTrueAsync(async () => await node.MetricAsync("keva_store_keys") >= Keys, "the node counts the keys");
+        var plain = await ScrapeAsync(cluster.Nodes);
+        await node.DoAsync("spread", "bulk/", "--parts", "4", "--yes");
+
+        var tests = new[] { plain, await ScrapeAsync(cluster.Nodes) }.Select(scrape => new
+        {
+            interval = "1m",
+            input_series = scrape.Select(one => new { series = one.Key, values = one.Value.ToString("0", CultureInfo.InvariantCulture) }),
+            promql_expr_test = new[] { new { expr, eval_time = "0m", exp_samples = new[] { new { labels = "{}", value = Keys } } } },
+        });
+        var file = Path.Combine(cluster.DirectoryPath, "dashboard-test.yml");
+        await File.WriteAllTextAsync(file, JsonSerializer.Serialize(new { tests }));
+        var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+    }
+
+    private static string? LeaderOf(JsonElement space) => space.TryGetProperty("leader", out var leader) ? leader.GetString() : null;
+
+    private static bool IsLaggingPeer(KeyValuePair<string, double> series) =>
+        series.Key.StartsWith("keva_space_peer_lag_entries", StringComparison.Ordinal) && series.Value > 100;
+
+    private static async Task<Dictionary<string, double>> ScrapeAsync(NodeUnderTest[] nodes)
+    {
+        var series = new Dictionary<string, double>(StringComparer.Ordinal);
+        foreach (var node in nodes)
+        {
+            var metrics = PrometheusParser.Parse((await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text).Values;
+            foreach (var sample in metrics.SelectMany(metric => metric.Samples))
+            {
+                var labels = sample.Labels.Append((Name: "instance", Value: node.Name)).Select(label => $"{label.Name}='{label.Value}'");
+                series[$"{sample.Name}{{{string.Join(',', labels)}}}"] = sample.Value;
+            }
+        }
+
+        return series;
+    }
+
+    /// <summary>A test in the format of <c>promtool test rules</c>. JSON is YAML, too.</summary>
+    private static object TestOf(Dictionary<string, double> before, Dictionary<string, double> after)
+    {
+        var series = after.Select(one => new
+        {
+            series = one.Key,
+            values = string.Create(
+                CultureInfo.InvariantCulture, $"0+{TimeLapse * Math.Max(0, one.Value - before.GetValueOrDefault(one.Key)):0}x30"),
+        });
+        var firing = Alerts.Select(alert => new
+        {
+            expr = $"group by (alertname) (ALERTS{{alertname='{alert.Name}',alertstate='firing',{alert.Labels}}})",
+            eval_time = "30m",
+            exp_samples = new[] { new { labels = $"{{alertname='{alert.Name}'}}", value = 1 } },
+        });
+        return new
+        {
+            rule_files = new[] { Repository.PathOf("docs", "prometheus", "alerts.yml") },
+            tests = new[] { new { interval = "1m", input_series = series, promql_expr_test = firing } },
+        };
+    }
+}

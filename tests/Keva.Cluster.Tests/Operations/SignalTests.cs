@@ -1,0 +1,30 @@
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Operations;
+
+/// <summary>The signals that operators and scripts send to a node.</summary>
+[Trait(Builds.Name, Builds.Both)]
+public sealed class SignalTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task SIGINT_SIGQUIT_and_SIGTERM_stop_a_node_gracefully_and_SIGHUP_is_ignored()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        foreach (var node in cluster.Nodes)
+        {
+            node.Process.Send(UnixSignal.HangUp);
+            await node.WaitForLogAsync("SIGHUP has no effect");
+            Assert.True((await node.Client.SetAsync(node.Name, "x")).IsSuccess);
+        }
+
+        UnixSignal[] signals = [UnixSignal.Interrupt, UnixSignal.Quit, UnixSignal.Terminate];
+        var ends = await Task.WhenAll(cluster.Nodes.Zip(signals).Select(pair =>
+        {
+            pair.First.Process.Send(pair.Second);
+            return pair.First.Process.WaitForEndAsync();
+        }));
+        Assert.All(ends, end => Assert.Equal(0, end.ExitCode));
+        Assert.All(ends, end => Assert.EndsWith("Stopped", end.Errors.TrimEnd(), StringComparison.Ordinal));
+    }
+}

@@ -1,0 +1,37 @@
+using System.Net;
+using System.Text;
+using Keva.Client;
+
+namespace Keva.Tests.Client;
+
+/// <summary>A fake HTTP handler that answers instead of real nodes.</summary>
+internal sealed class FakeNodeHandler(Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage>> answer) : HttpMessageHandler
+{
+    /// <summary>The members that the client finds, as JSON.</summary>
+    public string Members { get; set; } = "[]";
+
+    public static HttpResponseMessage Node(HttpContent content) => new() { Content = content, Headers = { { "Keva-Node", "host1" } } };
+
+    public static HttpResponseMessage Json(string json) => Node(new StringContent(json, Encoding.UTF8, "application/json"));
+
+    public static HttpResponseMessage Refusal(HttpStatusCode status, string code) =>
+        new(status) { Content = new StringContent($$"""{"error":"refused","code":"{{code}}"}"""), Headers = { { "Keva-Node", "host1" } } };
+
+    /// <param name="addresses">The addresses of the nodes.</param>
+    /// <param name="clock">The client's clock; the system's by default.</param>
+    /// <param name="timeout">For how long the client waits for an answer. The default is more than a busy machine needs.</param>
+    public KevaClient CreateClient(string addresses = "http://host1:3800", TimeProvider? clock = null, TimeSpan? timeout = null) =>
+        new(
+            new KevaClientOptions
+            {
+                Addresses = addresses,
+                Handler = this,
+                Timeout = timeout ?? TimeSpan.FromSeconds(clock is null ? 30 : 2),
+            },
+            clock ?? TimeProvider.System);
+
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        request.RequestUri!.AbsolutePath == "/v1/cluster"
+            ? Task.FromResult(Json($$"""{"cluster":"c","node":"host1","term":1,"members":{{Members}}}"""))
+            : answer(request, cancellationToken);
+}

@@ -1,0 +1,133 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using Keva.Client;
+using Keva.Client.Routing;
+
+namespace Keva.Tests.Client;
+
+/// <summary>
+/// Imitates a cluster with three parts and the space <c>shop/</c>. Keys under <c>app/</c> are in the main group. The client is given only
+/// the address of the node <c>door</c>, which leads nothing.
+/// </summary>
+internal sealed class FakeSpreadCluster : HttpMessageHandler
+{
+    private static readonly string[] Names = ["door", "host0", "host1", "host2", "host3"];
+
+    public ManualTime Time { get; } = new();
+
+    public ConcurrentQueue<RecordedRequest> Requests { get; } = new();
+
+    public Dictionary<string, string> Leaders { get; } = new(StringComparer.Ordinal)
+    {
+        [""] = "host0",
+        ["part:0"] = "host0",
+        ["part:1"] = "host1",
+        ["part:2"] = "host2",
+        ["shop/"] = "host3",
+    };
+
+    /// <summary>If not, all keys are in the main group.</summary>
+    public bool IsSpread { get; set; } = true;
+
+    /// <summary>Runs before a node answers. It may wait, throw, or return another answer.</summary>
+    public Func<RecordedRequest, CancellationToken, Task<HttpResponseMessage?>>? Before { get; set; }
+
+    public IEnumerable<RecordedRequest> Calls => Requests.Where(seen => seen.Keys.Length > 0);
+
+    public int Searches => Requests.Count(seen => seen.Path == "/v1/spread");
+
+    public KevaClient CreateClient(string address = "http://door:3800") =>
+        new(new KevaClientOptions { Addresses = address, Handler = this }, Time);
+
+    public string GroupOf(string key) => key switch
+    {
+        _ when !IsSpread || key.StartsWith("app/", StringComparison.Ordinal) => "",
+        _ when key.StartsWith("shop/", StringComparison.Ordinal) => "shop/",
+        _ => $"part:{KeyLayout.PartOf(key, 3)}",
+    };
+
+    public static HttpResponseMessage Cluster(string node, string id = "ours")
+    {
+        var members = Names.Select(
+            name => new { id = name, name, role = "voter", status = "up", http_address = $"{name}:3800", tls = "off" });
+        return FakeNodeHandler.Json(JsonSerializer.Serialize(new { cluster = "c", cluster_id = id, node, term = 1, members }));
+    }
+
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var seen = await RecordedRequest.ReadAsync(request, cancellationToken);
+        Requests.Enqueue(seen);
+        return (Before is null ? null : await Before(seen, cancellationToken)) ?? seen.Path switch
+        {
+            "/v1/cluster" => Cluster(seen.Host),
+            "/v1/spread" => Layout(),
+            _ => Answer(seen),
+        };
+    }
+
+    private HttpResponseMessage Layout()
+    {
+        var rules = IsSpread
+            ? """[{"prefix":"","home":"parts"},{"prefix":"app/","home":"main"},{"prefix":"shop/","home":"space"}]"""
+            : "[]";
+        var groups = Leaders.Select(group => new { name = group.Key, leader = group.Value, leader_url = $"http://{group.Value}:3800" });
+        return FakeNodeHandler.Json($$"""{"layout":1,"parts":3,"rules":{{rules}},"groups":{{JsonSerializer.Serialize(groups)}}}""");
+    }
+
+    private HttpResponseMessage Answer(RecordedRequest seen)
+    {
+        var groups = seen.Keys.Select(GroupOf).Distinct(StringComparer.Ordinal).ToArray();
+        var isBatchOfWrites = seen is { Keys.Length: > 1, Number: not null };
+        if (isBatchOfWrites && (groups.Length > 1 || (groups[0].StartsWith("part:", StringComparison.Ordinal) && !seen.IsBatch)))
+        {
+            return FakeNodeHandler.Refusal(HttpStatusCode.BadRequest, "bad_request");
+        }
+
+        var results = string.Join(',', seen.Keys.Select(key => $$"""{"val":"{{key}}","revision":7}"""));
+        var answer = seen.Method == HttpMethod.Get
+            ? FakeNodeHandler.Node(new StringContent(seen.Keys[0]))
+            : FakeNodeHandler.Json($$"""{"succeeded":true,"revision":7,"results":[{{results}}]}""");
+        answer.Headers.Add("Keva-Leader", Leaders[groups[0]]);
+        if (groups[0].Length > 0)
+        {
+            answer.Headers.Add("Keva-Routed", "true");
+        }
+
+        return answer;
+    }
+
+    /// <summary>A request that has reached the network.</summary>
+    internal sealed record RecordedRequest(string Host, HttpMethod Method, string Path, string[] Keys, string[] Commands)
+    {
+        public bool IsBatch { get; private init; }
+
+        public string? Number { get; private init; }
+
+        public string[] Answered { get; private init; } = [];
+
+        public static async Task<RecordedRequest> ReadAsync(HttpRequestMessage request, CancellationToken cancellation)
+        {
+            const string KeyPath = "/v1/storage/key/";
+            var path = request.RequestUri!.AbsolutePath;
+            string[] keys = path.StartsWith(KeyPath, StringComparison.Ordinal) ? [Uri.UnescapeDataString(path[KeyPath.Length..])] : [];
+            string[] commands = [];
+            if (path == "/v1/storage/txn")
+            {
+                using var body = JsonDocument.Parse(await request.Content!.ReadAsStringAsync(cancellation));
+                var steps = body.RootElement.GetProperty("then").EnumerateArray().ToArray();
+                keys = [.. steps.Select(step => step.GetProperty("key").GetString()!)];
+                commands = [.. steps.Select(step => step.GetProperty("cmd").GetString()!)];
+            }
+
+            return new RecordedRequest(request.RequestUri.Host, request.Method, path, keys, commands)
+            {
+                IsBatch = Header("Keva-Batch") == "true",
+                Number = Header("Idempotency-Key"),
+                Answered = Header("Idempotency-Answered")?.Split(',') ?? [],
+            };
+
+            string? Header(string name) => request.Headers.NonValidated.TryGetValues(name, out var value) ? value.ToString() : null;
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Keva.Client;
+using Keva.Tests.Node.Fronts.Http;
+
+namespace Keva.Tests.Client;
+
+public sealed partial class TypedValueTests : IAsyncLifetime
+{
+    private TestGateway gateway = null!;
+    private KevaClient keva = null!;
+
+    public async Task InitializeAsync()
+    {
+        gateway = await TestGateway.StartAsync();
+        keva = new KevaClient(gateway.Server.Addresses[0].ToString());
+    }
+
+    public async Task DisposeAsync()
+    {
+        await keva.DisposeAsync();
+        await gateway.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_generated_serializer_and_reflection_read_each_others_values()
+    {
+        Assert.Null(await keva.GetJsonAsync<Order>("order"));
+        var first = await keva.SetJsonAsync("order", new Order("tea", 2));
+
+        Assert.Equal("""{"item":"tea","count":2}""", (await keva.GetAsync("order"))!.Text);
+        Assert.Equal(new KevaEntry<Order>("order", new Order("tea", 2), first), await keva.GetJsonAsync("order", Orders.Default.Order));
+
+        Assert.NotNull(await keva.TrySetJsonAsync("order", new Order("tea", 3), Orders.Default.Order, first));
+        Assert.Null(await keva.TrySetJsonAsync("order", new Order("tea", 4), first));
+        Assert.Equal(new Order("tea", 3), (await keva.GetJsonAsync<Order>("order"))!.Value);
+    }
+
+    [Fact]
+    public async Task A_byte_order_mark_is_skipped_and_a_value_that_does_not_fit_is_an_error_with_its_key()
+    {
+        await keva.SetAsync("file", "\uFEFF{ \"Item\": \"tea\",\r\n \"Count\": 1 }\r\n");
+        await keva.SetAsync("text", "hello");
+
+        Assert.Equal(new Order("tea", 1), (await keva.GetJsonAsync<Order>("file"))!.Value);
+        var error = await Assert.ThrowsAsync<JsonException>(() => keva.GetJsonAsync<Order>("text"));
+        Assert.StartsWith("The value of 'text' cannot be read as Order", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_increment_returns_the_new_count_or_throws_with_a_code()
+    {
+        await keva.SetAsync("text", "hello");
+
+        Assert.Equal((1, -4), (await keva.IncrementAsync("n"), await keva.IncrementAsync("n", -5)));
+        Assert.Equal("overflow", (await Assert.ThrowsAsync<KevaException>(() => keva.IncrementAsync("n", long.MinValue))).Code);
+        Assert.Equal("not_an_integer", (await Assert.ThrowsAsync<KevaException>(() => keva.IncrementAsync("text"))).Code);
+        Assert.Equal(-4, (await keva.GetJsonAsync<long>("n"))!.Value);
+    }
+
+    internal sealed record Order(string Item, int Count);
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(Order))]
+    internal sealed partial class Orders : JsonSerializerContext;
+}

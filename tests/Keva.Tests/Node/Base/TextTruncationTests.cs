@@ -1,0 +1,33 @@
+using System.Text;
+using Keva.Node.Base.Text;
+using Keva.Node.Gateway.Http;
+
+namespace Keva.Tests.Node.Base;
+
+public sealed class TextTruncationTests
+{
+    [Theory]
+    [InlineData("", 3, "")]
+    [InlineData("abc", 3, "abc")]
+    [InlineData("abcd", 3, "abc")]
+    [InlineData("ab🗝", 3, "ab")]
+    [InlineData("ab🗝", 4, "ab🗝")]
+    [InlineData("a🗝b", 3, "a🗝")]
+    public void Truncation_never_splits_a_surrogate_pair(string text, int max, string expected) =>
+        Assert.Equal(expected, TextTruncation.Truncate(text, max).ToString());
+
+    [Fact]
+    public void A_refused_command_is_quoted_in_whole_characters()
+    {
+        var verb = "a" + string.Concat(Enumerable.Repeat("🗝", 100)); // the cut falls inside a surrogate pair
+        var json = Encoding.UTF8.GetBytes($$"""{"cmd":"{{verb}}","key":"k"}""");
+
+        Assert.False(JsonCommandParser.TryParse(json, 100, 100, out _, out var failure));
+
+        Assert.Contains("'" + verb[..63] + "…'", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_long_message_is_cut_between_two_characters() =>
+        Assert.Equal(500, OneLine.Format("a" + string.Concat(Enumerable.Repeat("🗝", 600))).Length); // 499 and the ellipsis
+}

@@ -1,0 +1,45 @@
+using Keva.Journal;
+using Keva.Node.Fronts.Http.Dashboard;
+using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Telemetry.Warnings;
+
+namespace Keva.Tests.Node.Fronts.Http.Dashboard;
+
+/// <summary>Takes pictures that differ in the revision of the store: the first has 1.</summary>
+internal sealed class ScriptedDashboardSource : IDashboardSource
+{
+    private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
+
+    private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The number of pictures taken.</summary>
+    public int Taken { get; private set; }
+
+    /// <summary>Completes when it is disposed.</summary>
+    public Task Closed => closed.Task;
+
+    /// <summary>Thrown instead of a picture.</summary>
+    public Exception? Failure { get; set; }
+
+    public DashboardSample Capture()
+    {
+        if (Failure is not null)
+        {
+            throw Failure;
+        }
+
+        Taken++;
+        return new DashboardSample(
+            Noon.AddSeconds(Taken),
+            "0.1.0",
+            Views.Leading("host1").WithHealth(),
+            TimeSpan.FromMilliseconds(12.5),
+            new StoreSize(Keys: 2, Bytes: 30, Revision: Taken, CheckpointIndex: 9, UnsavedKeys: 1, UnsavedBytes: 15),
+            new DiskUsage(FreeBytes: 100, SizeBytes: 1000, JournalBytes: 40, CheckpointBytes: 20),
+            default(JournalStatistics) with { QueueDepth = 3, LastCommitDuration = TimeSpan.FromMilliseconds(2) },
+            new Traffic(TimeSpan.FromSeconds(1), [new LatencyCount(TimeSpan.FromMilliseconds(0.5), 7)], [], Failed: 1),
+            [new Warning("slow_disk", Noon, "The disk is slow.", "Look at it.")]);
+    }
+
+    public void Dispose() => closed.TrySetResult();
+}

@@ -1,0 +1,93 @@
+namespace Keva.Tests.Node.Fronts.Http;
+
+public sealed class WatchEndpointTests : IAsyncLifetime
+{
+    private TestGateway gateway = null!;
+
+    public async Task InitializeAsync() => gateway = await TestGateway.StartAsync();
+
+    public async Task DisposeAsync() => await gateway.DisposeAsync();
+
+    [Fact]
+    public async Task A_watch_streams_changes_and_only_the_last_event_of_a_revision_has_an_id()
+    {
+        using var events = await OpenAsync("?prefix=a");
+        Assert.Equal("id: 0", await events.ReadLineAsync());
+        await gateway.SendAsync("PUT", "/v1/storage/key/b", body: "0");
+        await gateway.SendAsync(
+            "POST",
+            "/v1/storage/txn",
+            body: """{"then":[{"cmd":"set","key":"a1","val":"x","ttl":"1s"},{"cmd":"set","key":"a2","val64":"/w=="}]}""");
+        await gateway.SendAsync("DELETE", "/v1/storage/key/a2");
+        gateway.Service.Now += TimeSpan.FromSeconds(1);
+        gateway.Service.ExpireKeys();
+
+        Assert.Equal(
+            [
+                "", "event: set", """data: {"key":"a1","revision":2,"val":"x"}""",
+                "", "id: 2", "event: set", """data: {"key":"a2","revision":2,"val64":"/w=="}""",
+                "", "id: 3", "event: delete", """data: {"key":"a2","revision":3}""",
+                "", "id: 4", "event: expire", """data: {"key":"a1","revision":4}""",
+            ],
+            await ReadAsync(events, 15));
+    }
+
+    [Fact]
+    public async Task A_resumed_watch_neither_skips_nor_repeats_events()
+    {
+        for (var i = 1; i <= 4; i++)
+        {
+            await gateway.SendAsync("PUT", "/v1/storage/key/a", body: $"{i}");
+        }
+
+        using var events = await OpenAsync("?since=0", ("Last-Event-ID", "2"));
+        Assert.Equal(["id: 3", "event: set", """data: {"key":"a","revision":3,"val":"3"}""", "", "id: 4"], await ReadAsync(events, 5));
+    }
+
+    [Fact]
+    public async Task A_watch_from_a_compacted_revision_gets_410()
+    {
+        for (var i = 0; i < 40; i++)
+        {
+            await gateway.SendAsync("PUT", "/v1/storage/key/a", body: new string('x', 1000));
+        }
+
+        var response = await gateway.SendAsync("GET", "/v1/storage/watch?since=1");
+        Assert.Equal((410, "compacted"), (response.Status, response.Error.Code));
+    }
+
+    [Theory]
+    [InlineData("?since=x", "'since'")]
+    [InlineData("?since=-1", "'since'")]
+    [InlineData("?prefix=a&prefix=b", "given twice")]
+    [InlineData("?key=a", "'key'")]
+    public async Task A_query_that_is_not_understood_is_refused(string query, string sentence)
+    {
+        var response = await gateway.SendAsync("GET", "/v1/storage/watch" + query);
+        Assert.Equal(400, response.Status);
+        Assert.Contains(sentence, response.Error.Sentence, StringComparison.Ordinal);
+    }
+
+    private static async Task<List<string?>> ReadAsync(StreamReader events, int lines)
+    {
+        var read = new List<string?>();
+        for (var i = 0; i < lines; i++)
+        {
+            read.Add(await events.ReadLineAsync());
+        }
+
+        return read;
+    }
+
+    private async Task<StreamReader> OpenAsync(string query, params (string Name, string Value)[] headers)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/storage/watch" + query);
+        foreach (var (name, value) in headers)
+        {
+            request.Headers.Add(name, value);
+        }
+
+        var response = await gateway.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        return new StreamReader(await response.Content.ReadAsStreamAsync());
+    }
+}

@@ -1,0 +1,93 @@
+using Keva.Node.Platform.Memory;
+using Keva.Raft.Messages;
+
+namespace Keva.Tests.Node.Group.Capacity;
+
+/// <summary>A node with a limit of 1,000,000 bytes divides its need for room among its groups.</summary>
+public sealed class EvictionFloorTests
+{
+    private const long Limit = 1_000_000;
+    private const long Goal = 890_000;
+
+    private static readonly int TenMinutes = EvictableBytes.ClassOf(600);
+    private static readonly int OneDay = EvictableBytes.ClassOf(86_400);
+
+    [Fact]
+    public void The_parts_of_a_cache_together_evict_the_excess_once()
+    {
+        var parts = Enumerable.Repeat(Replica(200_000, TenMinutes), 6).ToArray();
+
+        Assert.All(SizesAfterEviction(parts), size => Assert.InRange(size, (Goal / 6) - 1, Goal / 6));
+    }
+
+    [Fact]
+    public void An_eviction_floor_lies_only_slightly_below_the_current_size() =>
+        Assert.Equal([485_000, 485_000], Floors(Replica(500_000, TenMinutes), Replica(500_000, TenMinutes)));
+
+    [Fact]
+    public void Far_above_the_limit_a_floor_also_asks_for_half_of_what_exceeds_the_limit() =>
+        Assert.Equal([535_000, 535_000], Floors(Replica(600_000, TenMinutes), Replica(600_000, TenMinutes)));
+
+    [Fact]
+    public void Long_lived_keys_are_evicted_only_if_short_lived_keys_free_too_little()
+    {
+        Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, TenMinutes), Replica(500_000, OneDay)));
+        Assert.Equal([0, Goal], SizesAfterEviction(Replica(50_000, TenMinutes), Replica(900_000, OneDay)));
+        Assert.Equal([390_000, 500_000], SizesAfterEviction(Replica(450_000, OneDay), Replica(500_000, EvictableBytes.NoExpiry)));
+    }
+
+    [Fact]
+    public void Below_the_limit_the_groups_with_the_shortest_lived_keys_share_the_free_room() => Assert.Equal(
+        [395_000, 395_000, EvictionFloor.NoEviction],
+        Floors(Replica(100_000, TenMinutes), Replica(100_000, TenMinutes), Replica(100_000, OneDay)));
+
+    [Fact]
+    public void The_outdated_count_of_an_emptied_group_does_not_spare_other_groups_from_eviction() =>
+        Assert.Equal(Goal, SizesAfterEviction(Replica(400_000, TenMinutes) with { UsedBytes = 0 }, Replica(950_000, OneDay))[1]);
+
+    [Fact]
+    public void A_group_that_was_empty_at_its_last_count_is_spared_from_eviction()
+    {
+        var replayed = new ReplicaUsage(100_000, new EvictableBytes(UsedBytes: 0, []));
+
+        Assert.Equal(EvictionFloor.NoEviction, Floors(replayed, Replica(850_000, TenMinutes))[0]);
+    }
+
+    [Fact]
+    public void Nothing_is_evicted_while_a_group_with_keys_has_not_counted_them()
+    {
+        var emptyAtCount = new ReplicaUsage(450_000, new EvictableBytes(0, []));
+
+        Assert.Equal(EvictionFloor.NoEviction, Floors(new ReplicaUsage(450_000, null), Replica(500_000, OneDay))[1]);
+        Assert.Equal(EvictionFloor.NoEviction, Floors(emptyAtCount, Replica(500_000, OneDay))[1]);
+    }
+
+    [Fact]
+    public void No_eviction_floor_applies_to_a_single_group_or_to_groups_without_evictable_keys()
+    {
+        var lasting = new ReplicaUsage(480_000, new EvictableBytes(480_000, []));
+
+        Assert.Equal([0], Floors(new ReplicaUsage(950_000, null)));
+        Assert.Equal([0, 0], Floors(lasting, lasting));
+    }
+
+    private static ReplicaUsage Replica(long bytes, int lifetime) => new(bytes, new EvictableBytes(bytes, [(lifetime, bytes)]));
+
+    private static long[] SizesAfterEviction(params ReplicaUsage[] replicas)
+    {
+        while (replicas.Sum(replica => replica.UsedBytes) > Goal)
+        {
+            var next = replicas.Zip(Floors(replicas), (one, floor) => one with { UsedBytes = Math.Min(one.UsedBytes, floor) }).ToArray();
+            Assert.NotEqual(replicas, next);
+            replicas = next;
+        }
+
+        return [.. replicas.Select(replica => replica.UsedBytes)];
+    }
+
+    private static long[] Floors(params ReplicaUsage[] replicas)
+    {
+        var node = new NodeCapacity(replicas.Sum(replica => replica.UsedBytes), Limit);
+        return [.. replicas.Select((own, place) => EvictionFloor.Compute(own, [.. replicas.Where((_, other) => other != place)], node))];
+    }
+}

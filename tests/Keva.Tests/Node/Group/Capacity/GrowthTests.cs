@@ -1,0 +1,83 @@
+using Keva.Store;
+using Keva.Store.Commands;
+using static Keva.Tests.Node.Group.Capacity.FilledStore;
+
+namespace Keva.Tests.Node.Group.Capacity;
+
+public sealed class GrowthTests
+{
+    private readonly FilledStore store = new();
+
+    [Fact]
+    public void Only_new_keys_and_longer_values_are_new_data()
+    {
+        store.Do(Set("a", 100));
+
+        Assert.Equal(RecordCharge.PerKey + 1 + 100, store.State.UsedBytes);
+        Assert.Equal(store.State.UsedBytes, GrowthOf(Set("b", 100)).Data);
+        Assert.Equal(1, GrowthOf(Set("a", 101)).Data);
+        Assert.Equal(0, GrowthOf(Set("a", 100)).Total);
+        Assert.Equal(0, GrowthOf(Delete("a")).Total);
+        Assert.Equal(0, GrowthOf(Set("a", 100) with { TimeToLive = 1000 }).Data);
+        Assert.Equal(0, GrowthOf(TransactionStep.Touch(Bytes("a"), 1000)).Data);
+    }
+
+    [Fact]
+    public void A_small_key_of_a_session_counts_as_a_lock_and_a_large_one_as_data()
+    {
+        Assert.Equal(0, GrowthOf(OpenSession(1)).Data);
+        Assert.Equal(0, GrowthOf(Set("leader", 100) with { Session = 1 }).Data);
+        Assert.True(GrowthOf(Set("blob", 5000) with { Session = 1 }).Data > 5000);
+    }
+
+    [Fact]
+    public void A_deletion_makes_no_room_for_the_other_steps_of_its_transaction()
+    {
+        store.Do(Set("old", 1000));
+
+        Assert.True(GrowthOf(Delete("old"), Set("new", 1000)).Data > 1000);
+    }
+
+    [Fact]
+    public void A_command_counts_as_a_pure_deletion_only_if_it_will_remove_a_key_and_sets_none()
+    {
+        store.Do(Set("a", 1));
+        var stale = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 99), Delete("a"));
+
+        Assert.True(GrowthOf(Delete("a")).OnlyDeletes);
+        Assert.True(GrowthOf(TransactionStep.DeletePrefix(Bytes("a"))).OnlyDeletes);
+        Assert.False(GrowthOf(Delete("b")).OnlyDeletes);
+        Assert.False(GrowthOf(Delete("a"), Set("b", 1)).OnlyDeletes);
+        Assert.False(Growth.Measure(CommandCodec.Encode(default, stale), store.State).OnlyDeletes);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Growth_estimates_are_upper_bounds_and_an_emptied_store_uses_zero_bytes(int seed)
+    {
+        var random = new Random(seed);
+        for (var i = 0; i < 2000; i++)
+        {
+            var keys = Enumerable.Range(0, 30).OrderBy(_ => random.Next()).Take(random.Next(1, 4)).Select(number => $"k{number}");
+            var command = Command([.. keys.Select(key => random.Next(5) switch
+            {
+                0 => Delete(key),
+                1 => TransactionStep.Touch(Bytes(key), 1000),
+                2 => Set(key, random.Next(300)) with { TimeToLive = 1000 },
+                _ => Set(key, random.Next(300)),
+            })]);
+            var (before, weight) = (store.State.UsedBytes, Growth.Measure(command, store.State));
+
+            store.Apply(command);
+
+            Assert.InRange(store.State.UsedBytes - before, long.MinValue, Math.Min(weight.Total, Growth.Estimate(command)));
+        }
+
+        store.Do(TransactionStep.DeletePrefix(Bytes("k")));
+        Assert.Equal(0, store.State.UsedBytes);
+    }
+
+    private Growth GrowthOf(params TransactionStep[] steps) => Growth.Measure(Command(steps), store.State);
+}

@@ -1,0 +1,35 @@
+using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Group.Consensus;
+using Keva.Raft;
+using Keva.Raft.Messages;
+using Keva.Store.Commands;
+
+namespace Keva.Tests.Node.Group.Consensus;
+
+public sealed class RevisionStamperTests
+{
+    [Fact]
+    public void A_leader_announces_the_revision_of_its_first_write_after_a_pause_to_all_nodes_that_understand_it()
+    {
+        var time = new ManualTime();
+        var received = new List<(ulong Node, long Revision)>();
+        PeerConnected[] peers =
+            [Peer(1, CommandVersions.OneOrder), Peer(2, CommandVersions.OneOrder - 1), Peer(3, CommandVersions.OneOrder)];
+        var stamps = new RevisionStamper(
+            new RevisionClock(time) { IsEnabled = true, HasGroups = true },
+            peers.ToDictionary(peer => peer.Peer),
+            (node, reading) => received.Add((node.Value, ((RevisionReading)reading).Revision)));
+        Proposal[] write = [new(default, new DeleteCommand("key"u8.ToArray()).Encode(default))];
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        var preface = stamps.PrefaceOf(write);
+        time.Advance(TimeSpan.FromMilliseconds(1));
+        stamps.PrefaceOf(write);
+
+        Assert.Equal(500_000, CommandCodec.ReadAdvance(preface!.Payload)?.Revision);
+        Assert.Equal([(1, 500_000), (3, 500_000)], received);
+    }
+
+    private static PeerConnected Peer(ulong id, int commandVersion) => new(new NodeId(id), "", commandVersion);
+}

@@ -1,0 +1,64 @@
+using Keva.Node.Platform.Memory;
+using Keva.Node.Watching;
+using Keva.Store;
+
+namespace Keva.Tests.Node.Group.Watching;
+
+public sealed class WatchBacklogTests
+{
+    private const int ValueBytes = 100_000;
+    private const int MaxBytes = 10 * ValueBytes;
+
+    private readonly WatchBacklog backlog = new(MaxBytes);
+    private long revision;
+
+    [Fact]
+    public void The_backlog_counts_a_shared_change_once_and_frees_it_with_the_last_watcher()
+    {
+        var queues = Enumerable.Range(0, 100).Select(_ => backlog.Open(maxBatches: 10)).ToList();
+        var batch = Change(ValueBytes);
+
+        Assert.All(queues, queue => Assert.True(queue.Writer.TryWrite(batch)));
+
+        Assert.InRange(backlog.Bytes, ValueBytes, 1.1 * ValueBytes);
+        queues.ForEach(queue => queue.Dispose());
+        Assert.Equal((0, 0), (backlog.Bytes, backlog.EndedWatches));
+    }
+
+    [Fact]
+    public void A_stalled_watcher_is_cancelled_and_an_active_watcher_gets_every_change()
+    {
+        using var slow = backlog.Open(maxBatches: 1000);
+        using var quick = backlog.Open(maxBatches: 1000);
+        for (var i = 0; i < 100; i++)
+        {
+            var batch = Change(ValueBytes);
+            slow.Writer.TryWrite(batch);
+            Assert.True(quick.Writer.TryWrite(batch));
+            Assert.InRange(backlog.Bytes, 0, MaxBytes + (1.1 * ValueBytes));
+            Assert.True(quick.Reader.TryRead(out var read));
+            Assert.Same(batch, read);
+        }
+
+        Assert.Equal((true, false, 1), (slow.TooSlow.IsCancellationRequested, quick.TooSlow.IsCancellationRequested, backlog.EndedWatches));
+        Assert.False(slow.Reader.TryRead(out _));
+    }
+
+    [Fact]
+    public void A_change_that_is_larger_than_the_limit_reaches_all_watchers_that_have_read_everything_before()
+    {
+        using var one = backlog.Open(maxBatches: 10);
+        using var other = backlog.Open(maxBatches: 10);
+        var batch = Change(2 * MaxBytes);
+
+        Assert.True(one.Writer.TryWrite(batch) && other.Writer.TryWrite(batch));
+        Assert.True(one.Reader.TryRead(out _) && other.Reader.TryRead(out _));
+    }
+
+    private KeyChanges Change(int valueBytes)
+    {
+        revision++;
+        var record = KeyValueRecord.Create(new RecordView("key"u8, new byte[valueBytes], 1, revision, revision));
+        return new KeyChanges([new KeyChange(KeyChangeKind.Set, revision, record)], revision);
+    }
+}

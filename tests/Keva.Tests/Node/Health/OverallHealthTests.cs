@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Keva.Node.Health;
+using Keva.Node.Placement.Replicas;
+using static Keva.Tests.Node.Health.ClusterHealthModel;
+
+namespace Keva.Tests.Node.Health;
+
+/// <summary>The one judgement of health over the main Raft group and all spaces.</summary>
+public sealed partial class OverallHealthTests
+{
+    /// <summary>Clusters of three to seven nodes, with up to six spaces and up to two nodes down.</summary>
+    internal static IEnumerable<(ClusterHealthModel Cluster, int[] Running)> RandomClusters()
+    {
+        var random = new Random(42);
+        for (var left = 300; left > 0; left--)
+        {
+            int[] nodes = [.. Enumerable.Range(1, random.Next(3, 8))];
+            var cluster = new ClusterHealthModel(nodes.Length);
+            for (var space = random.Next(7); space > 0; space--)
+            {
+                cluster.With($"s{space}/", [.. nodes.OrderBy(_ => random.Next()).Take(3)]);
+            }
+
+            cluster.Without([.. nodes.OrderBy(_ => random.Next()).Take(random.Next(Math.Min(3, (nodes.Length + 1) / 2)))]);
+            yield return (cluster, [.. nodes.Except(cluster.Down)]);
+        }
+    }
+
+    [Fact]
+    public void No_node_that_may_stop_takes_the_majority_of_any_group() => Assert.All(RandomClusters(), one =>
+    {
+        var (cluster, running) = one;
+        var health = cluster.View.EvaluateAll();
+
+        Assert.All(health.MayStop, member => Assert.True(cluster.SurvivesLossOf((int)member.Id.Value)));
+        Assert.True(health.Spare < 1 || running.All(node => cluster.SurvivesLossOf(node)));
+        Assert.True(health.Spare < 2 || running.All(node => running.All(other => cluster.SurvivesLossOf(node, other))));
+    });
+
+    [Fact]
+    public void The_advice_names_every_node_that_any_group_needs() => Assert.All(RandomClusters(), one =>
+    {
+        var (cluster, running) = one;
+        var advice = new HealthAdvice(cluster.View.EvaluateAll()).Steps.Last();
+        var named = HostNumber().Matches(advice).Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)).ToArray();
+
+        Assert.All(running.Where(node => !cluster.SurvivesLossOf(node)), node => Assert.Contains(node, named));
+    });
+
+    [Fact]
+    public void Five_nodes_with_a_space_survive_only_one_failure()
+    {
+        var health = new ClusterHealthModel(5).With("a/", 1, 2, 3).View.EvaluateAll();
+
+        Assert.Equal((2, 1), (health.Main.Spare, health.Spare));
+        Assert.Equal(["safe: stopping any one at a time"], new HealthAdvice(health).Steps);
+    }
+
+    [Fact]
+    public void A_space_without_reports_has_no_fault_tolerance_and_no_key_count()
+    {
+        var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
+        cluster.Unheard.Add("a/");
+
+        Assert.Null(cluster.View.EvaluateSpaces()[0].Keys);
+        Assert.Equal(0, cluster.View.EvaluateAll().Spare);
+        Assert.Equal(["host4", "host5"], cluster.View.EvaluateAll().MayStop.Select(member => member.Name));
+    }
+
+    [Fact]
+    public void A_space_without_a_majority_has_no_key_count_and_gets_no_advice_to_remove_nodes()
+    {
+        var view = new ClusterHealthModel(5).With("a/", 1, 2, 3).Without(1, 2).View;
+        var advice = new HealthAdvice(view.EvaluateAll());
+
+        Assert.Equal(
+            (false, false, null), (view.EvaluateSpaces()[0].HasMajority, view.EvaluateSpaces()[0].IsLost, view.EvaluateSpaces()[0].Keys));
+        Assert.DoesNotContain("survives", advice.Summary, StringComparison.Ordinal);
+        Assert.DoesNotContain(advice.Steps, step => step.Contains("keva cluster down host", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_space_whose_majority_was_removed_is_lost_and_the_advice_is_to_rebuild_it()
+    {
+        var view = new ClusterHealthModel(5).With("a/", 1, 2, 3).Removing(1, 2).View;
+
+        Assert.True(view.EvaluateSpaces()[0].IsLost);
+        Assert.Contains(new HealthAdvice(view.EvaluateAll()).Steps, step => step.EndsWith("keva cluster repair", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Stop_advice_protects_nodes_that_a_space_needs_after_its_move()
+    {
+        var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3);
+        cluster.Apply(SpaceChanges.Move(cluster.Table.All[0], SpacePlacement.Move(cluster.View, cluster.Table.All[0], Id(1), Id(4))));
+
+        Assert.Equal(["host2", "host3"], cluster.Without(4).View.EvaluateAll().Spaces.Needed);
+    }
+
+    [GeneratedRegex(@"host(?<number>\d)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex HostNumber();
+}

@@ -1,0 +1,164 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Keva.Node.Configuration;
+using Keva.Node.Gateway;
+using Keva.Node.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Keva.Tests.Node.Hosting;
+
+/// <summary>How an application embeds a node. These tests also serve as the sample.</summary>
+public sealed class EmbeddedNodeTests : IDisposable
+{
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("keva-embedded-");
+
+    public void Dispose() => directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_host_with_AddKeva_serves_the_store_in_its_process_and_over_http()
+    {
+        var userPort = FreePorts.Next();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            NodeIdentity = "embedded",
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{userPort}",
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        var store = host.Services.GetRequiredService<IKeyValueService>();
+
+        var written = await SetWhenServingAsync(store, "greeting"u8.ToArray(), "hello"u8.ToArray());
+        var read = await store.GetAsync("greeting"u8.ToArray());
+        var listed = await host.Services.GetRequiredService<IKeyValueStore>().ListAsync(new KeyRange { Prefix = "g"u8.ToArray() });
+        using var http = new HttpClient();
+        var overHttp = await http.GetStringAsync(new Uri($"http://127.0.0.1:{userPort}/v1/storage/key/greeting"));
+        await host.StopAsync();
+
+        Assert.Null(written.Error);
+        Assert.Equal(1, written.Revision);
+        Assert.Equal("hello", Encoding.UTF8.GetString(read.Value.Span));
+        Assert.Equal("greeting", Encoding.UTF8.GetString(Assert.Single(listed.Keys).Key.Span));
+        Assert.Equal("hello", overHttp);
+        Assert.Null(await host.Services.GetRequiredService<KevaNode>().Ended);
+    }
+
+    [Fact]
+    public async Task An_application_takes_locks_in_turn_and_its_waits_end_when_the_node_stops()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        await SetWhenServingAsync(host.Services.GetRequiredService<IKeyValueService>(), "any"u8.ToArray(), []);
+        var sessions = host.Services.GetRequiredService<ISessionService>();
+        var locks = host.Services.GetRequiredService<ILockService>();
+        var name = "report"u8.ToArray();
+        var wait = TimeSpan.FromMinutes(10);
+        var first = (await sessions.CreateAsync(wait)).Session;
+        var second = (await sessions.CreateAsync(wait)).Session;
+
+        var held = await locks.AcquireAsync(name, first, TimeSpan.Zero);
+        Assert.Null(held.Error);
+        Assert.Equal(KevaError.Locked, (await locks.AcquireAsync(name, second, TimeSpan.Zero)).Error?.Error);
+        Assert.Equal(KevaError.Locked, (await locks.AcquireAsync(name, second, wait, new CancellationToken(canceled: true))).Error?.Error);
+        Assert.Equal(KevaError.BadRequest, (await locks.AcquireAsync(name, second, Timeout.InfiniteTimeSpan)).Error?.Error);
+        Assert.Equal(KevaError.BadRequest, (await locks.AcquireAsync(default, second, wait)).Error?.Error);
+        Assert.Equal(KevaError.BadRequest, (await locks.AcquireAsync(name, UInt128.Zero, wait)).Error?.Error);
+        Assert.Equal(wait, (await sessions.RenewAsync(first)).TimeToLive);
+
+        var waiting = locks.AcquireAsync(name, second, wait);
+        Assert.Null(await sessions.EndAsync(first));
+        Assert.InRange((await waiting).Fence, held.Fence + 1, long.MaxValue);
+        Assert.Equal(KevaError.NotFound, (await sessions.RenewAsync(first)).Error?.Error);
+
+        waiting = locks.AcquireAsync(name, (await sessions.CreateAsync(wait)).Session, wait);
+        await host.StopAsync();
+        Assert.Equal(KevaError.Stopping, (await waiting).Error?.Error);
+    }
+
+    [Fact]
+    public async Task A_stopping_node_finishes_sending_a_response()
+    {
+        const int Length = 12 << 20; // more than the system keeps for a client that does not read
+        var userPort = FreePorts.Next();
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{userPort}",
+            Set = ["store.max-value-bytes=12MiB"],
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        await SetWhenServingAsync(host.Services.GetRequiredService<IKeyValueService>(), "long"u8.ToArray(), new byte[Length]);
+
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, userPort);
+        var stream = client.GetStream();
+        await stream.WriteAsync("GET /v1/storage/key/long HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
+        await stream.ReadExactlyAsync(new byte[1]);
+        var stop = host.StopAsync();
+        using var answer = new MemoryStream();
+        await stream.CopyToAsync(answer).WaitAsync(TimeSpan.FromSeconds(20));
+        await stop;
+
+        Assert.True(answer.Length > Length, $"{answer.Length} bytes arrived");
+    }
+
+    [Fact]
+    public async Task A_node_starts_with_a_very_short_request_timeout()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+            Set = ["http.request-timeout=10ms", "http.leader-wait=10ms"],
+        });
+        using var host = builder.Build();
+
+        Assert.Null(await Record.ExceptionAsync(() => host.StartAsync()));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task An_unknown_node_setting_fails_the_host_start_and_is_named()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions { WorkingDirectory = directory.FullName, Set = ["raft.no-such-setting=1"] });
+        using var host = builder.Build();
+
+        var exception = await Assert.ThrowsAsync<KevaConfigurationException>(() => host.StartAsync());
+
+        Assert.Contains("raft.no-such-setting", exception.Message, StringComparison.Ordinal);
+    }
+
+    // A cluster of one forms and elects itself within moments; until then it says that it is joining.
+    private static async Task<WriteOutcome> SetWhenServingAsync(IKeyValueService store, byte[] key, byte[] value)
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        while (true)
+        {
+            var outcome = await store.SetAsync(key, value);
+            if (outcome.Error?.Error != KevaError.Joining)
+            {
+                return outcome;
+            }
+
+            deadline.Token.ThrowIfCancellationRequested();
+            await Task.Yield();
+        }
+    }
+}

@@ -1,0 +1,125 @@
+using System.Text;
+using Keva.Node.Copies;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Backups;
+using Keva.Store;
+using Keva.Store.Layouts;
+using Keva.Tests.Node.Fronts.Http;
+
+namespace Keva.Tests.Node.Placement.Backups;
+
+public sealed class BackupSourceTests
+{
+    private readonly ScriptedKeyValueService service = new();
+    private readonly List<BackupGroup> groups = [];
+    private readonly List<bool> holds = [];
+    private Layout? layout;
+
+    public BackupSourceTests() => Add("", new FakeSnapshot(["a"], chunk: 1, revision: 3));
+
+    [Fact]
+    public async Task A_backup_from_a_lagging_node_includes_a_newly_created_space()
+    {
+        // The node lags behind, and catches up when it reads.
+        service.Before = () =>
+        {
+            Add("b/", new FakeSnapshot(["b/1"], chunk: 1, revision: 4));
+            return Task.CompletedTask;
+        };
+
+        var opening = await OpenAsync();
+
+        Assert.Equal(2, opening.Snapshot!.RecordCount);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task If_one_group_cannot_be_read_there_is_no_backup_and_no_snapshot_stays_open(bool skipsUnavailable)
+    {
+        var opened = new FakeSnapshot(["b/1"], chunk: 1, revision: 4);
+        var failure = new KevaFailure(KevaError.NotReady, "no");
+        Add("b/", opened);
+        groups.Add(new BackupGroup("c/"u8.ToArray(), (_, _) => Task.FromResult(new BackupOpening(null, failure))));
+
+        Assert.Equal(new BackupOpening(null, failure), await OpenAsync(skipsUnavailable));
+        Assert.True(opened.Closed.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_backup_includes_a_busy_group_that_serves_reads_although_its_majority_is_unknown()
+    {
+        var openings = new Queue<BackupOpening>(
+            [new(null, new KevaFailure(KevaError.Busy, "busy")), new(new FakeSnapshot(["b/1"], chunk: 1, revision: 4), null)]);
+        groups.Add(new BackupGroup("b/"u8.ToArray(), (_, _) => Task.FromResult(openings.Dequeue()))
+        {
+            ProbeAsync = () => Task.FromResult<KevaFailure?>(null),
+        });
+
+        var opening = await OpenAsync(skipsUnavailable: true);
+
+        Assert.False(Assert.Single(opening.Groups!).IsMissing);
+    }
+
+    [Fact]
+    public async Task A_backup_pauses_a_move_and_restarts_if_a_slice_changed_its_owner_meanwhile()
+    {
+        var first = new FakeSnapshot([], chunk: 1, revision: 4);
+        var moving = Moving().Closing(new Slice(KeyInterval.UserKeys, Home.Main, Home.Spread(1)));
+        layout = moving;
+        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) =>
+        {
+            var snapshot = layout == moving ? first : new FakeSnapshot(["a"], chunk: 1, revision: 8);
+            layout = layout == moving ? moving.Switched(keys: 1) : layout;
+            return Task.FromResult(new BackupOpening(snapshot, null));
+        }));
+
+        var opening = await OpenAsync();
+
+        Assert.True(first.Closed.Task.IsCompleted);
+        Assert.Equal((8, moving.Number + 1), (opening.Snapshot!.Metadata.Revision, opening.Layout!.Number));
+        Assert.Equal([true, false], holds);
+    }
+
+    [Fact]
+    public async Task An_unavailable_part_is_listed_as_a_missing_part_and_not_as_a_space()
+    {
+        layout = Moving();
+        groups.Add(new BackupGroup("part:0"u8.ToArray(), (_, _) => throw new InvalidOperationException())
+        {
+            ProbeAsync = () => Task.FromResult<KevaFailure?>(new(KevaError.NoLeader, "no")),
+        });
+
+        var opening = await OpenAsync(skipsUnavailable: true);
+
+        var description = BackupDescription.Decode(SampleBackup.Description.With(opening.Groups!, opening.Layout).Encode())!;
+        Assert.Null(description.Spaces);
+        Assert.Equal(["part:0"], description.MissingParts);
+        Assert.Equal([new BackupRule("", "", 1, "")], description.Rules);
+    }
+
+    [Fact]
+    public async Task There_is_no_backup_during_a_restore_or_while_the_layout_is_in_doubt()
+    {
+        layout = Moving().Closing(Slice.ForRestore);
+        Assert.Contains("being restored", (await OpenAsync()).Failure!.Message, StringComparison.Ordinal);
+
+        layout = Moving() with { IsInDoubt = true };
+        Assert.Contains("was recovered", (await OpenAsync()).Failure!.Message, StringComparison.Ordinal);
+        Assert.Empty(holds);
+    }
+
+    private static Layout Moving() => new(1, HomeMap.AllInMain, new LayoutRules([new LayoutRule("", Home.Spread(1))]));
+
+    private Task<BackupOpening> OpenAsync(bool skipsUnavailable = false) =>
+        new BackupSource(service, () => groups, () => layout, HoldAsync).OpenAsync(skipsUnavailable, default);
+
+    private Task HoldAsync(bool isHeld)
+    {
+        holds.Add(isHeld);
+        return Task.CompletedTask;
+    }
+
+    private void Add(string prefix, FakeSnapshot snapshot) =>
+        groups.Add(new BackupGroup(Encoding.UTF8.GetBytes(prefix), (_, _) => Task.FromResult(new BackupOpening(snapshot, null))));
+}

@@ -1,0 +1,128 @@
+using Keva.Node.Configuration;
+using Keva.Node.Gossip;
+using Keva.Node.Hosting.Settings;
+using Keva.Node.Platform.Bootstrap;
+using Keva.Node.Remoting;
+using Keva.Raft;
+using GossipStatus = Keva.Serf.MemberStatus;
+
+namespace Keva.Tests.Node.Platform.Bootstrap;
+
+/// <summary>Five nodes are started to join each other, and three are to form the cluster.</summary>
+public sealed class ClusterSelectionTests
+{
+    private static readonly NodeSettings Defaults = SettingsLoader.Load(new StartOptions()).Settings!;
+
+    [Fact]
+    public void Nodes_that_first_discover_different_peers_still_form_one_cluster()
+    {
+        var nodes = new[] { "a", "b", "c", "d", "e" }.Select(name => new Joiner(name)).ToArray();
+        var (a, b, c, d, e) = (nodes[0], nodes[1], nodes[2], nodes[3], nodes[4]);
+
+        // At first, c and e see only the last three nodes, while a and b see only the first three.
+        c.Sees(c, d, e);
+        e.Sees(c, d, e);
+        a.Sees(a, b, c);
+        b.Sees(a, b, c);
+        Joiner.AllMeet(nodes);
+        Assert.All(nodes, node => Assert.Null(node.Entry.Decision));
+
+        foreach (var node in nodes)
+        {
+            node.Sees(nodes);
+        }
+
+        Joiner.AllMeet(nodes);
+        var formed = Assert.Single(new[] { a, b, c }.Select(node => node.Entry.Decision!.Cluster).Distinct());
+        Assert.Null(d.Entry.Decision);
+
+        a.Cluster = formed;
+        d.Sees(nodes);
+        e.Sees(nodes);
+        Assert.Equal(new ClusterDecision(formed), d.Entry.Decision);
+        Assert.Equal(new ClusterDecision(formed), e.Entry.Decision);
+    }
+
+    [Fact]
+    public void A_node_that_switches_founder_sets_does_not_count_for_its_former_set()
+    {
+        var nodes = new[] { "a", "b", "c", "d", "e" }.Select(name => new Joiner(name)).ToArray();
+        var (a, b, c, d, e) = (nodes[0], nodes[1], nodes[2], nodes[3], nodes[4]);
+        foreach (var node in new[] { c, d, e })
+        {
+            node.Sees(c, d, e);
+        }
+
+        d.Entry.OnHandshake(c.Hello);
+        foreach (var node in new[] { a, b, c })
+        {
+            node.Sees(nodes);
+        }
+
+        a.Entry.OnHandshake(b.Hello);
+        a.Entry.OnHandshake(c.Hello);
+        d.Entry.OnHandshake(e.Hello);
+
+        Assert.NotNull(a.Entry.Decision);
+        Assert.Null(d.Entry.Decision);
+    }
+
+    [Fact]
+    public void A_founder_waiting_for_a_lost_peer_joins_a_cluster_formed_meanwhile()
+    {
+        var (a, b, c, d) = (new Joiner("a"), new Joiner("b"), new Joiner("c"), new Joiner("d"));
+        a.Sees(a, b, c);
+        Assert.True(a.Entry.IsForming);
+
+        d.Cluster = new ClusterId(7);
+        a.Sees(a, d);
+
+        Assert.Equal(new ClusterDecision(new ClusterId(7)), a.Entry.Decision);
+    }
+
+    private sealed class Joiner
+    {
+        private readonly string name;
+        private readonly NodeId id;
+
+        public Joiner(string name)
+        {
+            this.name = name;
+            id = new NodeId((ulong)name[0]);
+            Entry = new ClusterSelection(MembershipOptionsFactory.Create(Defaults with
+            {
+                Identity = name,
+                ClusterName = "keva",
+                InitialMembers = [],
+                JoinAddresses = [new HostAndPort("a", 3700)],
+                Membership = Defaults.Membership with { BootstrapExpect = 3 },
+            }));
+            Entry.Begin(new PeerHello("keva", ClusterId.None, id, name, $"{name}:3700", $"{name}:3800", "1.0", FirstConfiguration: null));
+        }
+
+        public ClusterSelection Entry { get; }
+
+        public PeerHello Hello => Entry.Decision is { } decided
+            ? Entry.Handshake with { Cluster = decided.Cluster, FirstConfiguration = decided.FirstConfiguration }
+            : Entry.Handshake;
+
+        /// <summary>The cluster id that the node announces through gossip.</summary>
+        public ClusterId Cluster { get; set; }
+
+        public static void AllMeet(Joiner[] nodes)
+        {
+            foreach (var node in nodes)
+            {
+                foreach (var other in nodes.Where(other => other != node))
+                {
+                    node.Entry.OnHandshake(other.Hello);
+                }
+            }
+        }
+
+        public void Sees(params Joiner[] nodes) => Entry.OnGossip([.. nodes.Select(node => node.Gossiped)], []);
+
+        private GossipPeer Gossiped => new(
+            id, name, "keva", Cluster, $"{name}:3700", $"{name}:3800", "1", IsJoining: Cluster.IsNone, GossipStatus.Alive);
+    }
+}

@@ -1,0 +1,105 @@
+using Google.Protobuf;
+using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Remoting;
+using Wire = Keva.Node.Platform.Remoting.Wire;
+
+namespace Keva.Tests.Node.Platform.Remoting;
+
+public sealed class HandshakeCodecTests
+{
+    [Theory]
+    [InlineData(PeerLane.Control)]
+    [InlineData(PeerLane.Bulk)]
+    [InlineData(PeerLane.Actors)]
+    public void A_greeting_round_trips(PeerLane lane)
+    {
+        foreach (var hello in new[] { Samples.Unformed, Samples.Formed })
+        {
+            var body = HandshakeCodec.Encode(hello, lane);
+
+            Assert.True(HandshakeCodec.TryDecode(body, out var decoded, out var decodedLane, out var problem), problem);
+
+            Assert.Equal(hello, decoded);
+            Assert.Equal(lane, decodedLane);
+        }
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(12, true)]
+    [InlineData(13, false)]
+    public void A_greeting_may_want_only_a_command_version_that_its_node_can_read(int? wanted, bool isValid)
+    {
+        var sent = Samples.Unformed with { CommandVersion = 12, WantedCommandVersion = wanted };
+
+        Assert.Equal(isValid, HandshakeCodec.TryDecode(HandshakeCodec.Encode(sent, PeerLane.Control), out var received, out _, out _));
+        Assert.Equal(isValid ? sent : null, received);
+    }
+
+    [Fact]
+    public void A_greeting_may_contain_unknown_fields()
+    {
+        byte[] body = [.. HandshakeCodec.Encode(Samples.Formed, PeerLane.Control), (15 << 3) | 0, 1];
+
+        Assert.True(HandshakeCodec.TryDecode(body, out var hello, out _, out var problem), problem);
+
+        Assert.Equal(Samples.Formed, hello);
+    }
+
+    [Fact]
+    public void Every_defect_of_a_greeting_is_named()
+    {
+        AssertRefused("cluster name is missing", wire => wire.ClusterName = "");
+        AssertRefused("node name is missing", wire => wire.Name = "");
+        AssertRefused("node id is missing", wire => wire.NodeId = 0);
+        AssertRefused("lane", wire => wire.Lane = Wire.Lane.Unspecified);
+        AssertRefused("lane", wire => wire.Lane = (Wire.Lane)7);
+        AssertRefused("node name is longer than 255 bytes", wire => wire.Name = new string('é', 128));
+        AssertRefused("peer address is longer", wire => wire.PeerAddress = new string('a', 301));
+        AssertRefused("software version has characters", wire => wire.SoftwareVersion = "\u001b[31m");
+        AssertRefused("HTTP address has characters", wire => wire.HttpAddress = "a\nb");
+        AssertRefused("configuration", wire => wire.FirstConfiguration = ByteString.CopyFromUtf8("x"));
+        AssertRefused("configuration", wire => wire.FirstConfiguration = ByteString.Empty);
+    }
+
+    [Fact]
+    public void Text_that_is_not_UTF8_is_refused()
+    {
+        var body = HandshakeCodec.Encode(Samples.Unformed, PeerLane.Control);
+        body[body.AsSpan().IndexOf("host1"u8)] = 0xff;
+
+        Assert.False(HandshakeCodec.TryDecode(body, out _, out _, out _));
+    }
+
+    [Fact]
+    public void A_refusal_reads_back_and_cannot_write_control_characters_into_a_log()
+    {
+        Assert.Equal("other cluster", HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal("other cluster")));
+
+        var hostile = new Wire.Refusal { Reason = "a\u001b[2J\r\nb" + new string('x', 5000) }.ToByteArray();
+        var reason = HandshakeCodec.DecodeRefusal(hostile);
+        Assert.StartsWith("a?[2J??b", reason, StringComparison.Ordinal);
+        Assert.InRange(reason.Length, 1, 1000);
+        Assert.Equal("for an unreadable reason", HandshakeCodec.DecodeRefusal([0xff]));
+    }
+
+    [Fact]
+    public void A_long_refusal_is_cut_between_two_characters()
+    {
+        var reason = "a" + string.Concat(Enumerable.Repeat("🗝", 600)); // the cut falls inside a surrogate pair
+
+        var read = HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal(reason));
+
+        Assert.Equal(reason[..999], read);
+    }
+
+    private static void AssertRefused(string expectedProblem, Action<Wire.Greeting> corrupt)
+    {
+        var wire = Wire.Greeting.Parser.ParseFrom(HandshakeCodec.Encode(Samples.Formed, PeerLane.Bulk));
+        corrupt(wire);
+
+        Assert.False(HandshakeCodec.TryDecode(wire.ToByteArray(), out var hello, out _, out var problem));
+        Assert.Null(hello);
+        Assert.Contains(expectedProblem, problem, StringComparison.Ordinal);
+    }
+}

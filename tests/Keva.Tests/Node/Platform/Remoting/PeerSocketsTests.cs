@@ -1,0 +1,30 @@
+using System.Net.Sockets;
+using Keva.Node.Platform.Remoting.Tcp;
+
+namespace Keva.Tests.Node.Platform.Remoting;
+
+public sealed class PeerSocketsTests
+{
+    [Fact]
+    public void TCP_keepalive_options_match_the_dead_peer_timeout()
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+
+        PeerSockets.Configure(socket, TestNetwork.OptionsWith(settings => settings with { DeadPeerTimeout = TimeSpan.FromSeconds(12) }));
+
+        var idle = Option(socket, SocketOptionName.TcpKeepAliveTime);
+        var probes = Option(socket, SocketOptionName.TcpKeepAliveRetryCount) * Option(socket, SocketOptionName.TcpKeepAliveInterval);
+        Assert.True(socket.NoDelay);
+        Assert.NotEqual(0, (int)socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive)!);
+        Assert.Equal(12, idle + probes);
+        if (OperatingSystem.IsLinux())
+        {
+            // TCP_USER_TIMEOUT, in milliseconds.
+            var unacknowledged = new byte[sizeof(int)];
+            socket.GetRawSocketOption(6, 18, unacknowledged);
+            Assert.Equal(12_000, BitConverter.ToInt32(unacknowledged));
+        }
+    }
+
+    private static int Option(Socket socket, SocketOptionName name) => (int)socket.GetSocketOption(SocketOptionLevel.Tcp, name)!;
+}

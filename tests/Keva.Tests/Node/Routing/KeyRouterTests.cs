@@ -1,0 +1,343 @@
+using System.Text;
+using Akka.Actor;
+using Keva.Node.Gateway;
+using Keva.Node.Routing;
+using Keva.Node.Service.Keys;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Tests.Node.Fronts.Http;
+
+namespace Keva.Tests.Node.Routing;
+
+/// <summary>Requests reach the Raft group that has their keys.</summary>
+public sealed class KeyRouterTests
+{
+    private readonly ScriptedKeyValueService cluster = new();
+    private readonly Dictionary<SpaceRoute, ScriptedKeyValueService> spaces = new(ReferenceEqualityComparer.Instance);
+    private readonly SpaceDirectory directory = new();
+    private readonly ManualTime clock = new();
+    private readonly KeyRouter store;
+
+    public KeyRouterTests()
+    {
+        var timeout = TimeSpan.FromSeconds(20);
+        var groups = new GroupStores(cluster, directory, timeout, clock, route => spaces[route]);
+        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, TimeProvider.System), timeout, clock);
+    }
+
+    private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+
+    private static TransactionStep Get(string key) => TransactionStep.Get(Bytes(key));
+
+    private static TransactionStep Set(string key) => TransactionStep.Set(Bytes(key), Bytes(key));
+
+    /// <summary>Creates a space.</summary>
+    /// <param name="prefix">The beginning of its keys.</param>
+    /// <param name="isKnown">Whether this node has heard of it.</param>
+    private async Task<ScriptedKeyValueService> CreateAsync(string prefix, bool isKnown = true)
+    {
+        Assert.Null((await cluster.TransactAsync(Transaction.Of(TransactionStep.CreateSpace(Bytes(prefix), default)))).Error);
+        var route = new SpaceRoute(ActorRefs.Nobody, null!, null);
+        spaces.Add(route, new ScriptedKeyValueService());
+        directory.Set(cluster.Spaces.Find(Bytes(prefix))!.Group, route);
+        directory.Table = isKnown ? cluster.Spaces : directory.Table;
+        return spaces[route];
+    }
+
+    private async Task SetAsync(params string[] keys)
+    {
+        foreach (var key in keys)
+        {
+            Assert.Null((await store.SetAsync(Bytes(key), Bytes(key))).Error);
+        }
+    }
+
+    [Fact]
+    public async Task Each_key_is_in_the_group_of_its_space()
+    {
+        var cache = await CreateAsync("cache/");
+
+        await SetAsync("cache/x", "cach", "cache0");
+        await store.TransactAsync(Transaction.Of(Set("cache/y")));
+
+        Assert.Equal(["cache/x", "cache/y"], cache.Keys);
+        Assert.Equal("cache/x", Text((await store.GetAsync(Bytes("cache/x"))).Value));
+        Assert.True((await store.DeleteAsync(Bytes("cache/x"))).Existed);
+        Assert.False((await store.GetAsync(Bytes("cache/x"))).Found);
+        Assert.Null(cluster["cache/x"]);
+        Assert.NotNull(cluster["cache0"]);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Requests_that_meet_the_end_of_their_space_go_to_group_0(bool hasRoute)
+    {
+        var cache = await CreateAsync("cache/");
+        var ended = new TaskCompletionSource();
+        cache.Before = () => ended.Task;
+        cache.Failure = new KevaFailure(KevaError.Stopping, "this node is stopping");
+        if (!hasRoute)
+        {
+            directory.Remove(directory.Table.All[0].Group);
+        }
+
+        var read = store.GetAsync(Bytes("cache/x"));
+        var write = store.SetAsync(Bytes("cache/y"), Bytes("1"));
+        await cluster.TransactAsync(Transaction.Of(TransactionStep.DropSpace(Bytes("cache/"), 0)));
+        directory.Table = cluster.Spaces;
+        ended.SetResult();
+
+        Assert.Null((await read).Error);
+        Assert.Null((await write).Error);
+        Assert.Equal(Bytes("1"), cluster["cache/y"]);
+    }
+
+    [Fact]
+    public async Task A_write_reaches_a_space_that_the_node_does_not_know_yet()
+    {
+        await CreateAsync("a/");
+        var cache = await CreateAsync("cache/", isKnown: false);
+
+        // The store of group 0 refuses the key, and only then this node learns of the space.
+        cluster.Before = () =>
+        {
+            directory.Table = cluster.Spaces;
+            return Task.CompletedTask;
+        };
+        await SetAsync("cache/x");
+
+        Assert.NotNull(cache["cache/x"]);
+    }
+
+    [Fact]
+    public async Task A_transaction_that_a_new_space_divides_is_refused()
+    {
+        await CreateAsync("a/");
+        await CreateAsync("cache/", isKnown: false);
+        cluster.Before = () =>
+        {
+            directory.Table = cluster.Spaces;
+            return Task.CompletedTask;
+        };
+
+        var both = await store.TransactAsync(new Transaction([], [Set("x"), Set("cache/x")], []));
+        directory.Table = SpaceTable.Empty;
+        var prefix = await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("c"))));
+
+        Assert.Equal(KevaError.BadRequest, both.Error?.Error);
+        Assert.Equal(KevaError.NotReady, prefix.Error?.Error);
+    }
+
+    [Fact]
+    public async Task A_retried_write_is_not_applied_again_in_a_space_created_after_it()
+    {
+        var job = Transaction.Of(Set("jobs/1")) with { IdempotencyKey = Bytes("client.1") };
+        await CreateAsync("a/");
+        var first = await store.TransactAsync(job);
+        await store.DeleteAsync(Bytes("jobs/1"));
+        var jobs = await CreateAsync("jobs/");
+
+        var again = await store.TransactAsync(job);
+        var other = await store.TransactAsync(job with { IdempotencyKey = Bytes("client.2") });
+
+        Assert.Equal(first.Revision, again.Revision);
+        Assert.Null(other.Error);
+        Assert.NotNull(jobs["jobs/1"]);
+        Assert.Equal(1, jobs.IdempotencyRecords);
+    }
+
+    [Fact]
+    public async Task A_retried_transaction_gets_its_first_result_after_a_new_space_separates_its_keys()
+    {
+        var move = new Transaction([], [Set("done/1"), TransactionStep.Delete(Bytes("jobs/1"))], []) { IdempotencyKey = Bytes("client.1") };
+        var first = await store.TransactAsync(move);
+        await CreateAsync("jobs/");
+
+        var again = await store.TransactAsync(move);
+        var other = await store.TransactAsync(move with { IdempotencyKey = Bytes("client.2") });
+
+        Assert.Equal((null, first.Revision), (again.Error, again.Revision));
+        Assert.Equal(KevaError.BadRequest, other.Error?.Error);
+    }
+
+    [Fact]
+    public async Task Released_idempotency_records_are_deleted_in_the_spaces_that_hold_them()
+    {
+        var (cache, unused) = (await CreateAsync("cache/"), await CreateAsync("unused/"));
+        await store.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.1") });
+        Assert.Equal(1, cache.IdempotencyRecords);
+
+        await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Answer(Bytes("client.1")))));
+
+        Assert.Equal(0, cache.IdempotencyRecords);
+        Assert.Equal(0, unused.Calls);
+
+        clock.Advance(TimeSpan.FromMinutes(11));
+        var calls = cache.Calls;
+        await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Answer(Bytes("client.2")))));
+        Assert.Equal(calls, cache.Calls);
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task Deleting_an_idempotency_record_writes_only_to_the_group_that_holds_it(bool wasSentByThisNode, int readsElsewhere)
+    {
+        var (cache, other) = (await CreateAsync("cache/"), await CreateAsync("other/"));
+        await store.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.1") });
+        await store.TransactAsync(Transaction.Of(Set("other/x")) with { IdempotencyKey = Bytes("client.2") });
+        IKeyValueStore sender = wasSentByThisNode ? store : cache;
+        await sender.TransactAsync(Transaction.Of(Set("cache/x")) with { IdempotencyKey = Bytes("client.3") });
+        var before = (Cluster: cluster.Calls, Other: other.Calls);
+
+        await store.TransactAsync(Transaction.Of(TransactionStep.Delete(SystemKeys.Answer(Bytes("client.3")))));
+
+        Assert.Equal((1, 1), (cache.IdempotencyRecords, other.IdempotencyRecords));
+        Assert.Equal((readsElsewhere, readsElsewhere), (cluster.Calls - before.Cluster, other.Calls - before.Other));
+    }
+
+    [Fact]
+    public async Task All_keys_of_a_transaction_are_looked_up_in_the_same_table()
+    {
+        var keys = await CreateAsync("new/");
+        var (before, after) = (SpaceTable.Empty, cluster.Spaces);
+        var both = new Transaction([], [Set("new/a"), Set("other")], []);
+
+        Assert.Null(new KeyGroups(before).Validate(both));
+        Assert.Null(new KeyGroups(before).SpaceOf(both));
+        Assert.NotNull(new KeyGroups(after).Validate(both));
+        Assert.Empty(keys.Keys);
+    }
+
+    [Theory]
+    [InlineData("a/1 x")]
+    [InlineData("a/1 b/1")]
+    [InlineData("x b/1")]
+    public async Task A_transaction_that_changes_keys_of_several_groups_is_refused_and_does_nothing(string keys)
+    {
+        await CreateAsync("a/");
+        await CreateAsync("b/");
+
+        var outcome = await store.TransactAsync(new Transaction([], [.. keys.Split(' ').Select(Set)], []));
+
+        Assert.Equal(KevaError.BadRequest, outcome.Error?.Error);
+        Assert.All(keys.Split(' '), key => Assert.Contains($"'{key}'", outcome.Error!.Message, StringComparison.Ordinal));
+        Assert.Empty(cluster.Keys.Concat(spaces.Values.SelectMany(space => space.Keys)).Intersect(keys.Split(' ')));
+    }
+
+    [Fact]
+    public async Task Keys_of_several_groups_can_be_read_together_and_come_in_the_order_of_the_request()
+    {
+        await CreateAsync("a/");
+        await CreateAsync("b/");
+        await SetAsync("a/1", "x", "b/1");
+
+        var outcome = await store.TransactAsync(new Transaction([], [Get("b/1"), Get("none"), Get("a/1"), Get("x"), Get("b/none")], []));
+
+        Assert.Equal(
+            ["b/1", null, "a/1", "x", null], outcome.Transaction!.Steps.Select(record => record.IsNone ? null : Text(record.Value)));
+    }
+
+    [Fact]
+    public async Task Keys_in_a_space_cannot_end_with_a_session_and_a_prefix_is_deleted_only_within_one_group()
+    {
+        var cache = await CreateAsync("cache/");
+        await SetAsync("cache/x", "c");
+
+        Assert.Equal(KevaError.BadRequest, (await store.TransactAsync(Transaction.Of(Set("cache/y") with { Session = 5 }))).Error?.Error);
+        Assert.Equal(
+            KevaError.BadRequest, (await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("c"))))).Error?.Error);
+        Assert.Equal(["cache/x"], cache.Keys);
+        Assert.Null((await store.TransactAsync(Transaction.Of(TransactionStep.DeletePrefix(Bytes("cache/"))))).Error);
+        Assert.Empty(cache.Keys);
+        Assert.NotNull(cluster["c"]);
+    }
+
+    [Theory]
+    [InlineData("cache/")]
+    [InlineData("other/")]
+    public async Task A_watch_from_a_future_revision_fails_as_compacted(string prefix)
+    {
+        await CreateAsync("cache/");
+        var revision = (await store.SetAsync(Bytes(prefix + "a"), default)).Revision;
+
+        using var present = await store.WatchAsync(Bytes(prefix), revision);
+        using var future = await store.WatchAsync(Bytes(prefix), revision + 1);
+
+        Assert.Equal((null, KevaError.Compacted, revision), (present.Error, future.Error?.Error, future.Error?.Revision));
+    }
+
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("leaderboard/ann")]
+    public async Task A_key_can_be_waited_for_although_a_space_begins_with_its_name(string key)
+    {
+        await CreateAsync("leaderboard/");
+        IKeyValueStore served = new CheckedStore(store, new RequestRules(maxKeyBytes: 100, maxValueBytes: 100));
+
+        using var watch = await served.WatchKeyAsync(Bytes(key), (await served.GetAsync(Bytes(key))).StoreRevision, CancellationToken.None);
+        await served.SetAsync(Bytes(key), default);
+
+        Assert.True(watch.Changes.TryRead(out var next));
+        Assert.Equal(key, Text(Assert.Single(next.Changes).Record.Key));
+    }
+
+    [Fact]
+    public async Task A_watch_follows_one_group()
+    {
+        await CreateAsync("cache/");
+
+        using var inside = await store.WatchAsync(Bytes("cache/x"));
+        using var outside = await store.WatchAsync(Bytes("d"));
+        using var both = await store.WatchAsync(Bytes("c"));
+
+        Assert.Null(inside.Error);
+        Assert.Null(outside.Error);
+        Assert.Contains("'cache/'", both.Error!.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("b", "")]
+    [InlineData("a", "")]
+    [InlineData("a/", "")]
+    [InlineData("", "/")]
+    [InlineData("b", "/")]
+    public async Task A_list_over_several_groups_equals_the_list_of_a_single_group(string prefix, string delimiter)
+    {
+        var one = new ScriptedKeyValueService();
+        await CreateAsync("a/");
+        await CreateAsync("b/2/");
+        await CreateAsync("empty/");
+        foreach (var key in (string[])["a", "a/1", "a/2/x", "a/3", "b/", "b/1/x", "b/2/1", "b/2/2", "b/3", "b0", "c", "z"])
+        {
+            await SetAsync(key);
+            await one.SetAsync(Bytes(key), Bytes(key));
+        }
+
+        foreach (var limit in (int[])[1, 2, 3, 5, 100])
+        {
+            Assert.Equal(await WalkAsync(one, prefix, delimiter, limit), await WalkAsync(store, prefix, delimiter, limit));
+        }
+    }
+
+    private static async Task<List<string>> WalkAsync(IKeyValueStore store, string prefix, string delimiter, int limit)
+    {
+        var found = new List<string>();
+        ReadOnlyMemory<byte>? after = ReadOnlyMemory<byte>.Empty;
+        while (after is { } last)
+        {
+            var page = await store.ListAsync(
+                new KeyRange { Prefix = Bytes(prefix), After = last, Delimiter = Bytes(delimiter), Limit = limit });
+            Assert.Null(page.Error);
+            Assert.InRange(page.Keys.Count + page.Prefixes.Count, page.Next is null ? 0 : 1, limit);
+            found.AddRange(page.Keys.Select(key => key.Key).Concat(page.Prefixes).Select(Text).Order(StringComparer.Ordinal));
+            after = page.Next;
+        }
+
+        return found;
+    }
+}

@@ -147,8 +147,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case Propose message: admission.Submit(new Submission(NodeId.None, message.Term, message.Proposals)); break;
             case WritesPersisted message: driver.OnPersisted(message.Sequence); break;
             case EntriesApplied message: OnApplied(message); break;
-            case RequestReadIndex message: driver.RequestRead(
-                message.ReadId, message.Lease && suspendDetector.CanTrustLeases(), setup.Now()); break;
+            case RequestReadIndex message:
+                driver.RequestRead(message.ReadId, message.Lease && suspendDetector.CanTrustLeases(), setup.Now());
+                break;
             case TickDue: armedFor = null; break;
             case RequestBarrier message: driver.RequestBarrier(message.Term, message.Last); break;
             case EndDueRecords: admission.ExpireRecords(commands: 1); break;

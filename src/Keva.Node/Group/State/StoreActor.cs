@@ -112,8 +112,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case ReadKeys message: reader.Read(state, message, Sender, isLoading); break;
             case ForgetReads message: reader.Forget(message); break;
             case ExpiryTick: OnExpiryTick(); break;
-            case CountOverdue message: Sender.Tell(
-                new OverdueCounted(message, state.CountExpiredAt(message.Time, message.MaxCount))); break;
+            case CountOverdue message:
+                Sender.Tell(new OverdueCounted(message, state.CountExpiredAt(message.Time, message.MaxCount)));
+                break;
             case CheckpointTick: OnCheckpointTick(); break;
             case CheckpointWritten message: OnCheckpointWritten(message); break;
             case BringCheckpoint: checkpoints.Request(Sender); break;

@@ -120,8 +120,16 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
     {
         var connection = new OutboundConnection(
-            address, lane, lanes[lane], handshake, options, tls, Traffic, addressCache, node =>
-                PeerMessageReceiver.Resolve(actors!, node), events);
+            address,
+            lane,
+            lanes[lane],
+            handshake,
+            options,
+            tls,
+            Traffic,
+            addressCache,
+            node => PeerMessageReceiver.Resolve(actors!, node),
+            events);
         lock (gate)
         {
             if (isDisposed)

@@ -21,8 +21,12 @@ internal static class SpaceRequests
     private static readonly RequestKind[] Kinds =
     [
         RequestKind.Create<ClientWrite, WriteOutcome>(
-            1, Delivery.Write, EncodeClientWrite, DecodeClientWrite, (outcome, _) =>
-                EncodeWrite(outcome), (_, wire, _) => DecodeWrite(wire)),
+            1,
+            Delivery.Write,
+            EncodeClientWrite,
+            DecodeClientWrite,
+            (outcome, _) => EncodeWrite(outcome),
+            (_, wire, _) => DecodeWrite(wire)),
         RequestKind.Create<ClientRead, ReadOutcome>(
             2,
             Delivery.Read,
@@ -67,8 +71,12 @@ internal static class SpaceRequests
             (answer, _) => new() { Watches = answer.Count },
             (_, wire, _) => new(wire.Watches)),
         RequestKind.Create<AskKeyUsage, KeyUsageReport>(
-            14, Delivery.Survey, _ =>
-                new(), _ => AskKeyUsage.Instance, (report, _) => EncodeUsage(report), (_, wire, _) => DecodeUsage(wire)),
+            14,
+            Delivery.Survey,
+            _ => new(),
+            _ => AskKeyUsage.Instance,
+            (report, _) => EncodeUsage(report),
+            (_, wire, _) => DecodeUsage(wire)),
     ];
 
     private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);

@@ -144,8 +144,7 @@ internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry,
             return Invalid($"Requests without a token have at most {AccessRights.MaxCount} rights.");
         }
 
-        if (rights.Select(right => AccessRights.ValidateAnonymous(right ?? "")).FirstOrDefault(
-            problem => problem is not null) is { } problem)
+        if (rights.Select(right => AccessRights.ValidateAnonymous(right ?? "")).OfType<string>().FirstOrDefault() is { } problem)
         {
             return Invalid($"'anonymous' cannot be read: {problem}.");
         }

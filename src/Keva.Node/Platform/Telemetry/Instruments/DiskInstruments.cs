@@ -48,11 +48,15 @@ internal sealed class DiskInstruments
         AddCheckpoint(meter, store, disk);
         AddSnapshots(meter);
         meter.CreateObservableGauge(
-            "keva_disk_free_bytes", () =>
-                MeasureIfKnown(disk, usage => usage.FreeBytes), "By", "Free space on the disk of the working directory.");
+            "keva_disk_free_bytes",
+            () => MeasureIfKnown(disk, usage => usage.FreeBytes),
+            "By",
+            "Free space on the disk of the working directory.");
         meter.CreateObservableGauge(
-            "keva_disk_size_bytes", () =>
-                MeasureIfKnown(disk, usage => usage.SizeBytes), "By", "Size of the disk of the working directory.");
+            "keva_disk_size_bytes",
+            () => MeasureIfKnown(disk, usage => usage.SizeBytes),
+            "By",
+            "Size of the disk of the working directory.");
         meter.CreateObservableGauge(
             "keva_disk_probe_duration_seconds",
             () => ProbeMedian.TotalSeconds,
@@ -109,8 +113,10 @@ internal sealed class DiskInstruments
             () => Math.Max(0, store.AppliedIndex - store.CheckpointIndex),
             description: "Applied log entries that the checkpoint lacks. A restart replays them.");
         meter.CreateObservableGauge(
-            "keva_disk_checkpoint_bytes", () =>
-                MeasureIfKnown(disk, usage => usage.CheckpointBytes), "By", "Size of the checkpoint's files.");
+            "keva_disk_checkpoint_bytes",
+            () => MeasureIfKnown(disk, usage => usage.CheckpointBytes),
+            "By",
+            "Size of the checkpoint's files.");
     }
 
     private void AddSnapshots(Meter meter)

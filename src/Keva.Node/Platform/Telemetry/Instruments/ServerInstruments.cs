@@ -62,8 +62,9 @@ internal static class ServerInstruments
             description: "How many more nodes may fail before writes stop, in a space or outside. Negative if writes have stopped. "
                 + "0 also if this node does not know.");
         meter.CreateObservableGauge(
-            "keva_server_spaces", () =>
-                Spaces(SpaceSummaries.Summarize(views.Current.EvaluateSpaces())), description: "All spaces by their health.");
+            "keva_server_spaces",
+            () => Spaces(SpaceSummaries.Summarize(views.Current.EvaluateSpaces())),
+            description: "All spaces by their health.");
     }
 
     private static IEnumerable<Measurement<long>> Spaces(SpaceSummary spaces) =>

@@ -10,7 +10,7 @@ internal static class Polling
     public static Task<bool> UntilAsync(Func<bool> condition, TimeSpan timeout, TimeProvider clock) =>
         UntilAsync(() => Task.FromResult(condition()), holds => holds, timeout, clock);
 
-    /// <summary>Looks again and again. Returns the first result that is final, or the last result once the timeout has passed.</summary>
+    /// <summary>Polls. Returns the first result that is final, or the last result once the timeout has passed.</summary>
     public static async Task<T> UntilAsync<T>(
         Func<Task<T>> poll, Func<T, bool> isFinal, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation = default)
     {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Keva.Node.Configuration;
 
-/// <summary>A place in a configuration file.</summary>
+/// <summary>A position in a configuration file.</summary>
 /// <param name="File">The path of the file as the user wrote it.</param>
 /// <param name="Line">The line, counted from 1.</param>
 /// <param name="Column">The column in Unicode characters, counted from 1.</param>

@@ -57,7 +57,7 @@ internal sealed class TextCursor
     };
 
     /// <summary>
-    /// Returns a UTF-16 character, or <see cref="End"/>. <paramref name="ahead"/> says how many places after the cursor to look.
+    /// Returns a UTF-16 character, or <see cref="End"/>. <paramref name="ahead"/> says how many characters after the cursor to look.
     /// </summary>
     public int Peek(int ahead = 0) => offset + ahead < text.Length ? text[offset + ahead] : End;
 

@@ -123,7 +123,9 @@ public sealed record ClusterView(
     /// <summary>Whether this node lacks entries that were committed seconds ago, while the group serves without this node.</summary>
     internal bool IsFarBehind { get; init; }
 
-    /// <summary>Judges the spaces by what this node has last heard of them. The cost grows with the number of spaces.</summary>
+    /// <summary>
+    /// Evaluates the health of the spaces from what this node has last heard of them. The cost grows with the number of spaces.
+    /// </summary>
     internal Func<ClusterView, IReadOnlyList<SpaceHealth>> SpaceEvaluator { get; init; } = static _ => [];
 
     /// <summary>Whether the table of spaces marks the member as about to leave.</summary>

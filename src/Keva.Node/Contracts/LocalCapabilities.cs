@@ -3,7 +3,8 @@ using Keva.Node.Remoting;
 namespace Keva.Node.Contracts;
 
 /// <summary>
-/// The abilities of this release. The value of <see cref="NodeAbilities.Latest"/> is part of the released API, so it cannot include them.
+/// The capabilities of this release. The value of <see cref="NodeAbilities.Latest"/> is part of the released API, so it cannot include
+/// them.
 /// </summary>
 internal static class LocalCapabilities
 {
@@ -11,6 +12,6 @@ internal static class LocalCapabilities
         | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
         | NodeAbilities.BriefDeletions;
 
-    /// <summary>Whether a node with these abilities can read reports of capacity, and refusals by a full store.</summary>
+    /// <summary>Whether a node with these capabilities can read reports of capacity, and refusals by a full store.</summary>
     public static bool SupportsStoreLimit(NodeAbilities? capabilities) => capabilities?.HasFlag(NodeAbilities.StoreLimit) == true;
 }

@@ -72,7 +72,7 @@ public enum NodeAbilities : ulong
     None = 0,
 
     /// <summary>
-    /// Requests without a token can have rights of their own. Once the cluster has any token, a node that lacks this ability refuses all
+    /// Requests without a token can have rights of their own. Once the cluster has any token, a node that lacks this capability refuses all
     /// requests without a token.
     /// </summary>
     AnonymousRights = 1,
@@ -95,14 +95,14 @@ public enum NodeAbilities : ulong
     /// <summary>The node can read what a follower reports about the keys that the follower would evict.</summary>
     EvictionReport = 64,
 
-    /// <summary>The node recognises the retry of a deletion whose kept answer lacks the deleted value.</summary>
+    /// <summary>The node recognises the retry of a deletion whose idempotency record lacks the deleted value.</summary>
     BriefDeletions = 128,
 
-    /// <summary>The abilities of the first release that had this enum. Later abilities are not included.</summary>
+    /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }
 
-/// <summary>The greeting: what two nodes tell each other at the beginning of every connection.</summary>
+/// <summary>The handshake message, which two nodes exchange at the beginning of every connection.</summary>
 /// <param name="ClusterName">The configured cluster name. Nodes with different cluster names never talk to each other.</param>
 /// <param name="Cluster">The cluster the node belongs to, or none while it is still forming one.</param>
 /// <param name="Node">The node's id, which is stored in its working directory.</param>

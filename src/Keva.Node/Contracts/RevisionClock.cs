@@ -56,7 +56,9 @@ internal sealed class RevisionClock(TimeProvider clock)
         }
     }
 
-    /// <summary>Call this before a write gets the reading. Returns whether the caller must tell the other nodes of the reading.</summary>
+    /// <summary>
+    /// Call this before a write gets the reading. Returns whether the caller must announce the reading to the other nodes.
+    /// </summary>
     public bool TakeAnnouncement(long reading) => Volatile.Read(ref announced) is var last
         && reading - last >= AnnounceInterval && Interlocked.CompareExchange(ref announced, reading, last) == last;
 }

@@ -22,7 +22,7 @@ internal static class SpaceAdvice
         ? "survives no more failure"
         : string.Create(CultureInfo.InvariantCulture, $"survives {spare} more failure{(spare == 1 ? "" : "s")}");
 
-    /// <summary>What is wrong, the worst first. Empty if all spaces are whole.</summary>
+    /// <summary>What is wrong, the worst first. Empty if all spaces are healthy.</summary>
     public static IEnumerable<string> ProblemsOf(SpaceSummary spaces)
     {
         var weakened = spaces.Count - spaces.Whole - spaces.WithoutQuorum - spaces.Restoring - spaces.Unknown;
@@ -39,7 +39,7 @@ internal static class SpaceAdvice
             + $"{(problem.Count == 1 ? problem.One : problem.Several)}"));
     }
 
-    /// <summary>What is wrong with one space. Empty if it is whole.</summary>
+    /// <summary>What is wrong with one space. Empty if the space is healthy.</summary>
     public static IEnumerable<string> ProblemsOf(SpaceHealth space)
     {
         string[] problems =

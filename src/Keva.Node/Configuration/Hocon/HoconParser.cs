@@ -363,7 +363,7 @@ internal sealed class HoconParser
         }
     }
 
-    /// <summary>The place of a value in the tree.</summary>
+    /// <summary>The position of a value in the tree.</summary>
     /// <param name="Path">The keys that lead from the root of this file to the value.</param>
     /// <param name="IsAddressable">False inside an array, because no path leads into an array.</param>
     /// <param name="Depth">The number of levels above the value.</param>

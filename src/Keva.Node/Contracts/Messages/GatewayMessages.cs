@@ -49,13 +49,13 @@ public sealed record ClientListing(KeyRange Range, ReadConsistency Consistency)
 }
 
 /// <summary>
-/// Tells the gateway that this node is now part of a cluster. From now on, the gateway passes client requests to these actors.
+/// Notifies the gateway that this node is now part of a cluster. From now on, the gateway passes client requests to these actors.
 /// </summary>
 public sealed record GatewayOpened(IActorRef Consensus, IActorRef Store, IActorRef Watching);
 
 /// <summary>
-/// Tells the gateway that this node has founded a new Raft group. A new group has no earlier writes to catch up with, so the gateway need
-/// not send clients to another node while this node starts.
+/// Notifies the gateway that this node has founded a new Raft group. A new group has no earlier writes to catch up with, so the gateway
+/// need not send clients to another node while this node starts.
 /// </summary>
 internal sealed record GroupFounded
 {

@@ -22,7 +22,7 @@ public sealed record ClusterEntered(bool StandsFirst, string ClusterName, TimeSp
 /// </summary>
 public sealed record ConsensusStarted(GroupId Group);
 
-/// <summary>Another node has opened a connection to this node and introduced itself.</summary>
+/// <summary>Another node has opened a connection to this node and sent its handshake.</summary>
 public sealed record GreetingReceived(PeerHello Remote);
 
 /// <summary>

@@ -11,7 +11,7 @@ namespace Keva.Node.Remoting;
 public sealed record SendToPeer(NodeId To, GroupId Group, RaftMessage Message);
 
 /// <summary>
-/// Sent to the membership actor: from now on, tell the sender which nodes exist and which are connected, by sending it
+/// Sent to the membership actor: from now on, report to the sender which nodes exist and which are connected, by sending it
 /// <see cref="Consensus.PeersChanged"/>, <see cref="Consensus.PeerConnected"/> and <see cref="Consensus.PeerDisconnected"/>.
 /// </summary>
 public sealed record WatchPeers
@@ -26,7 +26,7 @@ internal sealed record RequestReceived(NodeId From, GroupId Group, ClientRequest
 internal sealed record AnswerReceived(NodeId From, GroupId Group, ClientAnswer Answer);
 
 /// <summary>
-/// The <see cref="PeerHello"/> with which this node introduces itself has changed. Open all connections again, with the new greeting.
+/// The <see cref="PeerHello"/> of this node has changed. Open all connections again, with the new handshake.
 /// </summary>
 public sealed record GreetingChanged(PeerHello Greeting);
 
@@ -46,7 +46,8 @@ public sealed record PeerSeen
 }
 
 /// <summary>
-/// Sent to the membership actor: the peer at this address has introduced itself on both Raft connections (see <see cref="PeerLane"/>).
+/// Sent to the membership actor: the peer at this address has completed the handshake on both Raft connections
+/// (see <see cref="PeerLane"/>).
 /// </summary>
 public sealed record PeerUp(string Address, PeerHello Remote);
 

@@ -42,7 +42,7 @@ public sealed class StoreStatistics
     /// <summary>The number of open client sessions.</summary>
     public long Sessions => Volatile.Read(ref sessions);
 
-    /// <summary>The number of answers that are kept in case a client repeats its request.</summary>
+    /// <summary>The number of idempotency records, which are kept in case a client retries its request.</summary>
     public long Answers => Volatile.Read(ref answers);
 
     /// <summary>The number of watches that this replica serves, for clients, for merges and for other nodes.</summary>

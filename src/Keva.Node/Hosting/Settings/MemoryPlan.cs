@@ -16,7 +16,7 @@ internal sealed class MemoryPlan
     // The runtime, the actors and the connections need this much memory, whatever the data is.
     private const long FixedBytes = 128 << 20;
 
-    // The records take up to a quarter more than they count, and the garbage collector needs room to work.
+    // The records take up to a quarter more than they count, and the garbage collector needs headroom.
     private const double DataShare = 0.6;
     private const double MaxDataShare = 0.75;
 

@@ -15,8 +15,8 @@ namespace Keva.Node.Hosting.Settings;
 internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, List<ConfigurationProblem> problems)
 {
     /// <summary>
-    /// Room in a frame for everything besides its main content, such as headers and the cluster's configuration. This is far more than
-    /// needed, so that the minimum frame size can stay the same if the message format changes.
+    /// The bytes reserved in a frame for everything besides its main content, such as headers and the cluster's configuration. This is far
+    /// more than needed, so that the minimum frame size can stay the same if the message format changes.
     /// </summary>
     private const long FrameAllowance = 64 * 1024;
 
@@ -169,7 +169,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
             "raft.max-append-bytes",
             raft.MaxAppendBytes);
 
-        // Each of these limits must have room for at least one write of the longest key with the longest value.
+        // Each of these limits must be large enough for at least one write of the longest key with the longest value.
         var largestWrite = (long)settings.Store.MaxKeyBytes + settings.Store.MaxValueBytes;
         foreach (var (path, size) in (ReadOnlySpan<(string, long)>)
         [

@@ -56,7 +56,7 @@ internal sealed class ActorClusterLink(NodeId node, IActorRef clustering, PeerCo
     }
 
     /// <summary>
-    /// Tells the actor that manages Akka.Cluster what the log has decided, which peers are known, and whether there is a leader.
+    /// Reports to the actor that manages Akka.Cluster what the log has decided, which peers are known, and whether there is a leader.
     /// </summary>
     public void NotifyClustering() => clustering.Tell(new SurroundingsChanged(decided, connections.GossipPeers, HasLeader));
 }

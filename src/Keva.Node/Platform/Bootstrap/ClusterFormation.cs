@@ -12,10 +12,10 @@ public sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Confi
 
 /// <summary>
 /// Forms a new cluster from its founders: the first members, which a configuration file lists or gossip has found. A node forms the cluster
-/// when it has met all founders (exchanged greetings with them) and none of them belongs to a cluster. All founders then know the same node
-/// ids, so they compute the same Raft configuration and the same cluster id, no matter which founder forms the cluster first. A founder
-/// that meets a node of the new cluster adopts the Raft configuration from that node's greeting. Once the cluster is formed, it needs only
-/// a majority of the founders to work.
+/// when it has met all founders (exchanged handshakes with them) and none of them belongs to a cluster. All founders then know the same
+/// node ids, so they compute the same Raft configuration and the same cluster id, no matter which founder forms the cluster first. A
+/// founder that meets a node of the new cluster adopts the Raft configuration from that node's handshake. Once the cluster is formed, it
+/// needs only a majority of the founders to work.
 /// <para>
 /// Because all founders must meet once, the first Raft configuration lists each founder by its node id. This keeps a node that has lost its
 /// data from breaking Raft's guarantees. Such a node has a new node id, which the Raft configuration does not contain. So the node cannot
@@ -29,7 +29,7 @@ public sealed class ClusterFormation
     private readonly bool decides;
     private readonly SortedDictionary<string, PeerHello> handshakes = new(StringComparer.Ordinal);
 
-    /// <param name="self">This node's greeting.</param>
+    /// <param name="self">This node's handshake.</param>
     /// <param name="listed">The names of all founders, including this node.</param>
     /// <param name="decides">
     /// Whether this node forms the cluster as soon as it has met all founders. If not, it waits until another founder has formed it.
@@ -58,7 +58,7 @@ public sealed class ClusterFormation
     /// <summary>The founders that this node has not met yet, in the given order.</summary>
     public IReadOnlyList<string> Missing => listed.Where(name => !handshakes.ContainsKey(name)).ToArray();
 
-    /// <summary>Another node has introduced itself. Returns true if that greeting decides to which cluster this node belongs.</summary>
+    /// <summary>Another node has sent its handshake. Returns true if that handshake decides to which cluster this node belongs.</summary>
     public bool OnMet(PeerHello remote)
     {
         if (Formed is not null || !Joins.IsNone || !string.Equals(remote.ClusterName, self.ClusterName, StringComparison.Ordinal))
@@ -79,7 +79,7 @@ public sealed class ClusterFormation
         if (!remote.FounderSet.Suits(self.FounderSet))
         {
             // The other node has chosen a different set of founders. Through gossip, it will learn of the same nodes that this node knows,
-            // and will then introduce itself again.
+            // and will then repeat its handshake.
             handshakes.Remove(remote.Name);
             return false;
         }
@@ -128,7 +128,7 @@ public sealed class ClusterFormation
 
     private bool OnMemberHandshake(PeerHello remote)
     {
-        // Start as a founder only if the greeting carries the cluster's first configuration, and that configuration contains this node.
+        // Start as a founder only if the handshake carries the cluster's first configuration, and that configuration contains this node.
         // Otherwise join as a new member. Members that joined later do not know the first configuration, and the cluster may have only such
         // members left. Joining as a new member is safe even if this node is a founder: it has never voted, and it learns the configuration
         // from the log.

@@ -44,8 +44,8 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
     /// <param name="otherClusters">The names of other clusters to which the seeds belong.</param>
     public void OnPeers(IReadOnlyList<GossipPeer> peers, params IReadOnlyList<string> otherClusters)
     {
-        // A founder may have formed the cluster and failed before it could tell anybody. So a failed node still counts as a founder, unless
-        // it leaves the gossip pool. If another node took its place, a second cluster could be formed.
+        // A founder may have formed the cluster and failed before it could notify any other node. So a failed node still counts as a
+        // founder, unless it leaves the gossip pool. If another node took its place, a second cluster could be formed.
         var known = peers
             .Where(peer => peer.ClusterName == clusterName && peer.Status is GossipStatus.Alive or GossipStatus.Failed)
             .ToArray();

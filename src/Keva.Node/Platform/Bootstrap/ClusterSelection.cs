@@ -25,15 +25,15 @@ internal sealed class ClusterSelection(MembershipOptions options)
     public ClusterDecision? Decision { get; private set; }
 
     /// <summary>
-    /// How this node introduces itself while it belongs to no cluster. The greeting contains the set of founders, and changes whenever that
-    /// set changes.
+    /// The handshake that this node sends while it belongs to no cluster. The handshake contains the set of founders, and changes whenever
+    /// that set changes.
     /// </summary>
     public PeerHello Handshake { get; private set; } = null!;
 
     /// <summary>The other founders, as far as this node knows them.</summary>
     public IReadOnlyList<PeerTarget> OtherFounders { get; private set; } = [];
 
-    /// <summary>Whether the founders are known, and the node waits until it has exchanged greetings with all of them.</summary>
+    /// <summary>Whether the founders are known, and the node waits until it has exchanged handshakes with all of them.</summary>
     public bool IsForming => formation is not null;
 
     /// <summary>What the node is waiting for, as a text for operators.</summary>
@@ -42,8 +42,8 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// <summary>See <see cref="ClusterSearch.AdoptedName"/>.</summary>
     public string? AdoptedName => search?.AdoptedName;
 
-    /// <param name="own">This node's greeting, still without a set of founders.</param>
-    /// <returns>The complete greeting.</returns>
+    /// <param name="own">This node's handshake, still without a set of founders.</param>
+    /// <returns>The complete handshake.</returns>
     public PeerHello Begin(PeerHello own)
     {
         Handshake = own;
@@ -77,8 +77,8 @@ internal sealed class ClusterSelection(MembershipOptions options)
         search.OnPeers(peers, otherClusters);
         if (!search.Found.IsNone)
         {
-            // If another founder has just formed the cluster, its next greeting will name the cluster and contain the first Raft
-            // configuration. Wait for that greeting, so that this node starts as a founder instead of joining as a new member.
+            // If another founder has just formed the cluster, its next handshake will name the cluster and contain the first Raft
+            // configuration. Wait for that handshake, so that this node starts as a founder instead of joining as a new member.
             var members = peers.Where(peer => peer.Status == GossipStatus.Alive && peer.Cluster == search.Found);
             if (!members.Any(member => OtherFounders.Any(founder => founder.Name == member.Name)))
             {
@@ -104,14 +104,14 @@ internal sealed class ClusterSelection(MembershipOptions options)
     }
 
     /// <summary>
-    /// Whether this node should ask all connected nodes to introduce themselves again. True if the greetings received so far do not let
-    /// this node form or enter the cluster. Asking again may help, because those greetings may be out of date.
+    /// Whether this node should ask all connected nodes to repeat their handshakes. True if the handshakes received so far do not let
+    /// this node form or enter the cluster. Asking again may help, because those handshakes may be out of date.
     /// </summary>
     public bool NeedsNewHandshakes(IEnumerable<PeerHello> connected) =>
         search is not null && Decision is null && formation is { } waiting
         && (!search.Found.IsNone || connected.Any(remote => waiting.Missing.Contains(remote.Name, StringComparer.Ordinal)));
 
-    /// <summary>Another node introduced itself.</summary>
+    /// <summary>Another node sent its handshake.</summary>
     public void OnHandshake(PeerHello remote)
     {
         formation?.OnMet(remote);
@@ -132,12 +132,12 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// <summary>The address can be reached again.</summary>
     public void OnReachable(string address) => unreachable.Remove(address);
 
-    // A founder may form the cluster once it has exchanged greetings with all other founders. The other founders then join that cluster. If
-    // the founders were found by gossip, different nodes may know different sets of founders. So only the founder whose name sorts first in
-    // its set may form the cluster. This rule prevents two clusters, provided that each set contains more than half of the nodes. Two such
-    // sets have a node in common. That node must have switched from one set to the other. A node always chooses the known nodes whose names
-    // sort first, so its later set also contains the first founder of its earlier set. Both clusters would therefore need that founder, but
-    // a node enters only one cluster.
+    // A founder may form the cluster once it has exchanged handshakes with all other founders. The other founders then join that cluster.
+    // If the founders were found by gossip, different nodes may know different sets of founders. So only the founder whose name sorts first
+    // in its set may form the cluster. This rule prevents two clusters, provided that each set contains more than half of the nodes. Two
+    // such sets have a node in common. That node must have switched from one set to the other. A node always chooses the known nodes whose
+    // names sort first, so its later set also contains the first founder of its earlier set. Both clusters would therefore need that
+    // founder, but a node enters only one cluster.
     private void BeginFormation(PeerTarget[] founders)
     {
         isFirstFounder = founders[0].Name == options.Identity;

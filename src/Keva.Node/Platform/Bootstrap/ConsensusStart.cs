@@ -59,7 +59,7 @@ internal sealed class ConsensusStart(
         identities.SetElectionTimeout(electionTimeout, problem => self.Tell(new ElectionTimeoutSaved(problem), ActorRefs.NoSender));
 }
 
-/// <summary>The membership actor tells itself: no leader relies on the former, longer election timeout any more.</summary>
+/// <summary>From the membership actor to itself: no leader relies on the former, longer election timeout any more.</summary>
 internal sealed record FormerLeaseExpired
 {
     public static readonly FormerLeaseExpired Instance = new();

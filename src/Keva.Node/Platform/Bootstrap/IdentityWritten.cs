@@ -2,7 +2,7 @@ using Keva.Node.Hosting;
 
 namespace Keva.Node.Platform.Bootstrap;
 
-/// <summary>The membership actor tells itself: a part of the node's identity is on disk now, or could not be written.</summary>
+/// <summary>From the membership actor to itself: a part of the node's identity is on disk now, or could not be written.</summary>
 /// <param name="Problem">Why it could not be written; null if it is on disk.</param>
 internal abstract record IdentityWritten(string? Problem)
 {

@@ -17,7 +17,7 @@ namespace Keva.Node.Membership;
 /// </summary>
 /// <remarks>
 /// These classes share one mailbox, because several of them must handle the same report, and in a fixed order. For example, the consensus
-/// actor must first be given the actor that sends messages to a peer, and only then be told that the peer is connected.
+/// actor must first be given the actor that sends messages to a peer, and only then be notified that the peer is connected.
 /// </remarks>
 public sealed class MembershipActor : ReceiveActor, IWithTimers
 {
@@ -187,7 +187,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         if (IsInCluster)
         {
             // Do not wait for the main consensus actor, because the actors of spaces may have started before it. Also report nodes whose
-            // greeting names no cluster: such a node may be a founder that does not know yet that the cluster has been formed.
+            // handshake names no cluster: such a node may be a founder that does not know yet that the cluster has been formed.
             connections.NotifyConnected(message.Remote);
         }
     }

@@ -82,7 +82,7 @@ internal sealed class NodeBootstrap(
         Continue();
     }
 
-    /// <summary>Another node has introduced itself.</summary>
+    /// <summary>Another node has sent its handshake.</summary>
     public void OnHandshake(PeerHello remote)
     {
         selection.OnHandshake(remote);
@@ -106,8 +106,8 @@ internal sealed class NodeBootstrap(
     }
 
     /// <summary>
-    /// Logs what the node is waiting for. If outdated greetings may be preventing the cluster from forming, also asks the other nodes to
-    /// introduce themselves again.
+    /// Logs what the node is waiting for. If outdated handshakes may be preventing the cluster from forming, also asks the other nodes to
+    /// repeat their handshakes.
     /// </summary>
     public void Report()
     {
@@ -191,7 +191,7 @@ internal sealed class NodeBootstrap(
     }
 }
 
-/// <summary>The membership actor tells itself: log again what the node is waiting for.</summary>
+/// <summary>From the membership actor to itself: log again what the node is waiting for.</summary>
 internal sealed record ReportDue
 {
     public static readonly ReportDue Instance = new();

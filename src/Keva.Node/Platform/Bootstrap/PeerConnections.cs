@@ -13,7 +13,7 @@ namespace Keva.Node.Platform.Bootstrap;
 /// <summary>
 /// Connects this node to the nodes that it must reach. While the node belongs to no cluster, these are the other founders. Later, they are
 /// all nodes of its cluster (<see cref="PeerDirectory"/>). This class also gives the addresses of these nodes to the gossip actor, and
-/// tells subscribed actors (watchers) which nodes are connected.
+/// reports to subscribed actors (watchers) which nodes are connected.
 /// </summary>
 internal sealed class PeerConnections
 {
@@ -47,12 +47,12 @@ internal sealed class PeerConnections
     /// <summary>All nodes known through gossip, including this node and nodes of other clusters.</summary>
     public IReadOnlyList<GossipPeer> GossipPeers { get; set; } = [];
 
-    /// <summary>How this node introduces itself on each new connection.</summary>
+    /// <summary>The handshake that this node sends on each new connection.</summary>
     public PeerHello Handshake { get; private set; } = null!;
 
     /// <summary>
-    /// Sets the greeting with which this node introduces itself on new connections. Nodes that are already connected do not see the new
-    /// greeting until <see cref="RepeatHandshakes"/> is called.
+    /// Sets the handshake that this node sends on new connections. Nodes that are already connected do not see the new
+    /// handshake until <see cref="RepeatHandshakes"/> is called.
     /// </summary>
     public void SetHandshake(PeerHello handshake)
     {
@@ -60,7 +60,7 @@ internal sealed class PeerConnections
         setup.Inbound.Open(handshake, context.Self);
     }
 
-    /// <summary>Opens all connections again, so that each node hears this node's greeting and answers with its own greeting.</summary>
+    /// <summary>Opens all connections again, so that each node receives this node's handshake and answers with its own.</summary>
     public void RepeatHandshakes() => peers.Tell(new GreetingChanged(Handshake));
 
     /// <summary>Connects only to the given founders: the nodes with which this node is to form a cluster.</summary>
@@ -110,7 +110,7 @@ internal sealed class PeerConnections
     /// <summary>Called with the Raft configuration, which lists the members of the cluster.</summary>
     public void OnConfiguration(ClusterConfiguration configuration) => directory.SetConfiguration(configuration);
 
-    /// <summary>A node of the cluster has introduced itself.</summary>
+    /// <summary>A node of the cluster has sent its handshake.</summary>
     public void OnHandshake(PeerHello remote) => directory.OnHandshake(remote);
 
     /// <summary>A node has opened a connection to this one, so this node can probably reach it.</summary>
@@ -152,7 +152,7 @@ internal sealed class PeerConnections
         return true;
     }
 
-    /// <summary>From now on, tells the given actor which nodes exist, and which of them are connected.</summary>
+    /// <summary>From now on, reports to the given actor which nodes exist, and which of them are connected.</summary>
     public void AddWatcher(IActorRef watcher)
     {
         if (!watchers.Contains(watcher))
@@ -178,7 +178,7 @@ internal sealed class PeerConnections
     }
 
     /// <summary>
-    /// Tells the watchers that the given peer is connected. The watchers must already know the local actor that sends messages to this
+    /// Notifies the watchers that the given peer is connected. The watchers must already know the local actor that sends messages to this
     /// peer.
     /// </summary>
     public void NotifyConnected(PeerHello remote)

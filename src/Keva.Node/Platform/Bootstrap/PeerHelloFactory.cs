@@ -7,7 +7,7 @@ using Keva.Store.Commands;
 
 namespace Keva.Node.Platform.Bootstrap;
 
-/// <summary>How a node introduces itself to others.</summary>
+/// <summary>Builds the handshake that a node sends to its peers.</summary>
 internal static class PeerHelloFactory
 {
     public static PeerHello Create(MembershipOptions options, NodeIdentity identity) =>

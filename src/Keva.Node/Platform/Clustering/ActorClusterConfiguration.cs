@@ -24,8 +24,8 @@ internal static class ActorClusterConfiguration
 
     /// <summary>
     /// The settings for a node that is not embedded in an application. The node serves keys whatever happens to Akka.Cluster, so
-    /// Akka.Cluster must never stop the node. When the node shuts down, it tells the Akka cluster that it is leaving, but does not wait for
-    /// an answer.
+    /// Akka.Cluster must never stop the node. When the node shuts down, it notifies the Akka cluster that it is leaving, but does not wait
+    /// for an answer.
     /// </summary>
     public static readonly Config WithoutApplication = ConfigurationFactory.ParseString($$"""
         akka {

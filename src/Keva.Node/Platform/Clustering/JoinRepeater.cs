@@ -8,8 +8,8 @@ namespace Keva.Node.Platform.Clustering;
 
 /// <summary>
 /// Repeats this node's request to join at the other members, until the Akka cluster has marked this node as up. Akka asks only one member,
-/// and members ignore the gossip of a node that they do not know. If that one member dies before it has told the others, Akka alone leaves
-/// this node outside for ever.
+/// and members ignore the gossip of a node that they do not know. If that one member dies before it has notified the others, Akka alone
+/// leaves this node outside for ever.
 /// </summary>
 internal sealed class JoinRepeater : ReceiveActor, IWithTimers
 {

@@ -6,7 +6,7 @@ namespace Keva.Node.Platform.Gossip;
 
 /// <summary>
 /// The subscribers to gossip notifications (<see cref="GossipNews"/>). If a subscriber's channel is full, the subscriber misses
-/// notifications, and is told how many it has missed.
+/// notifications, and learns how many it has missed.
 /// </summary>
 internal sealed class GossipWatchers
 {

@@ -59,8 +59,8 @@ internal static class MemberTags
             tags[Version] = ShortVersion;
         }
 
-        // The size check in ExcessOf leaves room for either the tag 'status' or the tag 'akka', but not for both. A node that has left and
-        // joins again may have both, so drop 'akka' if the tags do not fit.
+        // The size check in ExcessBytes leaves room for either the tag 'status' or the tag 'akka', but not for both. A node that has left
+        // and joins again may have both, so drop 'akka' if the tags do not fit.
         if (isJoining && SerfNode.ExcessOf(tags) > 0)
         {
             tags.Remove(ActorSeed);

@@ -8,8 +8,8 @@ namespace Keva.Node.Gossip;
 
 /// <summary>
 /// Runs the gossip protocol on this node. The actor passes messages, the time and requests to the <see cref="SerfNode"/>, carries out the
-/// actions that this object asks for, and tells the membership actor which nodes there are. Gossip only finds nodes. Raft's log decides who
-/// is a member of the cluster.
+/// actions that this object asks for, and reports to the membership actor which nodes there are. Gossip only finds nodes. Raft's log
+/// decides who is a member of the cluster.
 /// </summary>
 public sealed class SerfActor : ReceiveActor, IWithTimers
 {
@@ -41,7 +41,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private TimeSpan? armedFor;
 
     /// <param name="setup">The node and its dependencies.</param>
-    /// <param name="membership">The actor that is told which nodes there are.</param>
+    /// <param name="membership">The actor that receives the reports of which nodes exist.</param>
     public SerfActor(SerfActorSetup setup, IActorRef membership)
     {
         this.setup = setup;

@@ -3,9 +3,9 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Platform.Memory;
 
 /// <summary>
-/// Divides a node's need for room among its Raft groups, so that the keys with the least time to live go first, in whichever group they
-/// are. Only a group's leader can evict. So each member tells that leader a floor: the size below which the group need not shrink for the
-/// sake of this member. Unlike a number of bytes to evict, a floor stays true while the leader evicts, and while clients write.
+/// Divides the bytes that a node must free among its Raft groups, so that the keys with the least time to live go first, in whichever group
+/// they are. Only a group's leader can evict. So each member reports to that leader a floor: the size below which the group need not shrink
+/// for the sake of this member. Unlike a number of bytes to evict, a floor stays true while the leader evicts, and while clients write.
 /// </summary>
 internal static class EvictionFloor
 {
@@ -46,7 +46,7 @@ internal static class EvictionFloor
         // A node that returns may be far above its limit. There, even two larger steps evict nothing too much.
         var step = (long)(MaxStep * node.MaxBytes) + (Math.Max(0, node.BytesAbove(1)) / 2);
 
-        // Below the limit, the floors divide the room that is left among the groups that are next in line.
+        // Below the limit, the floors divide the remaining capacity among the groups that are next in line.
         var excess = Math.Min(node.BytesAbove(LowWatermark), step);
         var wanted = Math.Max(excess, (long)((HighWatermark - LowWatermark) * node.MaxBytes));
         var taken = 0L;
@@ -60,7 +60,7 @@ internal static class EvictionFloor
 
         if (taken == 0)
         {
-            // Let the leader search in vain. It then refuses writes at once, instead of letting them wait for room.
+            // Let the leader search in vain. It then refuses writes at once, instead of letting them wait for free capacity.
             return 0;
         }
 

@@ -2,7 +2,9 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Platform.Memory;
 
-/// <summary>The voter with the least room limits the whole cluster. So a learner must have room before it may vote.</summary>
+/// <summary>
+/// The voter with the least capacity limits the whole cluster. So a learner must have enough capacity before it may vote.
+/// </summary>
 internal static class LearnerCapacity
 {
     // The automatic limits of equal machines differ a little.

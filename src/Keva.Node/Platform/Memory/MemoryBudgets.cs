@@ -13,7 +13,7 @@ internal sealed record MemoryBudgets
     /// <summary>The limit on keys and values: <c>store.max-bytes</c>.</summary>
     public long MaxDataBytes { get; init; } = NoLimit;
 
-    /// <summary>By how much sessions, locks, tokens and kept answers may still grow once the store is full.</summary>
+    /// <summary>By how much sessions, locks, tokens and idempotency records may still grow once the store is full.</summary>
     public long BookkeepingBytes { get; init; } = NoLimit;
 
     /// <summary>The limit on the log that no checkpoint covers yet, while the data is small.</summary>
@@ -25,7 +25,7 @@ internal sealed record MemoryBudgets
     /// <summary>The limit on the log that a leader keeps for followers that lag behind.</summary>
     public long FollowerLogBytes { get; init; } = NoLimit;
 
-    /// <summary>If one revision removes more keys than fit into this size, their watchers are ended instead of being told.</summary>
+    /// <summary>If one revision removes more keys than fit into this size, their watchers are ended instead of being notified.</summary>
     public long MaxRevisionBytes { get; init; } = NoLimit;
 
     /// <summary>How much of the history in memory goes into a checkpoint.</summary>

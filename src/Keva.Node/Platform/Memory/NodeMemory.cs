@@ -100,7 +100,7 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             set => evictable = value;
         }
 
-        /// <summary>Whether the group has long been without a leader. Then the node's other groups must make room in its place.</summary>
+        /// <summary>Whether the group has long been without a leader. Then the node's other groups must free memory instead.</summary>
         public bool CannotEvict
         {
             get => cannotEvict;

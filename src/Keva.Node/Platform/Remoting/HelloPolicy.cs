@@ -4,22 +4,22 @@ using Keva.Raft.Membership;
 namespace Keva.Node.Remoting;
 
 /// <summary>
-/// Decides whether two nodes may talk to each other, based on their greetings. This protects against operator mistakes: a wrong address, or
-/// a working directory that was copied or deleted. It does not protect against attackers, because greetings are not authenticated.
+/// Decides whether two nodes may talk to each other, based on their handshakes. This protects against operator mistakes: a wrong address,
+/// or a working directory that was copied or deleted. It does not protect against attackers, because handshakes are not authenticated.
 /// </summary>
 public static class HelloPolicy
 {
     /// <summary>
     /// Returns null if the nodes may talk. Otherwise returns the reason, as a sentence that the operators of both nodes understand.
     /// </summary>
-    /// <param name="own">This node's greeting.</param>
+    /// <param name="own">This node's handshake.</param>
     /// <param name="configuration">
     /// The latest Raft configuration that this node knows, committed or not; null while this node belongs to no cluster.
     /// </param>
     /// <param name="connectedAt">
-    /// Takes the id of a peer. If this node is connected to that peer, returns the address from the peer's greeting; otherwise null.
+    /// Takes the id of a peer. If this node is connected to that peer, returns the address from the peer's handshake; otherwise null.
     /// </param>
-    /// <param name="remote">The other node's greeting.</param>
+    /// <param name="remote">The other node's handshake.</param>
     public static string? WhyRefused(
         PeerHello own, ClusterConfiguration? configuration, Func<NodeId, string?> connectedAt, PeerHello remote) =>
         ValidateSameCluster(own, remote)

@@ -5,7 +5,7 @@ namespace Keva.Node.Remoting;
 
 /// <summary>
 /// A node's access to the network between nodes. A connection carries messages in one direction only, from the node that opened it to the
-/// node that accepted it. Only greetings go both ways. Messages on a connection arrive in order and at most once; some may get lost. No
+/// node that accepted it. Only handshakes go both ways. Messages on a connection arrive in order and at most once; some may get lost. No
 /// method blocks, except that <see cref="Listen"/> may block to resolve a host name. Callbacks run on threads that the implementation
 /// chooses. Callbacks must not block and must not throw.
 /// </summary>
@@ -26,8 +26,8 @@ public interface IPeerNetwork : IAsyncDisposable
 public interface IInboundPeers
 {
     /// <summary>
-    /// Decides whether to accept a peer that has just sent its greeting. To accept, returns null and sets <paramref name="answer"/> to this
-    /// node's greeting. To refuse, returns the reason, in words that the peer's operator understands.
+    /// Decides whether to accept a peer that has just sent its handshake. To accept, returns null and sets <paramref name="answer"/> to
+    /// this node's handshake. To refuse, returns the reason, in words that the peer's operator understands.
     /// </summary>
     string? Accept(PeerHello remote, out PeerHello answer);
 

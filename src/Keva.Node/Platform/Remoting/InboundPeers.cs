@@ -35,7 +35,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     internal RevisionClock? Revisions { get; set; }
 
     /// <summary>
-    /// From now on, this node answers each peer's greeting with its own greeting, and passes the peer's greeting on to the membership
+    /// From now on, this node answers each peer's handshake with its own, and passes the peer's handshake on to the membership
     /// actor.
     /// </summary>
     public void Open(PeerHello own, IActorRef membershipActor)

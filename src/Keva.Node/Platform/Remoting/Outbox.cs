@@ -4,7 +4,7 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Platform.Remoting;
 
-/// <summary>Asks a <see cref="PeerActor"/> to send forwarded requests or answers, as soon as its connection has room.</summary>
+/// <summary>Asks a <see cref="PeerActor"/> to send forwarded requests or answers, as soon as its connection accepts more.</summary>
 /// <param name="Backlog">Counts each message until the message is sent or dropped.</param>
 internal sealed record EnqueueInOutbox(IReadOnlyList<SendToPeer> Messages, SendBacklog Backlog);
 

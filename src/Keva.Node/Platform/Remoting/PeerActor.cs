@@ -40,7 +40,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
     /// <param name="whyNot">
     /// Returns a sentence that says why this node must not send messages to the node that answered; null if sending is allowed.
     /// </param>
-    /// <param name="node">The actor that is told when the peer connects and disconnects.</param>
+    /// <param name="node">The actor that is notified when the peer connects and disconnects.</param>
     public PeerActor(
         string address,
         NodeId expected,

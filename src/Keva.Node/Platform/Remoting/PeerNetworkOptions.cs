@@ -3,7 +3,7 @@ using Keva.Node.Remoting;
 
 namespace Keva.Node.Platform.Remoting;
 
-/// <summary>The settings of <see cref="RemotePeerNetwork"/>, and its limits for peers that have not sent their greeting yet.</summary>
+/// <summary>The settings of <see cref="RemotePeerNetwork"/>, and its limits for peers that have not sent their handshake yet.</summary>
 /// <param name="Settings">The section <c>transport</c> of the node's settings.</param>
 internal sealed record PeerNetworkOptions(TransportSettings Settings)
 {
@@ -11,11 +11,11 @@ internal sealed record PeerNetworkOptions(TransportSettings Settings)
     private const int MinDefaultPending = 4;
     private const int FilesPerPending = 64;
 
-    /// <summary>The largest body of a frame from a peer that has not sent its greeting yet.</summary>
+    /// <summary>The largest body of a frame from a peer that has not sent its handshake yet.</summary>
     public int MaxHandshakeBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// How many incoming connections may be waiting for the other side's greeting. Beyond this limit, the node closes the one that has
+    /// How many incoming connections may be waiting for the other side's handshake. Beyond this limit, the node closes the one that has
     /// waited longest, so that idle connections from unknown programs cannot keep peers out. If the process has few file descriptors, the
     /// limit is lower, because the node needs its descriptors for other work.
     /// </summary>
@@ -23,6 +23,6 @@ internal sealed record PeerNetworkOptions(TransportSettings Settings)
         ? Math.Clamp(files / FilesPerPending, MinDefaultPending, MaxDefaultPending)
         : MaxDefaultPending;
 
-    /// <summary>How many incoming connections that have completed the greeting may be open at a time.</summary>
+    /// <summary>How many incoming connections that have completed the handshake may be open at a time.</summary>
     public int MaxConnections { get; init; } = 1024;
 }

@@ -9,7 +9,7 @@ using Keva.Raft;
 namespace Keva.Node.Platform.Remoting;
 
 /// <summary>
-/// The network between nodes. Nodes talk through Akka.Remote. This class opens the connections and exchanges greetings, as
+/// The network between nodes. Nodes talk through Akka.Remote. This class opens the connections and exchanges handshakes, as
 /// docs/development/PROTOCOL.md describes. Without TLS, peers are not authenticated and nothing is encrypted. In that case, the operator
 /// must make sure that only nodes can reach the port.
 /// </summary>

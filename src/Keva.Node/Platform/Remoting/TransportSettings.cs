@@ -8,7 +8,7 @@ public sealed record TransportSettings
     /// <summary>The longest time for opening a connection. 10 ms to 1 min.</summary>
     public required TimeSpan ConnectTimeout { get; init; }
 
-    /// <summary>If a peer has not sent its greeting in this time, the node closes the connection. 10 ms to 1 min.</summary>
+    /// <summary>If a peer has not sent its handshake in this time, the node closes the connection. 10 ms to 1 min.</summary>
     public required TimeSpan HandshakeTimeout { get; init; }
 
     /// <summary>

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Keva.Node.Platform.Security;
 
 /// <summary>
-/// Tells open connections when their authority is removed, because TLS verifies a certificate only in the handshake. Thread-safe.
+/// Notifies open connections when their authority is removed, because TLS verifies a certificate only in the handshake. Thread-safe.
 /// </summary>
 internal sealed class AuthorityLifetimes
 {

@@ -17,10 +17,10 @@ internal enum SegmentFormat
 /// <summary>A segment of a response body. It is encoded only while it is sent, so that a long value needs no second copy.</summary>
 internal readonly record struct BodySegment(ReadOnlyMemory<byte> Bytes, SegmentFormat Format)
 {
-    /// <summary><see cref="Encode"/> needs this much room for any one character.</summary>
+    /// <summary><see cref="Encode"/> needs this many bytes for any one character.</summary>
     public const int MinBufferBytes = 16;
 
-    /// <summary>Answers are sent as JSON and never as segment of a page, so characters such as "é" and "&lt;" need no escaping.</summary>
+    /// <summary>Answers are sent as JSON and never as part of a page, so characters such as "é" and "&lt;" need no escaping.</summary>
     public static JavaScriptEncoder Escaping => JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
 
     public long EncodedLength()

@@ -15,7 +15,7 @@ namespace Keva.Node.Fronts.Http.Answers;
 /// </param>
 internal sealed class BodySender(long maxUnreadBytes)
 {
-    /// <summary>A body up to this size is written in one piece. Each connection may hold that much without being counted.</summary>
+    /// <summary>A body up to this size is written all at once. Each connection may hold that much without being counted.</summary>
     public const int ShortBodyBytes = 8 * 1024;
 
     /// <summary>A connection takes no further slice while it holds this many unsent bytes.</summary>

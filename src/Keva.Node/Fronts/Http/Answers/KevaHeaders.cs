@@ -79,7 +79,7 @@ public static class KevaHeaders
     /// </summary>
     internal static readonly StringValues NoStoreNoTransform = "no-store, no-transform";
 
-    /// <summary>A header for nginx. With the value <see cref="No"/>, nginx passes on each piece of the answer at once.</summary>
+    /// <summary>A header for nginx. With the value <see cref="No"/>, nginx passes on each chunk of the answer at once.</summary>
     internal const string AccelBuffering = "X-Accel-Buffering";
 
     /// <summary>The value of <see cref="AccelBuffering"/>.</summary>

@@ -65,7 +65,7 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
             : ")";
 
         // The thread that reads a request also begins to serve it, and the thread that has the answer also sends it. Handlers must
-        // therefore never block. By default, each connection may buffer a megabyte that the node has not looked at, and 64 KiB that the
+        // therefore never block. By default, each connection may buffer a megabyte that the node has not examined, and 64 KiB that the
         // client has not read. Thousands of connections would exceed the node's memory.
         var options = new SocketConnectionFactoryOptions
         {

@@ -1,11 +1,11 @@
 namespace Keva.Node.Fronts.Http.Dashboard;
 
 /// <summary>
-/// Captures the node's state in a <see cref="DashboardSample"/> every second, and shares this picture between all viewers of the
-/// dashboard. While there is no viewer, it takes no pictures and runs no timer.
+/// Captures the node's state in a <see cref="DashboardSample"/> every second, and shares this sample between all viewers of the
+/// dashboard. While there is no viewer, it takes no samples and runs no timer.
 /// </summary>
-/// <param name="openSource">Opens the source of the pictures. Called when the first viewer connects.</param>
-/// <param name="clock">Times the one-second interval between pictures.</param>
+/// <param name="openSource">Opens the source of the samples. Called when the first viewer connects.</param>
+/// <param name="clock">Times the one-second interval between samples.</param>
 internal sealed class DashboardFeed(Func<IDashboardSource> openSource, TimeProvider clock)
 {
     public const int MaxViewers = 64;
@@ -60,7 +60,7 @@ internal sealed class DashboardSubscription : IDisposable
     }
 
     /// <summary>
-    /// Waits for a picture that this viewer has not seen yet, and returns the latest one. A slow viewer misses some pictures.
+    /// Waits for a sample that this viewer has not seen yet, and returns the latest one. A slow viewer misses some samples.
     /// </summary>
     public async Task<DashboardSample> NextAsync(CancellationToken cancellation)
     {

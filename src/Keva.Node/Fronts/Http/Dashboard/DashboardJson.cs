@@ -14,10 +14,10 @@ namespace Keva.Node.Fronts.Http.Dashboard;
 /// </summary>
 internal static class DashboardJson
 {
-    /// <summary>Writes the properties of the picture.</summary>
+    /// <summary>Writes the properties of the sample.</summary>
     /// <param name="json">The writer. It must be inside an object.</param>
     /// <param name="sample">The state of the node.</param>
-    /// <param name="newEvents">The events of the cluster since the previous picture.</param>
+    /// <param name="newEvents">The events of the cluster since the previous sample.</param>
     public static void Write(Utf8JsonWriter json, DashboardSample sample, IReadOnlyList<ClusterEvent> newEvents)
     {
         json.WriteNumber("at"u8, sample.At.ToUnixTimeMilliseconds());

@@ -7,14 +7,14 @@ using Keva.Node.Telemetry.Warnings;
 namespace Keva.Node.Fronts.Http.Dashboard;
 
 /// <summary>The state of one node at one moment, for the dashboard. A property is null if the node does not know its value.</summary>
-/// <param name="At">The time of the picture, by the node's wall clock.</param>
+/// <param name="At">The time of the sample, by the node's wall clock.</param>
 /// <param name="Version">The program's version.</param>
 /// <param name="View">The cluster as the node sees it.</param>
 /// <param name="LeaderContactAge">The time since the node last heard from a leader.</param>
 /// <param name="Store">The size of the node's own copy of the store.</param>
 /// <param name="Disk">The disk with the node's data.</param>
 /// <param name="Journal">The journal on that disk.</param>
-/// <param name="Traffic">The requests since the previous picture.</param>
+/// <param name="Traffic">The requests since the previous sample.</param>
 /// <param name="Warnings">The node's warnings for operators.</param>
 internal sealed record DashboardSample(
     DateTimeOffset At,

@@ -16,7 +16,7 @@ internal sealed class DashboardSampler
 
     public void Stop() => stopping.Cancel();
 
-    /// <summary>Waits for a picture whose number is higher than <paramref name="seen"/>, and returns the latest one.</summary>
+    /// <summary>Waits for a sample whose number is higher than <paramref name="seen"/>, and returns the latest one.</summary>
     public async Task<(DashboardSample Picture, long Number)> NextAsync(long seen, CancellationToken cancellation)
     {
         while (true)

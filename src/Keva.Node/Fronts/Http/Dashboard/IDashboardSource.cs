@@ -2,7 +2,7 @@ namespace Keva.Node.Fronts.Http.Dashboard;
 
 /// <summary>
 /// Captures a node's state as a <see cref="DashboardSample"/>. Until disposed, it also counts the requests that the node serves between
-/// one picture and the next.
+/// one sample and the next.
 /// </summary>
 internal interface IDashboardSource : IDisposable
 {

@@ -57,7 +57,7 @@ public sealed class HttpExchange
     /// <summary>The number of this request on its connection, starting with 1.</summary>
     internal long Number { get; private set; }
 
-    /// <summary>The JSON answer, or the next piece of a stream.</summary>
+    /// <summary>The JSON answer, or the next chunk of a stream.</summary>
     internal JsonBody Body { get; } = new();
 
     public string Method => request.Method;
@@ -293,7 +293,7 @@ public sealed class HttpExchange
     }
 
     /// <summary>
-    /// Begins a streamed response body. The handler writes the body piece by piece, and the body ends when the handler's task completes.
+    /// Begins a streamed response body. The handler writes the body chunk by chunk, and the body ends when the handler's task completes.
     /// </summary>
     /// <param name="isEndless">
     /// Whether the body continues until the client disconnects. The node closes such a connection when the server stops.
@@ -330,7 +330,7 @@ public sealed class HttpExchange
         return WriteBodyAsync(body);
     }
 
-    /// <summary>Sends <see cref="Body"/> as the next piece of a stream, and empties it.</summary>
+    /// <summary>Sends <see cref="Body"/> as the next chunk of a stream, and empties it.</summary>
     /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
     internal async ValueTask WriteBodyAsync(PipeWriter stream)
     {
@@ -346,7 +346,7 @@ public sealed class HttpExchange
         Body.Clear();
     }
 
-    /// <summary>Sends a piece of a body that <see cref="StartStream"/> has begun.</summary>
+    /// <summary>Sends a chunk of a body that <see cref="StartStream"/> has begun.</summary>
     /// <exception cref="OperationCanceledException">The client has disconnected.</exception>
     internal async ValueTask WriteChunkAsync(PipeWriter body, ReadOnlyMemory<byte> chunk)
     {

@@ -32,7 +32,8 @@ internal sealed class DatagramSockets : IAsyncDisposable
                     socket.DualMode = true;
                 }
 
-                // Sending must not wait. If the system has no room for a datagram, the datagram is lost, as it might be in the network.
+                // Sending must not wait. If the system has no buffer space for a datagram, the datagram is lost, as it might be in the
+                // network.
                 socket.Blocking = false;
                 socket.Bind(endPoint);
             }

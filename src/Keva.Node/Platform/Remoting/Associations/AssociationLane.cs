@@ -8,7 +8,7 @@ namespace Keva.Node.Platform.Remoting.Associations;
 
 /// <summary>
 /// A lane: the connections to other nodes that carry one kind of traffic (see <see cref="PeerLane"/>). To Akka.Remote, each lane is a
-/// transport with associations of its own. Keva itself opens the connections and exchanges greetings, because a node must know the id of
+/// transport with associations of its own. Keva itself opens the connections and exchanges handshakes, because a node must know the id of
 /// the node at the other end before it can address messages to that node. Keva then passes the connection to <see cref="Offer"/>, and Akka
 /// takes it from there. The lane that carries ordinary Akka actor messages is an exception. On that lane, Keva opens a connection only when
 /// Akka asks for one.

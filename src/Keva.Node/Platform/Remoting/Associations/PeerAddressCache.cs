@@ -17,7 +17,7 @@ internal sealed class PeerAddressCache(PeerNetworkOptions options, PeerTls? tls)
 
     /// <param name="remote">The node that answered.</param>
     /// <param name="address">The network address at which it answered.</param>
-    /// <param name="handshake">This node's greeting on that connection.</param>
+    /// <param name="handshake">This node's handshake on that connection.</param>
     public void Record(PeerHello remote, string address, PeerHello handshake) =>
         entries[AkkaAddress.HostOf(remote.Name, remote.Node)] = new CachedAddress(address, handshake);
 

@@ -53,7 +53,7 @@ internal sealed class SocketAssociation : AssociationHandle
         Ended = RunAsync();
     }
 
-    /// <summary>Completes when Akka.Remote has taken the association. From then on, Akka is told when the association ends.</summary>
+    /// <summary>Completes when Akka.Remote has taken the association. From then on, Akka is notified when the association ends.</summary>
     public Task Taken => ReadHandlerSource.Task;
 
     /// <summary>Completes when the association has ended and all its resources are released.</summary>

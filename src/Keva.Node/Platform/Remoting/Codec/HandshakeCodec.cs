@@ -11,7 +11,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Platform.Remoting.Codec;
 
 /// <summary>
-/// Encodes and decodes the messages that nodes exchange before they agree on a protocol version: the greeting, and the refusal with its
+/// Encodes and decodes the messages that nodes exchange before they agree on a protocol version: the handshake, and the refusal with its
 /// reason. Readers skip unknown fields, so that later versions can add some.
 /// </summary>
 internal static class HandshakeCodec

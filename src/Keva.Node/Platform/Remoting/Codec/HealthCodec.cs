@@ -6,7 +6,7 @@ using Keva.Raft.Messages;
 
 namespace Keva.Node.Platform.Remoting.Codec;
 
-/// <summary>Encodes and decodes the reports in which nodes tell each other how healthy they are.</summary>
+/// <summary>Encodes and decodes the health reports that nodes exchange.</summary>
 internal static class HealthCodec
 {
     /// <summary>

@@ -10,7 +10,7 @@ namespace Keva.Node.Platform.Remoting.Framing;
 /// | header checksum : uint32, of the 12 bytes before it | frame checksum : uint32, of the 16 bytes before it and the body
 /// </code>
 /// The header has a checksum of its own, so that the receiver detects a damaged length before using it. Otherwise the receiver would wait
-/// for bytes that never come, and treat the next frames as part of this one. Greetings and refusals have version 0, because they are read
+/// for bytes that never come, and treat the next frames as part of this one. Handshakes and refusals have version 0, because they are read
 /// before both sides agree on a version. All other frames have the agreed version.
 /// </summary>
 internal readonly record struct FrameHeader(byte Version, FrameType Type, int BodyLength)

@@ -3,11 +3,11 @@ using Keva.Node.Remoting;
 
 namespace Keva.Node.Platform.Remoting.Tcp;
 
-/// <summary>A connection on which both sides have exchanged greetings. The receiver of this object owns it.</summary>
+/// <summary>A connection on which both sides have exchanged handshakes. The receiver of this object owns it.</summary>
 /// <param name="Channel">The connection.</param>
-/// <param name="Reader">Reads what follows the greeting.</param>
+/// <param name="Reader">Reads what follows the handshake.</param>
 /// <param name="Version">The protocol version that both sides use.</param>
-/// <param name="Remote">The other side's greeting.</param>
+/// <param name="Remote">The other side's handshake.</param>
 internal sealed record EstablishedSocket(PeerChannel Channel, FrameReader Reader, byte Version, PeerHello Remote) : IDisposable
 {
     /// <summary>Call this only when nobody reads from the connection any more.</summary>

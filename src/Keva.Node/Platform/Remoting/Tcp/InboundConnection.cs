@@ -9,7 +9,7 @@ using Keva.Node.Remoting;
 namespace Keva.Node.Platform.Remoting.Tcp;
 
 /// <summary>
-/// A connection that another program opened to this node. The program's first frame must be its greeting, which must be small and must
+/// A connection that another program opened to this node. The program's first frame must be its handshake, which must be small and must
 /// arrive within a short timeout. If unreadable data arrives, only this connection ends.
 /// </summary>
 internal sealed class InboundConnection
@@ -28,10 +28,10 @@ internal sealed class InboundConnection
     /// <param name="socket">Owned by the connection from now on.</param>
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="inbound">Decides whether to accept the peer, and is notified of rejections.</param>
-    /// <param name="lanes">Akka.Remote's transports for each kind of traffic. One of them gets the connection after the greeting.</param>
+    /// <param name="lanes">Akka.Remote's transports for each kind of traffic. One of them gets the connection after the handshake.</param>
     /// <param name="tryAdmit">
-    /// Called after the greeting. From then on, the connection counts towards the limit for peers, and no longer towards the limit for
-    /// connections without a greeting. Returns false if there are too many peers.
+    /// Called after the handshake. From then on, the connection counts towards the limit for peers, and no longer towards the limit for
+    /// connections without a handshake. Returns false if there are too many peers.
     /// </param>
     /// <param name="adoptGossip">
     /// Takes over the socket of a connection that speaks gossip, with the bytes already read; null to refuse gossip.
@@ -164,7 +164,7 @@ internal sealed class InboundConnection
         }
     }
 
-    /// <summary>Exchanges greetings.</summary>
+    /// <summary>Exchanges handshakes.</summary>
     private async Task<HandshakeResult> HandshakeAsync(PeerChannel channel, FrameReader reader, CancellationToken deadline)
     {
         using var batch = new FrameBatch();
@@ -173,7 +173,7 @@ internal sealed class InboundConnection
             if (adoptGossip is not null && !channel.IsSecured
                 && await reader.PeekAsync(deadline) is { } first && FirstByte.Classify(first) == ConnectionKind.Gossip)
             {
-                // If gossip does not take over the connection, there is no need to tell the peer: gossip retries, and counts the messages
+                // If gossip does not take over the connection, there is no need to notify the peer: gossip retries, and counts the messages
                 // that it drops.
                 isAdopted = adoptGossip(socket, reader.TakeBuffered());
                 return default;
@@ -207,7 +207,7 @@ internal sealed class InboundConnection
     }
 
     /// <summary>
-    /// Reads the greeting and appends the answer to the batch. Appends nothing if the greeting is invalid or the peer is refused.
+    /// Reads the handshake and appends the answer to the batch. Appends nothing if the handshake is invalid or the peer is refused.
     /// </summary>
     private async ValueTask<HandshakeResult> AnswerHandshakeAsync(
         byte version,

@@ -9,7 +9,7 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Platform.Remoting.Tcp;
 
 /// <summary>
-/// A connection that this node opens. After both sides have exchanged greetings, Akka.Remote uses the connection to send messages to the
+/// A connection that this node opens. After both sides have exchanged handshakes, Akka.Remote uses the connection to send messages to the
 /// peer.
 /// </summary>
 internal sealed class OutboundConnection : IPeerConnection
@@ -40,7 +40,7 @@ internal sealed class OutboundConnection : IPeerConnection
     /// <param name="address">The peer's address.</param>
     /// <param name="name">The purpose of the connection.</param>
     /// <param name="lane">The transport through which Akka.Remote takes the connection.</param>
-    /// <param name="handshake">This node's greeting.</param>
+    /// <param name="handshake">This node's handshake.</param>
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="tls">Secures the connections; null for plain connections only.</param>
     /// <param name="traffic">Counts the messages that are dropped.</param>

@@ -10,7 +10,7 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 /// <summary>Thrown if the other side is not a Keva node, or refuses to talk. The exception's message is a complete sentence.</summary>
 internal sealed class HandshakeException(string message) : IOException(message);
 
-/// <summary>Connects to another node and exchanges greetings with it. <see cref="InboundConnection"/> is the other side.</summary>
+/// <summary>Connects to another node and exchanges handshakes with it. <see cref="InboundConnection"/> is the other side.</summary>
 internal static class OutboundHandshake
 {
     /// <exception cref="HandshakeException">
@@ -78,7 +78,7 @@ internal static class OutboundHandshake
         }
     }
 
-    /// <summary>Tells the other side why this node sends it no greeting.</summary>
+    /// <summary>Tells the other side why this node sends it no handshake.</summary>
     private static async Task RefuseAsync(PeerChannel channel, string problem, CancellationToken cancellation)
     {
         using var batch = new FrameBatch();

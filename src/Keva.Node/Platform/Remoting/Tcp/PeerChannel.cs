@@ -19,7 +19,7 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
     /// <summary>Closes the socket if this node stops trusting the other side's authority. Owned by the channel.</summary>
     public CancellationTokenRegistration OnAuthorityRemoved { get; init; }
 
-    /// <summary>Why this node refuses to exchange greetings with the other side; null if it does not refuse.</summary>
+    /// <summary>Why this node refuses to exchange handshakes with the other side; null if it does not refuse.</summary>
     public string? RefusalReason { get; init; }
 
     /// <summary>The other side's certificate; null without TLS.</summary>

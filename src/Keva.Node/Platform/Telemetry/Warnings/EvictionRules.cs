@@ -32,7 +32,7 @@ internal sealed class EvictPrefixRule : IWarningRule
     }
 }
 
-/// <summary>Warns if a cache has so little room that it is of no use.</summary>
+/// <summary>Warns if a cache has so little capacity that it is of no use.</summary>
 internal sealed class SmallCacheRule : IWarningRule
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);

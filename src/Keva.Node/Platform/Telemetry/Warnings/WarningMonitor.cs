@@ -17,7 +17,7 @@ internal sealed class WarningMonitor(
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    // Held during a check, so that no check runs after Dispose, when the objects that it looks at may be gone.
+    // Held during a check, so that no check runs after Dispose, when the objects that it reads may be gone.
     private readonly Lock gate = new();
     private ThreadTimer? timer;
     private bool isDisposed;

@@ -81,7 +81,7 @@ async function drawSpaces(origin) {
       drawLayout(await readLayout(origin));
     }
   } catch {
-    // The verdict above tells when no node answers. The next attempt follows soon.
+    // The verdict above shows when no node answers. The next attempt follows soon.
   }
 }
 

@@ -10,7 +10,7 @@ const orbit = 106;
 const gauge = 44;
 const smallCluster = 7;
 
-// Signs in the circles: a crown, a tick, a cross, dots.
+// Symbols in the circles: a crown, a tick, a cross, dots.
 const signs = {
   leads: 'M-9 5.5L-9 -4.5L-4 0.5L0 -6.5L4 0.5L9 -4.5L9 5.5Z',
   inStep: 'M-6 0.5L-2 4.5L6.5 -4',

@@ -112,7 +112,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         return failure is null;
     }
 
-    // One restore at a time bounds the memory, and keeps two restores from counting on the same room.
+    // One restore at a time bounds the memory, and keeps two restores from counting on the same free capacity.
     private async Task<KevaFailure?> RestoreExclusiveAsync(
         HttpExchange exchange, Func<BackupReader, BackupDescription, Task<KevaFailure?>> run)
     {

@@ -42,7 +42,7 @@ internal sealed partial class ClusterCircuitBreaker(
     /// Whether the call sends so much data that it can time out although the cluster is available. The timeout of such a call does not
     /// prove an outage. So while the call waits, the probe of the <c>wider</c> breaker tests whether the cluster answers.
     /// </param>
-    /// <param name="addsData">Whether the call needs room. A call that needs none is also sent while the disks are full.</param>
+    /// <param name="addsData">Whether the call needs disk space. Other calls are also sent while the disks are full.</param>
     /// <exception cref="KevaException">This call has failed, or was not sent because an earlier call has failed.</exception>
     public async ValueTask<T> CallAsync<T>(Func<Task<T>> call, bool isLong = false, bool addsData = true)
     {

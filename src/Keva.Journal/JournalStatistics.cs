@@ -4,13 +4,13 @@ namespace Keva.Journal;
 /// <param name="Writes">How many writes the transaction contained; at least one.</param>
 /// <param name="Rows">How many rows it inserted.</param>
 /// <param name="PayloadBytes">Bytes of payload in these rows.</param>
-/// <param name="Duration">The time until the transaction was durable, including the synchronisation to disk.</param>
+/// <param name="Duration">The time until the transaction was durable, including the sync to disk.</param>
 /// <param name="IsLast">True if no other write was waiting when the transaction became durable.</param>
 public readonly record struct JournalCommit(int Writes, int Rows, long PayloadBytes, TimeSpan Duration, bool IsLast);
 
 /// <summary>Counters since the journal was opened.</summary>
 /// <param name="QueueDepth">Writes that were submitted but are not durable yet.</param>
-/// <param name="Commits">Transactions that inserted rows. Each of them needed one synchronisation to disk.</param>
+/// <param name="Commits">Transactions that inserted rows. Each of them needed one sync to disk.</param>
 /// <param name="Writes">Durable writes.</param>
 /// <param name="Rows">Inserted rows.</param>
 /// <param name="PayloadBytes">Bytes of payload in the inserted rows.</param>

@@ -214,7 +214,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
             DirectorySync.Flush(directory);
             file = CheckpointFile.OpenForWriting(path);
 
-            // The new log's name must be durable, too. SQLite synchronises the directory, but ignores a failure.
+            // The new log's name must be durable, too. SQLite syncs the directory, but ignores a failure.
             DirectorySync.Flush(directory);
             incoming = null;
         }

@@ -16,7 +16,7 @@ public enum StorageProblemKind
     InUse,
 
     /// <summary>
-    /// Reading, writing or synchronising failed. Keva never repeats such an operation. After a failed synchronisation,
+    /// Reading, writing or syncing failed. Keva never repeats such an operation. After a failed sync,
     /// the operating system may have dropped the unwritten pages and marked them as clean. A second attempt would then
     /// succeed without writing anything.
     /// </summary>

@@ -36,7 +36,7 @@ internal sealed class BlockSearch(KeyBlocks blocks)
     private readonly List<ulong> configuration = [];
     private int state = RegisterState.Absent;
 
-    /// <summary>How many configurations the search has looked at.</summary>
+    /// <summary>How many configurations the search has visited.</summary>
     public long Steps { get; private set; }
 
     /// <summary>The operations in an order that explains all answers. Valid after <see cref="Verdict.Ok"/>.</summary>

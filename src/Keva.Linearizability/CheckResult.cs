@@ -13,7 +13,7 @@ public enum Verdict
 }
 
 /// <param name="Steps">
-/// How many steps the search has taken. Each step looks at one way to begin an order of the operations. For <see cref="RevisionCheck"/>,
+/// How many steps the search has taken. Each step tries one way to begin an order of the operations. For <see cref="RevisionCheck"/>,
 /// this is the number of operations.
 /// </param>
 /// <param name="Violation">What is wrong; null unless <paramref name="Verdict"/> is <see cref="Verdict.Violation"/>.</param>

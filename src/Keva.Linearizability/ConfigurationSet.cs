@@ -1,7 +1,7 @@
 namespace Keva.Linearizability;
 
 /// <summary>
-/// The configurations that the search has already looked at, so that it searches none of them twice (Lowe, 2017). A configuration consists
+/// The configurations that the search has already visited, so that it searches none of them twice (Lowe, 2017). A configuration consists
 /// of the blocks that are already ordered and the state of the key. Configurations are compared exactly and not only by a hash. Otherwise,
 /// a collision could make a correct history look like a violation.
 /// <para>

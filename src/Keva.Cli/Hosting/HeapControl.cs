@@ -27,7 +27,7 @@ internal sealed class HeapControl
     // Compacting stops the node for about a millisecond per megabyte of the heap.
     private const long MaxCompactedBytes = 96 << 20;
 
-    // A node that allocates more than this between two looks is busy.
+    // A node that allocates more than this between two ticks is busy.
     private const long BusyAllocationBytes = 2 << 20;
 
     private const int IdleTicksBeforeCompacting = 5;

@@ -5,7 +5,7 @@ namespace Keva.Client.Requests;
 
 /// <summary>
 /// Numbers the client's writes, so that the cluster applies each write only once, no matter how many times the client sends it. To
-/// recognise a repeated write, the cluster stores the results of writes for ten minutes, but it has room for only a limited number of
+/// recognise a repeated write, the cluster stores the results of writes for ten minutes, but it can hold only a limited number of
 /// results. So from time to time, the client lists the earlier writes whose answers it has received, and sends that list along with a new
 /// write. The cluster then drops the results of the listed writes. The client never lists a write that it sent twice, because one copy may
 /// still be in flight. The cluster keeps the result of such a write for the full ten minutes.
@@ -38,8 +38,8 @@ internal sealed class IdempotencyKeySource
     }
 
     /// <summary>
-    /// Call this before a retry if the cluster had no room to store the result of the write. Many of the stored results may belong to this
-    /// client's answered writes. To free that room, the retry reports those writes immediately, even if fewer than
+    /// Call this before a retry if the cluster had no capacity for the write's idempotency record. Many of the records may belong to this
+    /// client's answered writes. To free those records, the retry reports those writes immediately, even if fewer than
     /// <see cref="AnsweredBatchSize"/> have been collected.
     /// </summary>
     public IdempotencyToken WithAnswered(IdempotencyToken write) =>

@@ -92,7 +92,7 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
         }
         catch (KevaException refusal) when (refusal.Code == "store_full")
         {
-            // Only the kept answer needs room. A renewal that happens twice does less harm than a key that expires too early.
+            // Only the idempotency record needs capacity. A renewal that happens twice does less harm than a key that expires too early.
             request = request with { NeedsIdempotencyKey = false };
             return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
         }

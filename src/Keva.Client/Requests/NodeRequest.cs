@@ -13,7 +13,7 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>The key, or the first of several keys, if the leader of the key's group should get the request.</summary>
     public string? Key { get; init; }
 
-    /// <summary>For a batch that was gathered by group: the group in which the client expects all keys.</summary>
+    /// <summary>For a batch of one group's keys: the group in which the client expects all keys.</summary>
     public KeyGroup? Group { get; init; }
 
     /// <summary>Creates a body that is too large for memory. It is called for each attempt.</summary>

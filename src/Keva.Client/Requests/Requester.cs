@@ -223,7 +223,7 @@ internal sealed class Requester(
             reason = NodeFailure.MoreInformative(reason, error, request.NeedsIdempotencyKey);
             if (error.Code == StoreFull && reason == error)
             {
-                // Every node would say the same, and room seldom comes within the timeout.
+                // Every node would give the same answer, and capacity seldom becomes free within the timeout.
                 throw reason;
             }
 
@@ -263,7 +263,7 @@ internal sealed class Requester(
 
     private void RecordAnswer(Uri node, bool isLeader, int attempt)
     {
-        // The log tells only of the client's current node. Otherwise it would get a line whenever another leader answers.
+        // The log mentions only the client's current node. Otherwise it would get a line whenever another leader answers.
         if (!isLeader)
         {
             nodes.Log.OnAnswer(node);

@@ -48,7 +48,7 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
         }
     }
 
-    /// <summary>Starts a search at this node, unless a search is under way or has just ended.</summary>
+    /// <summary>Starts a search at this node, unless a search is in progress or has just ended.</summary>
     public void Start(Uri node)
     {
         var earliest = Volatile.Read(ref notBefore);
@@ -95,7 +95,7 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
             return false;
         }
 
-        // Keep the groups if only their leaders have changed, because batches are gathered by group.
+        // Keep the groups if only their leaders have changed, because calls are batched by group.
         var before = layout;
         var read = new KeyLayout(message);
         var latest = before is not null && before.HasSamePlacement(read) ? before : read;

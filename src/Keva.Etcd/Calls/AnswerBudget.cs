@@ -4,7 +4,7 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Etcd.Calls;
 
 /// <summary>
-/// Limits the memory of the messages that clients have not read yet. A call needs room for its answer before the store builds that
+/// Limits the memory of the messages that clients have not read yet. A call reserves memory for its answer before the store builds that
 /// answer. Thread-safe.
 /// </summary>
 /// <param name="maxBytes">The limit for answers. Events may take half as much again.</param>
@@ -23,7 +23,7 @@ internal sealed class AnswerBudget(long maxBytes) : IDisposable
 
     public bool AreEventsWaiting => events.GetStatistics()!.CurrentQueuedCount > 0;
 
-    /// <summary>An event cannot be refused, so its stream waits for room. An event above the limit waits until it is alone.</summary>
+    /// <summary>An event cannot be refused, so its stream waits for memory. An event above the limit waits until it is alone.</summary>
     public async ValueTask<IDisposable> WaitForEventsAsync(long bytes, CancellationToken cancellation) =>
         await events.AcquireAsync(PermitsOf(Math.Min(bytes, maxBytes / 2)), cancellation);
 

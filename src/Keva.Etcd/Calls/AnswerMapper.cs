@@ -8,7 +8,7 @@ namespace Keva.Etcd.Calls;
 /// <summary>Turns the store's results into etcd's answers.</summary>
 internal static class AnswerMapper
 {
-    /// <summary>A piece of a long answer ends with the first record after this size.</summary>
+    /// <summary>A chunk of a long answer ends with the first record after this size.</summary>
     public const int ChunkBytes = 256 * 1024;
 
     // No copy: nobody changes the bytes of a record.

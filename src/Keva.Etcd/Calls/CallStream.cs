@@ -3,7 +3,7 @@ using Grpc.Core;
 namespace Keva.Etcd.Calls;
 
 /// <summary>The two directions of a streaming call.</summary>
-/// <param name="SendAsync">Only one message at a time may be under way.</param>
+/// <param name="SendAsync">Only one message at a time may be in flight.</param>
 /// <param name="End">Ends the stream with an error. Any thread may call it; the first error counts.</param>
 /// <param name="Ended">Cancelled when the stream must end.</param>
 internal sealed record CallStream<TRequest, TAnswer>(

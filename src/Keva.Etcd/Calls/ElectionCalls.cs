@@ -113,7 +113,7 @@ internal static class ElectionCalls
         }
     }
 
-    /// <summary>After <c>Unavailable</c>, the client repeats its call at another node. So the claim then keeps its place.</summary>
+    /// <summary>After <c>Unavailable</c>, the client repeats its call at another node. So the claim then keeps its queue entry.</summary>
     private static async Task<long> WaitAsync(EtcdCall call, ClaimQueue queue, QueuedClaim claim)
     {
         try

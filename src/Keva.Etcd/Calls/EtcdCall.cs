@@ -21,7 +21,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     // Protobuf's messages and .NET's strings end at 2 GiB.
     private const long MaxEncodedBytes = 1 << 30;
 
-    // An answer that is sent in pieces only refers to the store's records. But it keeps those alive that are replaced meanwhile, so it
+    // An answer that is sent in chunks only refers to the store's records. But it keeps replaced records alive, so it
     // counts with this fraction of its size.
     private const int ShareOfReferences = 4;
 
@@ -43,7 +43,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// <summary>Whether the protocol can send <see cref="RemainingChunks"/>.</summary>
     public bool SendsChunks { get; init; }
 
-    /// <summary>The rest of the answer. Each piece is built only while it is sent. The sender reads the sequence twice.</summary>
+    /// <summary>The rest of the answer. Each chunk is built only while it is sent. The sender reads the sequence twice.</summary>
     public IEnumerable<IMessage>? RemainingChunks { get; set; }
 
     /// <summary>Cancelled when a call that waits must end.</summary>
@@ -91,8 +91,8 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     }
 
     /// <summary>
-    /// Runs a transaction with room for a usual answer. If the answer is larger, the store has changed nothing, so the call takes more room
-    /// and tries again.
+    /// Runs a transaction with memory reserved for a usual answer. If the answer is larger, the store has changed nothing, so the call
+    /// reserves more and tries again.
     /// </summary>
     /// <param name="inChunks">Whether the caller sends a long answer as <see cref="RemainingChunks"/>.</param>
     public async ValueTask<(Header Header, RangeResult Result)> RunAsync(
@@ -128,8 +128,8 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     }
 
     /// <summary>
-    /// Sends events of this size as soon as the node has room for them. If the client is slow while other streams wait for that room, the
-    /// call ends, and the client resumes its watches.
+    /// Sends events of this size as soon as the node has memory for them. If the client is slow while other streams wait for that memory,
+    /// the call ends, and the client resumes its watches.
     /// </summary>
     public async Task SendEventsAsync(long bytes, Func<Task> send, CancellationToken cancellation)
     {

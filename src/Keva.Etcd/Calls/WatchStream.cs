@@ -10,7 +10,7 @@ namespace Keva.Etcd.Calls;
 
 /// <summary>
 /// The service <c>Watch</c>: one stream with many watches. Each request and each batch of changes takes its turn, so a watch's events
-/// follow its creation, and precede any progress beyond them. A client resumes from the last revision that it was told. So no message may
+/// follow its creation, and precede any progress beyond them. A client resumes from the last revision that it received. So no message may
 /// name a revision below the start of a watch, or below an event that the watch has reported.
 /// </summary>
 internal sealed class WatchStream : IDisposable

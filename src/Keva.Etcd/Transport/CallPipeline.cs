@@ -13,7 +13,7 @@ namespace Keva.Etcd.Transport;
 /// <summary>Every request on the port passes through this class: its limits, its admission, and then gRPC or the JSON gateway.</summary>
 internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerBudget budget, ILogger logger, CancellationToken stopping)
 {
-    // Calls that need no token may take this fraction of all calls, so that strangers cannot crowd out clients.
+    // Calls that need no token may take this fraction of all calls, so that they cannot crowd out authenticated calls.
     private const int ShareWithoutToken = 4;
 
     private static readonly Status NotServed = Unimplemented(
@@ -128,7 +128,8 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
 
     private int MaxBytesOf(EtcdMethod method) => method switch
     {
-        // Such a small request takes nothing from the memory that all requests share, so strangers cannot crowd out valid writes.
+        // Such a small request takes nothing from the memory that all requests share, so calls without a token cannot crowd out valid
+        // writes.
         { NeedsToken: false } => (int)(AnswerBudget.FreeBytes / 4),
         { IsStream: true } => MaxStreamedBytes,
         _ => MaxRequestBytes,

@@ -34,7 +34,7 @@ internal static class GrpcFrames
         return message.GetBuffer().AsMemory(0, (int)message.Length);
     }
 
-    /// <summary>Sends the answer and the call's further pieces as one message. Protobuf merges messages that follow each other.</summary>
+    /// <summary>Sends the answer and the call's further chunks as one message. Protobuf merges messages that follow each other.</summary>
     public static async Task SendAsync(Exchange exchange, IMessage answer)
     {
         var response = exchange.Http.Response;

@@ -188,7 +188,7 @@ public sealed class SimulatedJournal : IJournal
     {
         if (disk.IsFailing)
         {
-            // After a failed synchronisation, nobody knows what is on the disk.
+            // After a failed sync, nobody knows what is on the disk.
             Crash();
             var problem = new StorageProblem(StorageProblemKind.InputOutput, $"{File}: the disk failed");
             throw new StorageException(problem);

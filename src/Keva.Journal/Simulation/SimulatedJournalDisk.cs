@@ -25,7 +25,7 @@ public sealed class SimulatedJournalDisk
     /// <summary>Whether the disk is full. While it is, every write fails.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>Whether the next write or synchronisation fails permanently.</summary>
+    /// <summary>Whether the next write or sync fails permanently.</summary>
     public bool IsFailing { get; set; }
 
     /// <summary>The shortest time that a transaction takes.</summary>

@@ -53,7 +53,7 @@ internal sealed class CheckpointFile : IDisposable
     /// <summary>Opens the file for writing changes, or creates an empty one if there is none.</summary>
     public static CheckpointFile OpenForWriting(string path)
     {
-        // The previous process may have died before it had synchronised the write-ahead log. Make that log durable now, because the node
+        // The previous process may have died before it had synced the write-ahead log. Make that log durable now, because the node
         // trims its journal up to the end of the checkpoint that it loads from this file.
         DataSync.Rewrite(path + "-wal");
         var file = Open(
@@ -88,7 +88,7 @@ internal sealed class CheckpointFile : IDisposable
     public static CheckpointFile OpenAnyFormat(string path) =>
         Open(path, SqliteDatabase.OpenOrCreate, verify: null, "PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0");
 
-    /// <summary>Synchronises a file to disk, no matter which process wrote it. Does nothing if the file does not exist.</summary>
+    /// <summary>Syncs a file to disk, no matter which process wrote it. Does nothing if the file does not exist.</summary>
     public static void Sync(string filePath)
     {
         if (File.Exists(filePath))

@@ -5,15 +5,15 @@ using SQLitePCL;
 namespace Keva.Journal.Sqlite;
 
 /// <summary>
-/// Makes a SQLite connection synchronise its writes to disk (fsync) in small pieces. By default, SQLite synchronises a whole transaction
+/// Makes a SQLite connection sync its writes to disk (fsync) in small chunks. By default, SQLite syncs a whole transaction
 /// once, at the end, and does the same when it copies a write-ahead log. Writing Keva's checkpoint file could then flush a hundred
-/// megabytes at once, and a write of a few kilobytes to the Raft journal would wait half a second for the same disk. With small pieces, the
+/// megabytes at once, and a write of a few kilobytes to the Raft journal would wait half a second for the same disk. With small chunks, the
 /// journal waits only for milliseconds.
 /// </summary>
 /// <remarks>
 /// This class gives the connection's files a copy of SQLite's table of I/O methods, in which only xWrite is replaced
-/// (<see href="https://sqlite.org/c3ref/io_methods.html"/>). The additional synchronisations do not change SQLite's guarantees. If such a
-/// synchronisation fails, the write fails.
+/// (<see href="https://sqlite.org/c3ref/io_methods.html"/>). The additional syncs do not change SQLite's guarantees. If such a
+/// sync fails, the write fails.
 /// </remarks>
 internal static unsafe class GradualSync
 {
@@ -42,10 +42,10 @@ internal static unsafe class GradualSync
     [ThreadStatic]
     private static long chunks;
 
-    /// <summary>How many pieces the calling thread has synchronised.</summary>
+    /// <summary>How many chunks the calling thread has synced.</summary>
     public static long Chunks => chunks;
 
-    /// <summary>Makes the connection synchronise its writes in pieces from now on. The connection must be open and in WAL mode.</summary>
+    /// <summary>Makes the connection sync its writes in chunks from now on. The connection must be open and in WAL mode.</summary>
     public static void Enable(sqlite3 database)
     {
         Enable(database, MainFile);

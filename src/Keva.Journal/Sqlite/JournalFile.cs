@@ -9,7 +9,7 @@ namespace Keva.Journal.Sqlite;
 /// <summary>
 /// The rows of the journal in a SQLite file. The single connection uses exclusive locking, so SQLite keeps the index of
 /// the write-ahead log in the memory of this process and not in a shared file. Each commit appends to the log once and
-/// synchronises it once.
+/// syncs it once.
 /// </summary>
 internal sealed class JournalFile : IJournalStorage
 {
@@ -244,14 +244,14 @@ internal sealed class JournalFile : IJournalStorage
 
     /// <summary>
     /// Fills the write-ahead log with zeros, which SQLite treats as an empty log. Later commits then overwrite the zeros and do not make
-    /// the file longer. That halves the time to synchronise a commit to disk, because the file's metadata does not change. Reserving the
+    /// the file longer. That halves the time to sync a commit to disk, because the file's metadata does not change. Reserving the
     /// space without writing the zeros would not help: the first write to each block changes the metadata, too.
     /// </summary>
     private static void PreallocateWal(string walPath, long bytes)
     {
         if (new FileInfo(walPath) is { Exists: true, Length: > 0 })
         {
-            // The process that wrote this log may have died before it had synchronised the log. After the replay, all
+            // The process that wrote this log may have died before it had synced the log. After the replay, all
             // events in the log count as durable, so make them durable now.
             DataSync.Rewrite(walPath);
             return;
@@ -288,8 +288,8 @@ internal sealed class JournalFile : IJournalStorage
             throw database.Failure(SQLitePCL.raw.SQLITE_CANTOPEN, "switch to the write-ahead log");
         }
 
-        // With NORMAL, SQLite does not synchronise the write-ahead log after a commit. This class does that itself, in Synchronise. When
-        // SQLite copies the log into the main file, it still synchronises the files, just as it does with synchronous=FULL.
+        // With NORMAL, SQLite does not sync the write-ahead log after a commit. This class does that itself, in Sync. When
+        // SQLite copies the log into the main file, it still syncs the files, just as it does with synchronous=FULL.
         database.Execute("PRAGMA synchronous=NORMAL; PRAGMA fullfsync=ON; PRAGMA secure_delete=OFF; PRAGMA temp_store=MEMORY");
 
         // The journal itself decides when to copy the write-ahead log into the main file. By default, SQLite does it during a commit, after
@@ -326,7 +326,7 @@ internal sealed class JournalFile : IJournalStorage
     }
 
     /// <summary>
-    /// Synchronises the write-ahead log, which makes a commit durable. On Linux, this uses fdatasync(2). SQLite itself would use fsync(2),
+    /// Syncs the write-ahead log, which makes a commit durable. On Linux, this uses fdatasync(2). SQLite itself would use fsync(2),
     /// which also writes the file's modification time to disk. That would cause as many as 250 extra disk writes per second.
     /// </summary>
     private void Sync() => Translate(log.Flush, "synchronisation of the write-ahead log");

@@ -62,7 +62,7 @@ internal static class SqliteFailure
         raw.SQLITE_NOMEM => StorageProblemKind.OutOfResources,
         raw.SQLITE_IOERR when extendedCode == raw.SQLITE_IOERR_NOMEM => StorageProblemKind.OutOfResources,
 
-        // After a failed synchronisation, nobody knows what the disk contains, whatever the reason was.
+        // After a failed sync, nobody knows what the disk contains, whatever the reason was.
         raw.SQLITE_IOERR or raw.SQLITE_CANTOPEN
             when extendedCode != raw.SQLITE_IOERR_FSYNC && systemError is NoMemory or SystemHasTooManyFiles or TooManyFiles =>
             StorageProblemKind.OutOfResources,

@@ -7,7 +7,7 @@ public static class WriteAhead
 {
     /// <summary>
     /// Creates a database if it does not exist, and permanently switches it to write-ahead logging. A transaction then needs one
-    /// synchronisation instead of three, and readers do not wait for writers.
+    /// sync instead of three, and readers do not wait for writers.
     /// </summary>
     /// <exception cref="StorageException">The file cannot be used.</exception>
     public static void Enable(string path)

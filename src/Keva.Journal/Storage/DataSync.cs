@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Keva.Journal.Storage;
 
 /// <summary>
-/// Synchronises a file that is written by another component, such as SQLite. On Linux, this class uses fdatasync(2), which does not write
+/// Syncs a file that is written by another component, such as SQLite. On Linux, this class uses fdatasync(2), which does not write
 /// the file's modification time. So the caller does not have to wait for a second write, to the file's metadata.
 /// </summary>
 internal sealed class DataSync : IDisposable
@@ -28,8 +28,8 @@ internal sealed class DataSync : IDisposable
     public void Dispose() => file.Dispose();
 
     /// <summary>
-    /// If the file exists, makes its content durable. A synchronisation may have failed in the process that wrote the file. The operating
-    /// system then believes that the content in its memory is on the disk, and another synchronisation would succeed without writing
+    /// If the file exists, makes its content durable. A sync may have failed in the process that wrote the file. The operating
+    /// system then believes that the content in its memory is on the disk, and another sync would succeed without writing
     /// anything. So this method writes the whole content once more. If the method is interrupted, the file is unchanged, because the bytes
     /// are the same.
     /// </summary>

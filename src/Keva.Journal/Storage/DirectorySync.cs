@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Keva.Journal.Storage;
 
 /// <summary>
-/// Makes the names in a directory durable. Synchronising a file does not do that: after a file was created, renamed or
-/// deleted, its directory must be synchronised, too (fsync(2)).
+/// Makes the names in a directory durable. Syncing a file does not do that: after a file was created, renamed or
+/// deleted, its directory must be synced, too (fsync(2)).
 /// </summary>
 internal static class DirectorySync
 {
@@ -34,7 +34,7 @@ internal static class DirectorySync
 
     /// <summary>
     /// Makes the name of a file or directory durable, outside of a node's working directory. There, the user may lack the right to read
-    /// the parent directory, and some network file systems cannot synchronise directories. In these cases, the method does nothing.
+    /// the parent directory, and some network file systems cannot sync directories. In these cases, the method does nothing.
     /// </summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public static void FlushNameIfSupported(string path)

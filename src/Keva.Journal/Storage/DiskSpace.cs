@@ -2,7 +2,7 @@ namespace Keva.Journal.Storage;
 
 internal static class DiskSpace
 {
-    /// <summary>The free bytes on the disk of this file; null if the file system does not tell.</summary>
+    /// <summary>The free bytes on the disk of this file; null if the file system does not report them.</summary>
     public static long? FreeBytesFor(string file)
     {
         try

@@ -5,7 +5,7 @@ namespace Keva.Journal.Storage;
 
 /// <summary>
 /// Makes a file durable, or throws. On Unix, .NET's own methods return normally if fsync(2) fails, so <c>BannedSymbols.txt</c> bans them.
-/// Never repeat a failed synchronisation: the system may have dropped the data, and the second call would then succeed.
+/// Never repeat a failed sync: the system may have dropped the data, and the second call would then succeed.
 /// </summary>
 internal static class FileSync
 {
@@ -61,7 +61,7 @@ internal static class FileSync
         }
         catch (IOException exception) when (IsUnsupported(exception))
         {
-            // There is nothing to synchronise.
+            // There is nothing to sync.
         }
     }
 

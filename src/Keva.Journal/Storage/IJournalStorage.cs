@@ -23,14 +23,14 @@ internal interface IJournalStorage : IDisposable
     /// <param name="isIdle">True if no request is waiting. If false, the method does only urgent work.</param>
     void Maintain(bool isIdle);
 
-    /// <summary>Tests whether the disk accepts writes: makes a file slightly longer, synchronises it, and shortens it again.</summary>
+    /// <summary>Tests whether the disk accepts writes: makes a file slightly longer, syncs it, and shortens it again.</summary>
     void Probe();
 
     /// <summary>Frees as much space as possible. Called when the disk is full.</summary>
     void ReclaimSpace();
 
     /// <summary>Returns a part of the file's unused space to the file system. Returns false if there is nothing worth returning.</summary>
-    /// <param name="isUrgent">Whether the disk is full. If not, the file keeps some room for the next rows.</param>
+    /// <param name="isUrgent">Whether the disk is full. If not, the file keeps some free space for the next rows.</param>
     bool TryShrink(bool isUrgent);
 
     /// <summary>Forbids all further writes, including those that closing the file would cause.</summary>

@@ -9,7 +9,7 @@ public static class SyncProbe
     private const int MaxWrites = 8;
 
     /// <summary>
-    /// Writes and synchronises a small block several times, until the time budget is used up. The last write may overrun the budget.
+    /// Writes and syncs a small block several times, until the time budget is used up. The last write may overrun the budget.
     /// </summary>
     /// <param name="directory">The directory to write to. Nothing is left there.</param>
     /// <param name="budget">No write begins after this time.</param>

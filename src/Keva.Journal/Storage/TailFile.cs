@@ -10,7 +10,7 @@ namespace Keva.Journal.Storage;
 /// the end of a write-ahead log was cut off, damaged or deleted, SQLite opens the database as if the last transactions had never happened.
 /// A comparison with this file reveals the loss.
 /// <para>
-/// The journal updates this file after each commit without synchronising it, so an update costs no more than a copy in memory. The file
+/// The journal updates this file after each commit without syncing it, so an update costs no more than a copy in memory. The file
 /// never names an event that is not durable. Its content survives an exit or a crash of the process. After a power failure it may be some
 /// seconds old, and then it cannot reveal the loss of the latest transactions. A wrong checksum in this file, or a failure to write it,
 /// does no harm: the journal works as before, but may not detect a loss.
@@ -78,7 +78,7 @@ public sealed class TailFile : IDisposable
     }
 
     /// <summary>
-    /// Removes the group from the file and synchronises the file. Call this before deleting the last of the group's events.
+    /// Removes the group from the file and syncs the file. Call this before deleting the last of the group's events.
     /// </summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public void Forget(GroupId group)
@@ -101,7 +101,7 @@ public sealed class TailFile : IDisposable
     }
 
     /// <summary>
-    /// Makes the file longer, synchronises it, and truncates it to its old length. This tests whether the disk has free space.
+    /// Makes the file longer, syncs it, and truncates it to its old length. This tests whether the disk has free space.
     /// Overwriting existing bytes would not reveal a full disk.
     /// </summary>
     /// <exception cref="IOException">The disk refuses the write.</exception>

@@ -1,8 +1,8 @@
 namespace Keva.Serf.Members;
 
 /// <summary>
-/// Remembers join and leave intents about nodes that this node does not know yet. Gossip arrives in no fixed order: the news that a node
-/// leaves may arrive before the news that it has joined.
+/// Remembers join and leave intents about nodes that this node does not know yet. Gossip arrives in no fixed order: the message that a node
+/// leaves may arrive before the message that it has joined.
 /// </summary>
 internal sealed class RecentIntents
 {

@@ -2,7 +2,7 @@ namespace Keva.Serf.Wire;
 
 /// <summary>
 /// Reads one unencrypted message while its bytes are still arriving. The parser never returns to a part that it has already read. So a
-/// message that arrives in small pieces costs no more than one that arrives at once.
+/// message that arrives in small chunks costs no more than one that arrives at once.
 /// </summary>
 internal sealed class StreamMessageParser
 {

@@ -103,7 +103,7 @@ internal sealed class ClusterStatusReport
 
     public SpaceSurvey Spaces { get; }
 
-    /// <summary>The layout; null if the cluster has no parts and moves no keys, or if the node does not tell.</summary>
+    /// <summary>The layout; null if the cluster has no parts and moves no keys, or if the node does not report it.</summary>
     public SpreadModel? Spread { get; init; }
 
     public bool AreSpacesWhole => Overall.Spaces.Whole == Overall.Spaces.Count;

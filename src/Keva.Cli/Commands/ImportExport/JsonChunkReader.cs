@@ -4,12 +4,12 @@ using System.Text.Json;
 namespace Keva.Cli.Commands.ImportExport;
 
 /// <summary>
-/// Reads JSON of any length piece by piece, and holds only one piece in memory. The input may contain several top-level values, as in JSON
+/// Reads JSON of any length chunk by chunk, and holds only one chunk in memory. The input may contain several top-level values, as in JSON
 /// Lines.
 /// </summary>
 internal sealed class JsonChunkReader(Stream utf8)
 {
-    // The size limit of one piece. The limit is large enough for the longest value that a node can be configured to accept, even if every
+    // The size limit of one chunk. The limit is large enough for the longest value that a node can be configured to accept, even if every
     // byte is escaped.
     private const int MaxChunkBytes = 200 << 20;
 
@@ -27,12 +27,12 @@ internal sealed class JsonChunkReader(Stream utf8)
     private JsonReaderState state = new(Options);
 
     /// <summary>
-    /// Reads one piece. Returns false if the buffer does not contain all of it. In that case, the delegate is called again with more input,
+    /// Reads one chunk. Returns false if the buffer does not contain all of it. In that case, the delegate is called again with more input,
     /// from the same position.
     /// </summary>
     public delegate bool ChunkParser<T>(ref Utf8JsonReader reader, out T chunk);
 
-    /// <summary>The line at which the next piece begins, counted from 1.</summary>
+    /// <summary>The line at which the next chunk begins, counted from 1.</summary>
     public long Line
     {
         get
@@ -61,7 +61,7 @@ internal sealed class JsonChunkReader(Stream utf8)
         return false;
     }
 
-    /// <exception cref="ImportException">The input is not valid JSON, or ends in the middle of a piece.</exception>
+    /// <exception cref="ImportException">The input is not valid JSON, or ends in the middle of a chunk.</exception>
     public async ValueTask<T> ReadAsync<T>(ChunkParser<T> parse, CancellationToken cancellation)
     {
         T chunk;
@@ -80,7 +80,7 @@ internal sealed class JsonChunkReader(Stream utf8)
 
     private bool TryRead<T>(ChunkParser<T> parse, out T chunk)
     {
-        // Never tell the reader that the input ends here. Otherwise the reader would report a truncated piece as invalid, instead of
+        // Never tell the reader that the input ends here. Otherwise the reader would report a truncated chunk as invalid, instead of
         // incomplete.
         var reader = new Utf8JsonReader(buffer.AsSpan(begin, end - begin), isFinalBlock: false, state);
         try

@@ -10,7 +10,7 @@ using Keva.Node.Remoting;
 
 namespace Keva.Cli.Commands.Repairs;
 
-/// <summary>Gathers what is left of a cluster, shows the <see cref="RepairPlan"/>, and takes the steps that Keva can take.</summary>
+/// <summary>Collects what is left of a cluster, shows the <see cref="RepairPlan"/>, and takes the steps that Keva can take.</summary>
 /// <param name="connection">The nodes that the user has named.</param>
 /// <param name="directories">The directories of stopped nodes.</param>
 /// <param name="backupPath">Null if there is no backup.</param>

@@ -61,7 +61,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
             plan = begun;
         }
 
-        // Even without a change, an earlier command may have left a move under way.
+        // Even without a change, an earlier command may have left a move in progress.
         var client = new SpreadClient(connection);
         var exitCode = await client.AwaitMoveAsync(plan.Changes ? layout + 1 : layout, cancellation);
         if (exitCode == ExitCode.Ok && plan.Changes)

@@ -34,7 +34,7 @@ internal sealed class SpreadClient(NodeConnection node)
         return answer.Status == NotFound ? SpreadModel.None : KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel);
     }
 
-    /// <summary>Returns null if the node does not tell the layout. For commands that also work without the layout.</summary>
+    /// <summary>Returns null if the node does not report the layout. For commands that also work without the layout.</summary>
     public static async Task<SpreadModel?> TryGetAsync(Requester nodes, CancellationToken cancellation)
     {
         try
@@ -52,7 +52,7 @@ internal sealed class SpreadClient(NodeConnection node)
         "/v1/storage/keys?prefix=" + Uri.EscapeDataString(prefix) + (isAtomic ? "" : "&atomic=false");
 
     /// <summary>
-    /// Shows the progress until no move is under way. If the node fails, asks the other members. Call
+    /// Shows the progress until all moves have ended. If the node fails, asks the other members. Call
     /// <see cref="NodeConnection.CheckAsync"/> before the move begins, so that the members are known.
     /// </summary>
     /// <param name="fromLayout">Layouts with a lower number are from before the move.</param>

@@ -58,7 +58,7 @@ internal static class SpreadText
     private static string ProgressOf(MoveModel move) =>
         $"{Number(move.KeysMoved)} of about {Count(Math.Max(move.KeysMoved, move.KeysToMove), "key")} ({Number(PercentOf(move))} %)";
 
-    // The total is an estimate, so a move that is under way never shows 100 %.
+    // The total is an estimate, so a move in progress never shows 100 %.
     private static int PercentOf(MoveModel move) => (int)Math.Clamp(100 * move.KeysMoved / Math.Max(1, move.KeysToMove), 0, 99);
 
     private static string HomeOf(SpreadRuleModel rule, int parts) => rule.Home switch

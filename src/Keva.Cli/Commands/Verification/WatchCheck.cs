@@ -2,7 +2,7 @@ using Keva.Client;
 
 namespace Keva.Cli.Commands.Verification;
 
-/// <summary>Watches the keys of a run, lists them again and again, and checks that both tell the same story.</summary>
+/// <summary>Watches the keys of a run, lists them again and again, and checks that the events and the lists agree.</summary>
 /// <param name="keva">Asks any node that serves.</param>
 internal sealed class WatchCheck(KevaClient keva, string prefix, TimeProvider clock)
 {

@@ -153,7 +153,7 @@ internal static class BenchCommand
         var isAgainstEtcd = against.Contains(EtcdCluster.SystemName, StringComparer.Ordinal) && HasEtcd();
         var ordinary = against.Contains(KevaBuild.OrdinaryName, StringComparer.Ordinal) ? KevaBuild.FindOrdinary() : null;
 
-        // Look at the machine before building anything, because a build would make it look busy.
+        // Check the machine before building anything, because a build would make it look busy.
         var machine = await Machine.DetectAsync(directory, isAgainstEtcd);
         var release = CommitsIn(against) is [var commit, ..]
             ? await ReleasedBuild.ForCommitAsync(commit, AppContext.BaseDirectory, cancellation)

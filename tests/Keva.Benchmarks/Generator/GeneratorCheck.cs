@@ -164,7 +164,7 @@ internal static class GeneratorCheck
         static string Cell(double? value, string format) => value?.ToString(format, CultureInfo.InvariantCulture) ?? "";
     }
 
-    /// <param name="Streams">How many requests each connection has under way.</param>
+    /// <param name="Streams">How many requests each connection has in flight.</param>
     private sealed record Load(string Tool, int Connections, int Streams)
     {
         public bool IsGrpc => Tool == H2Load;

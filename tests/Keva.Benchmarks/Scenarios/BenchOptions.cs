@@ -16,7 +16,7 @@ internal sealed record BenchOptions
 
     public bool IsAgainstEtcd { get; init; }
 
-    /// <summary>Whether every load also measures etcd with a separate connection for each request under way.</summary>
+    /// <summary>Whether every load also measures etcd with a separate connection for each request in flight.</summary>
     public bool IsWithUnsharedEtcd { get; init; }
 
     /// <summary>An older build to measure beside today's.</summary>

@@ -120,7 +120,7 @@ internal sealed class OrderScenario : IScenario
             Add(Metric.Errors, result.Errors);
         }
 
-        // The client of release 332313e gathers single reads in this form.
+        // The client of release 332313e batches single reads in this form.
         private async Task ReadSeveralAsync(HttpClient http)
         {
             var steps = Enumerable.Range(0, 16).Select(_ => $$"""{"cmd":"get","key":"{{AnyKey()}}"}""");

@@ -21,7 +21,7 @@ internal static class FsyncGuard
         }
     }
 
-    /// <exception cref="BenchmarkException">The server does not synchronise its writes.</exception>
+    /// <exception cref="BenchmarkException">The server does not sync its writes.</exception>
     public static void Verify(ServerNode node)
     {
         var process = FormattableString.Invariant($"/proc/{node.ProcessId}/");

@@ -4,7 +4,7 @@ using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Capacity;
 
-/// <summary>A connection that repeats each write until the node has accepted it, or has no room for it.</summary>
+/// <summary>A connection that repeats each write until the node has accepted it, or has no capacity for it.</summary>
 internal sealed class RetryingWriter(NodeUnderTest node) : IDisposable
 {
     private BareHttpConnection? connection;

@@ -67,7 +67,7 @@ public sealed class ClusterCommandTests(ITestOutputHelper output)
         await victim.KillAsync();
         await leader.WaitForStatusAsync(victim.Name, "failed");
 
-        // The leader notices the closed connection at once, but judges the victim to be silent only after a timeout.
+        // The leader notices the closed connection at once, but considers the victim silent only after a timeout.
         var text = "";
         await Eventually.BecomesTrueAsync(
             async () => !(text = (await witness.OperateAsync("cluster", "status")).Output)

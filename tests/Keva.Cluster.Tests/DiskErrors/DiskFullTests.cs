@@ -12,7 +12,7 @@ namespace Keva.Cluster.Tests.DiskErrors;
 [Trait(Builds.Name, Builds.Both)]
 public sealed class DiskFullTests(ITestOutputHelper output)
 {
-    // Room for the journal and the checkpoint of what is written until the disk is full, and for the journal's reserve.
+    // Disk space for the journal and the checkpoint of what is written until the disk is full, and for the journal's reserve.
     private const int DiskMebibytes = 256;
     private static readonly string[] Settings =
     [

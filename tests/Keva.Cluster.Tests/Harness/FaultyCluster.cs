@@ -5,7 +5,7 @@ namespace Keva.Cluster.Tests.Harness;
 /// <summary>A cluster in which everything can go wrong for one node, <see cref="Victim"/>: its process, disk, network and clock.</summary>
 internal sealed class FaultyCluster : IAsyncDisposable
 {
-    // Room for the journal, its reserve and the checkpoint.
+    // Disk space for the journal, its reserve and the checkpoint.
     private const int DiskMebibytes = 64;
 
     private readonly SmallDisk? disk;

@@ -77,7 +77,7 @@ internal static class AdviceSources
         (await node.Client.SendAsync(HttpMethod.Get, "/v1/warnings")).Json.GetProperty("warnings").EnumerateArray()
             .ToDictionary(warning => warning.GetProperty("code").GetString()!, warning => warning.GetProperty("hint").GetString() ?? "");
 
-    /// <summary>The first picture that the dashboard's page gets.</summary>
+    /// <summary>The first sample that the dashboard's page gets.</summary>
     private static async Task<JsonElement> DashboardAsync(this NodeUnderTest node)
     {
         const string Data = "data:";

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Monitoring;
 
-/// <summary>The dashboard of a real cluster in a real browser. Its pictures are left beside the tests, in <c>screenshots</c>.</summary>
+/// <summary>The dashboard of a real cluster in a real browser. Its screenshots are left beside the tests, in <c>screenshots</c>.</summary>
 [Trait(Builds.Name, Builds.Both)]
 public sealed class DashboardTests(ITestOutputHelper output)
 {

@@ -4,7 +4,7 @@ using System.Xml.Linq;
 
 namespace Keva.Cluster.Tests.Packaging;
 
-/// <summary>A package as a registry or a stranger reads it.</summary>
+/// <summary>A package as a registry or a user reads it.</summary>
 internal sealed class PackageFile : IDisposable
 {
     private readonly ZipArchive archive;

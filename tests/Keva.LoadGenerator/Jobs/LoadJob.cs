@@ -36,7 +36,7 @@ internal sealed record LoadJob
     /// </summary>
     public string[][]? Prefixes { get; init; }
 
-    /// <summary>How many requests are under way. Each has its own connection, unless <see cref="IsMultiplexed"/> applies.</summary>
+    /// <summary>How many requests are in flight. Each has its own connection, unless <see cref="IsMultiplexed"/> applies.</summary>
     public required int Connections { get; init; }
 
     /// <summary>Whether all gRPC requests to a port share one connection, as the requests of etcd's own client do.</summary>

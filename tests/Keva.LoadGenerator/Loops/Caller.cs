@@ -6,7 +6,7 @@ using Keva.LoadGenerator.Jobs;
 namespace Keva.LoadGenerator.Loops;
 
 /// <summary>
-/// A client with one request under way. It chooses the requests, checks the answers, and counts them. A failed request
+/// A client with one request in flight. It chooses the requests, checks the answers, and counts them. A failed request
 /// counts as an error and never as done.
 /// </summary>
 internal sealed class Caller
@@ -55,7 +55,7 @@ internal sealed class Caller
     /// <summary>The latest request.</summary>
     public RequestTemplate Request { get; private set; }
 
-    /// <summary>Whether the latest request is under way.</summary>
+    /// <summary>Whether the latest request is in flight.</summary>
     public bool IsWaiting { get; private set; }
 
     public bool IsDone { get; private set; }

@@ -5,7 +5,7 @@ namespace Keva.LoadGenerator.Loops;
 
 /// <summary>
 /// An HTTP/2 connection with one gRPC stream for each of its callers. A wrong answer fails one request. A broken
-/// connection fails all requests that are under way.
+/// connection fails all requests that are in flight.
 /// </summary>
 internal sealed class GrpcConnection(IEnumerable<Caller> callers) : ILoadConnection
 {

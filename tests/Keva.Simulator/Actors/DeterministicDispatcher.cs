@@ -5,7 +5,7 @@ using Akka.Util;
 namespace Keva.Simulator.Actors;
 
 /// <summary>
-/// Runs the actors of several systems on one thread, in an order that depends only on a seed. In each turn, the dice choose one of the
+/// Runs the actors of several systems on one thread, in an order that depends only on a seed. In each turn, the seed chooses one of the
 /// mailboxes with work to do, and its actor handles one message. Time is virtual. It stands still while any mailbox has work, and then
 /// jumps to the next timer. Only <see cref="DelayOfTurn"/> can make an actor wait while time passes. The same seed and the same calls give
 /// the same run in every process.
@@ -242,7 +242,7 @@ public sealed class DeterministicDispatcher
         }
     }
 
-    /// <summary>Fires all timers that are due now. The dice then decide whose message is handled first.</summary>
+    /// <summary>Fires all timers that are due now. The seed then decides whose message is handled first.</summary>
     /// <returns>True if an action of the simulation itself has run, which counts as a turn.</returns>
     private bool FireDue()
     {

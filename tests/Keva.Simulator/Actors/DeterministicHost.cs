@@ -172,7 +172,7 @@ public sealed class DeterministicHost
         return !IsPaused && !IsAborted;
     }
 
-    /// <summary>Adds a turn. The dice choose when it runs.</summary>
+    /// <summary>Adds a turn. The seed decides when it runs.</summary>
     internal void Run(IRunnable turn)
     {
         if (IsAborted)

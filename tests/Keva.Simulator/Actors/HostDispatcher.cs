@@ -18,7 +18,7 @@ public sealed class HostDispatcherConfigurator : MessageDispatcherConfigurator
     public override MessageDispatcher Dispatcher() => dispatcher;
 }
 
-/// <summary>Lets the dice decide when an actor runs, instead of a thread pool.</summary>
+/// <summary>Lets the seed decide when an actor runs, instead of a thread pool.</summary>
 internal sealed class HostDispatcher : MessageDispatcher
 {
     public HostDispatcher(MessageDispatcherConfigurator configurator, DeterministicHost host)

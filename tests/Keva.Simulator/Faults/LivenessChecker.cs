@@ -35,7 +35,7 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
         }
     }
 
-    // A node without data receives a snapshot, and each piece of it takes time on the disks of both nodes.
+    // A node without data receives a snapshot, and each chunk of it takes time on the disks of both nodes.
     private TimeSpan MaxWaitForSnapshot
     {
         get
@@ -108,7 +108,7 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
         new PlannedRepairs(cluster, random, AwaitMembership).Run();
         CheckStableLeader();
 
-        // Runs with spaces have drills of their own, and take long enough.
+        // Runs with spaces have scenarios of their own, and take long enough.
         if (cluster.Spaces.Count == 0)
         {
             cluster.IsStable = false;
@@ -193,7 +193,7 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
             DescribeGossip);
     }
 
-    // Checks what gossip has told the node. The node's answers to users contain the same.
+    // Checks what gossip has reported to the node. The node's answers to users contain the same.
     private bool SeesAll(SimulatedProcess process) =>
         Machines.All(other => process.Gossiped.Any(peer =>
             peer.Node == other.Node
@@ -203,7 +203,7 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
             && process.Gossiped.All(peer => peer.Status != MemberStatus.Failed);
 
     /// <summary>
-    /// Ends the leader while other nodes have requests under way. The next leader must serve these requests, so that their clients notice
+    /// Ends the leader while other nodes have requests in flight. The next leader must serve these requests, so that their clients notice
     /// nothing.
     /// </summary>
     private void ChangeLeader()

@@ -11,7 +11,7 @@ namespace Keva.Simulator.Faults;
 /// only until each new node is ready. Or two nodes of a space fail, and the operator tries to remove both.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
-/// <param name="random">The dice.</param>
+/// <param name="random">The random generator.</param>
 /// <param name="awaitMembership">Waits until all nodes are members again.</param>
 internal sealed class PlannedRepairs(SimulatedCluster cluster, SeededRandom random, Action awaitMembership)
 {
@@ -57,7 +57,7 @@ internal sealed class PlannedRepairs(SimulatedCluster cluster, SeededRandom rand
 
     private bool IsWhole(NodeId[] voters) => voters.Count(cluster.QuorumGuard.HasData) >= Keva.Store.Space.DefaultReplicas;
 
-    // The rule "no removal takes a space's majority" judges the outcome. The healing restarts a node that ends, so pause the nodes instead.
+    // The rule "no removal takes a space's majority" checks the outcome. The healing restarts a node that ends, so pause the nodes instead.
     private void TryToRemove(SimulatedMachine[] pair)
     {
         var asked = cluster.Running.First(process => !pair.Contains(process.Machine));

@@ -107,7 +107,7 @@ internal sealed class PlannedRestarts(SimulatedCluster cluster, SeededRandom ran
             answer => OnAnswer(home, machine, began, answer, lagsFarBehind: process?.SnapshotChunks != chunks));
     }
 
-    // With very short logs, a node may need a snapshot while it has a write under way. Then nobody can tell whether the snapshot contains
+    // With very short logs, a node may need a snapshot while it has a write in flight. Then nobody can tell whether the snapshot contains
     // that write.
     private void OnAnswer(SimulatedMachine home, SimulatedMachine machine, TimeSpan began, Answer answer, bool lagsFarBehind)
     {

@@ -10,7 +10,7 @@ using Keva.Store.Commands;
 namespace Keva.Simulator.Faults;
 
 /// <summary>
-/// Stages coincidences in a healthy cluster that random faults produce in fewer than one seed of a hundred. The usual rules judge the
+/// Stages coincidences in a healthy cluster that random faults produce in fewer than one seed of a hundred. The usual rules check the
 /// outcome.
 /// </summary>
 internal sealed class RaftScenarios(SimulatedCluster cluster, SeededRandom random)

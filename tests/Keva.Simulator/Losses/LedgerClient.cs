@@ -2,7 +2,7 @@ using Keva.Simulator.World;
 
 namespace Keva.Simulator.Losses;
 
-/// <summary>Sets and deletes keys through any running node, and notes each write. A key has at most one write under way.</summary>
+/// <summary>Sets and deletes keys through any running node, and notes each write. A key has at most one write in flight.</summary>
 internal sealed class LedgerClient(SimulatedCluster cluster, LossChecker checker, SeededRandom random)
 {
     private static readonly TimeSpan MaxThinkTime = TimeSpan.FromMilliseconds(100);

@@ -6,7 +6,7 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Losses;
 
 /// <summary>
-/// Judges what a repair has kept. Each key must be at least as new as in the backup, and as in each surviving copy of its group, unless a
+/// Checks what a repair has kept. Each key must be at least as new as in the backup, and as in each surviving copy of its group, unless a
 /// plan has named that copy as a loss. A write that was acknowledged after the loss must stay, and a refused write must never appear.
 /// </summary>
 internal sealed class LossChecker(IReadOnlyList<KeyLedger> keys)
@@ -68,7 +68,7 @@ internal sealed class LossChecker(IReadOnlyList<KeyLedger> keys)
         }
     }
 
-    /// <summary>These rules hold at any time. No write to the key may be under way.</summary>
+    /// <summary>These rules hold at any time. No write to the key may be in flight.</summary>
     public void CheckWrites(KeyLedger key, ReadOutcome read)
     {
         var shown = Describe(key, read);

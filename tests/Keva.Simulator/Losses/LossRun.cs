@@ -13,7 +13,7 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Losses;
 
 /// <summary>
-/// A run in which a cluster gets a history, suffers a <see cref="LossScenario"/>, and must then show its keys to the judge.
+/// A run in which a cluster gets a history, suffers a <see cref="LossScenario"/>, and then has its keys checked.
 /// </summary>
 internal sealed class LossRun
 {

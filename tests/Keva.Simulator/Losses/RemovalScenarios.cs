@@ -18,7 +18,7 @@ internal sealed class RemovalScenarios(SimulatedCluster cluster, OperatorTermina
 
     private SimulatedProcess Leader => cluster.Running.First(process => process.IsLeader);
 
-    /// <summary>The rules for the table of spaces judge the groups that are founded meanwhile.</summary>
+    /// <summary>The rules for the table of spaces check the groups that are founded meanwhile.</summary>
     public void RemoveBesideFounding()
     {
         var machines = cluster.Machines.OrderBy(_ => random.Fraction()).ToArray();

@@ -13,7 +13,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
 
     public SeededRandom Random => random;
 
-    /// <summary>Separate dice for gossip, so that its random numbers do not change those of connections.</summary>
+    /// <summary>A separate generator for gossip, so that its random numbers do not change those of connections.</summary>
     public SeededRandom GossipRandom { get; } = random.Fork();
 
     public SimulatedCluster Cluster => cluster;

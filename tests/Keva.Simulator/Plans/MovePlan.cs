@@ -6,7 +6,7 @@ namespace Keva.Simulator.Plans;
 /// <summary>The steps in which a slice of live keys moves. Each step is an entry that some group has just committed.</summary>
 internal enum MoveFaultPoint
 {
-    /// <summary>Group 0 has other rules, and the new groups that they need.</summary>
+    /// <summary>Group 0 has the new spread rules, and the new groups that they need.</summary>
     KeysAreWantedElsewhere,
 
     SliceIsAnnounced,
@@ -35,7 +35,7 @@ internal sealed record MovePlan
     /// <summary>How often a fault hits a <see cref="MoveFaultPoint"/>.</summary>
     public required double FaultRate { get; init; }
 
-    /// <summary>Whether nodes also crash in the steps that found and end the groups.</summary>
+    /// <summary>Whether nodes also crash in the steps that create and remove the groups.</summary>
     public required bool HasSpaceFaults { get; init; }
 
     /// <summary>The longest time between two requests of the operator.</summary>

@@ -65,8 +65,8 @@ internal sealed record SimulationPlan
 
     public TimeSpan MaxElectionTimeout => Settings.Raft.ElectionTimeout + FirstNodeDelay;
 
-    /// <param name="random">The dice for the parts that the plan has always had.</param>
-    /// <param name="laterRandom">The dice for later additions. With separate dice, known seeds still give the same runs.</param>
+    /// <param name="random">The random generator for the parts that the plan has always had.</param>
+    /// <param name="laterRandom">A separate generator for later additions, so that known seeds still give the same runs.</param>
     public static SimulationPlan Draw(SeededRandom random, SeededRandom laterRandom)
     {
         var nodes = random.Pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);

@@ -87,7 +87,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
             case VoteRequest request:
                 CountVote(server, message.Term, server.Id);
 
-                // Judge only the first request. A later one may leave when the candidate has won, and has changed the voters.
+                // Check only the first request. A later one may leave when the candidate has won, and has changed the voters.
                 Require(
                     !candidacies.Add((server.Id, message.Term)) || request.LeadershipTransfer || HasPreVoteQuorum(server, message.Term),
                     "pre-vote before an election",

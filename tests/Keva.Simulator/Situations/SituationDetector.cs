@@ -158,7 +158,7 @@ internal sealed class SituationDetector(SituationCounts counts)
     }
 
     /// <summary>
-    /// Gossip has told a node something new. For example, a node that was believed to have failed may have been running all the time.
+    /// Gossip has delivered an update to a node. For example, a node that was believed to have failed may have been running all the time.
     /// </summary>
     public void OnGossip(SimulatedProcess process, IReadOnlyList<GossipPeer> peers, Func<NodeId, SimulatedProcess?> find, TimeSpan now)
     {

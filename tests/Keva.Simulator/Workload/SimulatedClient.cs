@@ -24,7 +24,7 @@ internal sealed class SimulatedClient(
 
     public void Start() => After(random.Between(TimeSpan.Zero, plan.MaxThinkTime));
 
-    /// <summary>Sends no new requests. Requests that are under way may still end.</summary>
+    /// <summary>Sends no new requests. Requests that are in flight may still end.</summary>
     public void Stop() => isStopped = true;
 
     /// <summary>Reads a key from one node, in addition to the usual load. The callback receives whether the read was served.</summary>

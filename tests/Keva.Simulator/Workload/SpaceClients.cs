@@ -19,7 +19,7 @@ namespace Keva.Simulator.Workload;
 /// </summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="plan">What happens to the space.</param>
-/// <param name="random">The dice.</param>
+/// <param name="random">The random generator.</param>
 /// <param name="name">The prefix of the space.</param>
 /// <param name="clients">How many clients use the space.</param>
 internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, SeededRandom random, string name, int clients)
@@ -78,7 +78,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
     /// <summary>Whether keys outside of the space's history have taken some of its revisions.</summary>
     public bool HadBurst(Space space) => groupsWithBurst.Contains(space.Group);
 
-    /// <summary>Sends no new requests. Requests that are under way may still end.</summary>
+    /// <summary>Sends no new requests. Requests that are in flight may still end.</summary>
     public void Stop() => isStopped = true;
 
     /// <summary>
@@ -107,7 +107,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
                 process.WriteToGroupZero(new DeleteCommand(StrayKey));
             }
 
-            // A write that was under way when the former space ended has gone to group 0.
+            // A write that was in flight when the former space ended has gone to group 0.
             var leftovers = Enumerable.Range(0, Keys).Select(key => TransactionStep.Delete(Encoding.UTF8.GetBytes($"{name}{key}")));
             process.WriteToGroupZero(new Transaction([], [.. leftovers], []));
             process.WriteToGroupZero(next);
@@ -165,7 +165,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
         }
     }
 
-    /// <summary>An operator moves a replica from time to time, even while the last move is under way.</summary>
+    /// <summary>An operator moves a replica from time to time, even while the last move is in progress.</summary>
     private void Move() => cluster.After(plan.IntervalFactor * random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
     {
         if (isStopped)

@@ -39,7 +39,7 @@ internal sealed class QuorumGuard(SimulatedCluster cluster)
 
     public bool HasData(NodeId node) => cluster.Machines.Any(machine => machine.Node == node && machine.HasData);
 
-    // Until the first leader has told the others, the node that formed the cluster may be the only one that knows the members.
+    // Until the first leader has notified the others, the node that formed the cluster may be the only one that knows the members.
     private bool HasOnlyMemberList(SimulatedMachine victim) =>
         KnowsMembers(victim) && !cluster.Machines.Any(machine => machine != victim && machine.HasData && KnowsMembers(machine));
 

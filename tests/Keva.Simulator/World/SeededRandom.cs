@@ -5,7 +5,9 @@ internal sealed class SeededRandom(int seed)
 {
     private readonly Random random = new(seed);
 
-    /// <summary>Creates separate dice for a part of the run, so that its random numbers do not change those of other parts.</summary>
+    /// <summary>
+    /// Creates a separate generator for a part of the run, so that its random numbers do not change those of other parts.
+    /// </summary>
     public SeededRandom Fork() => new(random.Next());
 
     /// <summary>Creates a source for code that needs a <see cref="Random"/>.</summary>

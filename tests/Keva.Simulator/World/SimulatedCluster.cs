@@ -118,10 +118,10 @@ internal sealed class SimulatedCluster
 
     public SeededRandom Random { get; }
 
-    /// <summary>Separate dice for Akka clusters, so that their random numbers do not change those of other parts.</summary>
+    /// <summary>A separate generator for Akka clusters, so that their random numbers do not change those of other parts.</summary>
     public SeededRandom ActorRandom { get; }
 
-    /// <summary>Separate dice for clients that do more than set, read and delete keys.</summary>
+    /// <summary>A separate random generator for clients that do more than set, read and delete keys.</summary>
     public SeededRandom FeatureRandom { get; }
 
     public DeterministicDispatcher World { get; }

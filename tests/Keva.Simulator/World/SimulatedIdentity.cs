@@ -58,7 +58,7 @@ internal sealed class SimulatedIdentity(string name, SeededRandom random)
         private void Begin(Func<NodeIdentity, NodeIdentity> change, Action<string?> completed) =>
             schedule(random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20)), () =>
             {
-                // If the process ends during a write, the write may be on the disk or not. The process was told neither.
+                // If the process ends during a write, the write may be on the disk or not. The process got no result.
                 if (isDead())
                 {
                     return;

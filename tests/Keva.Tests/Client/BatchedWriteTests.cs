@@ -65,7 +65,7 @@ public sealed class BatchedWriteTests
         Assert.All(await Task.WhenAll(sets.Where((_, number) => number != 25)), revision => Assert.True(revision > 0));
     }
 
-    /// <summary>As when the keys are in different spaces.</summary>
+    /// <summary>This happens when the keys are in different spaces.</summary>
     [Fact]
     public async Task After_a_refused_batch_the_client_sends_sets_singly()
     {

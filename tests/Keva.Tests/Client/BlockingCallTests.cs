@@ -96,7 +96,7 @@ public sealed class BlockingCallTests
         Assert.True(begun.IsCancellationRequested);
     }
 
-    /// <summary>As after a restart of the node.</summary>
+    /// <summary>This happens after a restart of the node.</summary>
     [Fact]
     public async Task A_connection_that_was_closed_meanwhile_is_replaced()
     {

@@ -102,7 +102,7 @@ public sealed class CallBatcherTests
         clock,
         new KeyGroup("group") { IsPart = isPart });
 
-    /// <summary>Without the test runner's synchronization context, the gathering goes on before this method returns.</summary>
+    /// <summary>Without the test runner's synchronization context, batching continues before this method returns.</summary>
     private void AnswerOldest()
     {
         var (context, answer) = (SynchronizationContext.Current, inFlight[0].Answer);

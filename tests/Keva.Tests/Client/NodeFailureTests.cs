@@ -374,7 +374,7 @@ public sealed class NodeFailureTests
         Assert.Equal(["?prefix=p%2F", "?prefix=p%2F&since=3", "?prefix=p%2F&since=4", "?prefix=p%2F&since=9"], asked);
     }
 
-    /// <summary>Comes in pieces, as over a network.</summary>
+    /// <summary>Comes in chunks, as over a network.</summary>
     private sealed class ChunkedBody(string[] chunks) : MemoryStream
     {
         private int next;

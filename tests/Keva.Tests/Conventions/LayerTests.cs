@@ -2,7 +2,7 @@ using Keva.Store;
 
 namespace Keva.Tests.Conventions;
 
-/// <summary>The top folders of Keva.Node are the layers in the first picture of ARCHITECTURE.md. Each uses only those below it.</summary>
+/// <summary>The top folders of Keva.Node are the layers in the first diagram of ARCHITECTURE.md. Each uses only those below it.</summary>
 public sealed class LayerTests
 {
     private const int MaxFilesInCycle = 19;

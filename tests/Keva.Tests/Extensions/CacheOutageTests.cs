@@ -49,7 +49,7 @@ public sealed class CacheOutageTests
         await ReturnsAsync(cache);
     }
 
-    /// <summary>As with a full disk.</summary>
+    /// <summary>This happens with a full disk.</summary>
     [Fact]
     public async Task Cache_reads_succeed_while_the_cluster_refuses_writes()
     {
@@ -138,7 +138,7 @@ public sealed class CacheOutageTests
         Assert.Null(await cache.GetAsync("a"));
     }
 
-    /// <summary>As with a disk that stalls.</summary>
+    /// <summary>This happens with a disk that stalls.</summary>
     [Fact]
     public async Task Cache_reads_resume_if_only_writes_time_out()
     {
@@ -157,7 +157,7 @@ public sealed class CacheOutageTests
         Assert.Contains("the request was not sent", refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>As when the value is long and the network is slow.</summary>
+    /// <summary>This happens when the value is long and the network is slow.</summary>
     [Fact]
     public async Task A_read_timeout_does_not_block_later_reads_if_other_reads_succeeded_meanwhile()
     {

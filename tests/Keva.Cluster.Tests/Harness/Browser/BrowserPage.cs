@@ -104,7 +104,7 @@ internal sealed class BrowserPage : IAsyncDisposable
     /// <summary>Presses a key, such as <c>Tab</c> or <c>ArrowDown</c>.</summary>
     public Task PressAsync(string key) => page.Keyboard.PressAsync(key);
 
-    /// <summary>A picture of the whole page, as PNG.</summary>
+    /// <summary>A screenshot of the whole page, as PNG.</summary>
     public Task SaveScreenshotAsync(string file) => page.ScreenshotAsync(new PageScreenshotOptions { Path = file, FullPage = true });
 
     public async ValueTask DisposeAsync()

@@ -28,7 +28,7 @@ internal sealed record FuzzLimits
 /// <param name="Corpus">Makes inputs to begin with, most of them valid.</param>
 internal sealed record FuzzTarget(string Name, FuzzProbe Probe, Func<IEnumerable<byte[]>> Corpus)
 {
-    /// <summary>Pieces that mean something to the reader.</summary>
+    /// <summary>Tokens that mean something to the reader.</summary>
     public IReadOnlyList<byte[]> Tokens { get; init; } = [];
 
     /// <summary>Generates an input from scratch in the reader's format; null if the target has no generator.</summary>

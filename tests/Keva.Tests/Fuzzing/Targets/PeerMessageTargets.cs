@@ -105,7 +105,7 @@ internal static class PeerMessageTargets
             FuzzCheck.That(!text.Any(char.IsControl), "what a peer says of itself cannot steer a terminal");
         }
 
-        // A refusal goes back to the peer, and quotes text from the peer's greeting.
+        // A refusal goes back to the peer, and quotes text from the peer's handshake.
         var own = Samples.Formed;
         if (HelloPolicy.WhyRefused(own, own.FirstConfiguration, _ => hello.PeerAddress, hello) is { } refusal)
         {

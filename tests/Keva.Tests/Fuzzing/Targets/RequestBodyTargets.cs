@@ -141,7 +141,7 @@ internal static class RequestBodyTargets
 
     private sealed record BodyFeature(PipeReader Reader) : IRequestBodyPipeFeature;
 
-    /// <summary>Hands out a body in pieces, each in two segments, and ends it as told.</summary>
+    /// <summary>Hands out a body in chunks, each in two segments, and ends it as told.</summary>
     private sealed class ScriptedPipeReader : PipeReader
     {
         // Allocated in advance, because the server's allocations must not count against the reader.

@@ -116,7 +116,7 @@ internal static class WorkingDirectoryTargets
             }
         }
 
-        // The room for more groups is all zeros, and damage there is rarely of interest.
+        // The space reserved for more groups is all zeros, and damage there is rarely of interest.
         var bytes = File.ReadAllBytes(directory.File("tail"));
         return bytes.Length > 128 ? bytes[..128] : bytes;
     }

@@ -43,7 +43,7 @@ public sealed class BroadcastRequestTests : IDisposable
 
     private IActorRef Silent() => actors.Spawn((_, _) => { });
 
-    /// <summary>Stands in for the actor with a given path, and records what it is told.</summary>
+    /// <summary>Stands in for the actor with a given path, and records the messages that it receives.</summary>
     private sealed class Recorder(ActorPath path) : MinimalActorRef
     {
         public List<object> Messages { get; } = [];

@@ -6,7 +6,7 @@ using static Keva.Tests.Node.Health.ClusterHealthModel;
 
 namespace Keva.Tests.Node.Health;
 
-/// <summary>The one judgement of health over the main Raft group and all spaces.</summary>
+/// <summary>The combined evaluation of health over the main Raft group and all spaces.</summary>
 public sealed partial class OverallHealthTests
 {
     /// <summary>Clusters of three to seven nodes, with up to six spaces and up to two nodes down.</summary>

@@ -7,7 +7,7 @@ namespace Keva.Tests.Raft.Harness;
 
 /// <summary>
 /// The state machine of a <see cref="ServerUnderTest"/>: the entries that it applied. A snapshot has
-/// <see cref="EntriesPerChunk"/> of them in each piece.
+/// <see cref="EntriesPerChunk"/> of them in each chunk.
 /// </summary>
 internal sealed class StateMachineUnderTest(ServerUnderTest server) : IStateMachinePort, ISnapshotPort
 {

@@ -5,7 +5,7 @@ namespace Keva.Tests.Serf.Cluster;
 
 /// <summary>
 /// Nodes that gossip in one thread, in virtual time, from one seed. The network loses and delays datagrams, and may be partitioned. Streams
-/// are reliable, and arrive in pieces.
+/// are reliable, and arrive in chunks.
 /// </summary>
 internal sealed class GossipCluster(int seed)
 {

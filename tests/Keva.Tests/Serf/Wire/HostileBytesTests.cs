@@ -88,7 +88,7 @@ public sealed class HostileBytesTests
     [Fact]
     public void A_compressed_stream_message_with_too_many_elements_is_refused_at_once()
     {
-        // Otherwise the reader would count all pieces again whenever more bytes arrive.
+        // Otherwise the reader would count all chunks again whenever more bytes arrive.
         byte[] begin = [(byte)MessageType.Compress, 0xdd, 0x00, 0xff, 0xff, 0xff, .. new byte[100]];
 
         Assert.Throws<MalformedMessageException>(() => new StreamMessageReader(Keyring.Empty).Append(begin));

@@ -110,7 +110,7 @@ public sealed class ClusterEventsEndpointTests : IAsyncLifetime
         Assert.All(names, name => Assert.Matches("^[a-z_]+$", name));
     }
 
-    /// <summary>Reads the given number of pieces, not counting skipped pieces. Each piece ends at an empty line.</summary>
+    /// <summary>Reads the given number of blocks, not counting skipped blocks. Each block ends at an empty line.</summary>
     private static async Task<string> ReadAsync(StreamReader reader, int chunks, string? skip = null)
     {
         var text = "";

@@ -34,7 +34,7 @@ internal sealed class ScriptedGossipService : IGossipService
         new NewsLost(3),
     ];
 
-    /// <summary>Whether a watcher's stream ends after the watcher has read all news.</summary>
+    /// <summary>Whether a watcher's stream ends after the watcher has read all events.</summary>
     public bool EndsStream { get; set; } = true;
 
     public TaskCompletionSource WatcherGone { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

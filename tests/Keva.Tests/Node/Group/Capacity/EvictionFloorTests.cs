@@ -3,7 +3,7 @@ using Keva.Raft.Messages;
 
 namespace Keva.Tests.Node.Group.Capacity;
 
-/// <summary>A node with a limit of 1,000,000 bytes divides its need for room among its groups.</summary>
+/// <summary>A node with a limit of 1,000,000 bytes divides the bytes to evict among its groups.</summary>
 public sealed class EvictionFloorTests
 {
     private const long Limit = 1_000_000;

@@ -9,7 +9,7 @@ using Keva.Store;
 
 namespace Keva.Tests.Node.Group.Watching;
 
-/// <summary>What watchers are told when no key that they watch has changed.</summary>
+/// <summary>What watchers receive when no key that they watch has changed.</summary>
 public sealed class KeyWatchActorTests
 {
     private const int HistoryBytes = 80_000;

@@ -106,7 +106,7 @@ public sealed class MoverRetryTests
         cluster.RunUntil(() => cluster.Layout.Slice is not null);
         var closed = cluster.Layout;
 
-        // A look takes 20 ms.
+        // A poll takes 20 ms.
         for (var ticks = 0; cluster.Layout.Slice is not null; ticks++)
         {
             Assert.True(ticks < 25, "the slice is still closed");

@@ -65,14 +65,14 @@ internal sealed class MovingCluster
 
     public void Tick(bool leads = true) => mover.Tick(Table, leads, now += TimeSpan.FromMilliseconds(20));
 
-    /// <summary>Refuses all requests under way without applying them.</summary>
+    /// <summary>Refuses all requests in flight without applying them.</summary>
     public void Refuse(KevaFailure failure)
     {
         InFlight.ForEach(one => requests.OnAnswer(new MoverAnswer(one.Round, one.Group, new WriteOutcome(failure, 0, false, default))));
         InFlight.Clear();
     }
 
-    /// <summary>Refuses all requests under way, and lets the mover act before any time passes.</summary>
+    /// <summary>Refuses all requests in flight, and lets the mover act before any time passes.</summary>
     public void RefuseAll(KevaFailure failure)
     {
         Refuse(failure);

@@ -207,7 +207,7 @@ public sealed class FramingTests
         return await reader.ReadAsync(1, Limit, CancellationToken.None);
     }
 
-    /// <summary>Gives its bytes in pieces of at most a given length, as a socket may.</summary>
+    /// <summary>Gives its bytes in chunks of at most a given length, as a socket may.</summary>
     private sealed class ChunkedStream(byte[] bytes, int chunkLength) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

@@ -223,7 +223,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
             outsiders.Add(await RawPeer.DialAsync(server));
         }
 
-        // The node closed the connections that had waited longest, so there is room for a peer that sends a greeting.
+        // The node closed the connections that had waited longest, so there is room for a peer that sends a handshake.
         using var newcomer = await RawPeer.DialAsync(server);
         await newcomer.SendAsync(Samples.GreetingOf(ForeignHello, PeerLane.Control));
         await newcomer.ReadAsync(Samples.GreetingOf(Samples.Formed, PeerLane.Control).Length);

@@ -22,7 +22,7 @@ internal sealed class SilentServer : IDisposable
     public void Dispose() => listening.Dispose();
 }
 
-/// <summary>A peer that answers the greeting and then never reads again.</summary>
+/// <summary>A peer that answers the handshake and then never reads again.</summary>
 internal sealed class NonReadingServer : IDisposable
 {
     private readonly SilentServer server = new();

@@ -170,7 +170,7 @@ public sealed class SecuredClusterTests : IDisposable
             _ => certificates.SettingsOf("host2"),
         });
 
-        // The node that refuses the stranger logs the reason. The stranger learns the reason and logs it too.
+        // The node that refuses the foreign node logs the reason. The foreign node learns the reason and logs it too.
         await cluster.EventuallyAsync(() => cluster.Log.Has("host1", "Closed a connection", reason), "host1 says why it refuses host3");
         await cluster.EventuallyAsync(
             () => cluster.Log.Has("host3", "refused by", reason) || cluster.Log.Has("host3", "is not trusted"),

@@ -119,7 +119,7 @@ public sealed class DashboardFeedTests
 
     private static long NumberOf(DashboardSample view) => view.Store.Revision;
 
-    // The feed sets its timer shortly after it has published a picture.
+    // The feed sets its timer shortly after it has published a sample.
     private async Task AdvanceAsync(TimeSpan step)
     {
         using var deadline = new CancellationTokenSource(Deadline);

@@ -5,20 +5,20 @@ using Keva.Node.Telemetry.Warnings;
 
 namespace Keva.Tests.Node.Fronts.Http.Dashboard;
 
-/// <summary>Takes pictures that differ in the revision of the store: the first has 1.</summary>
+/// <summary>Takes samples that differ in the revision of the store: the first has 1.</summary>
 internal sealed class ScriptedDashboardSource : IDashboardSource
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
 
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The number of pictures taken.</summary>
+    /// <summary>The number of samples taken.</summary>
     public int Taken { get; private set; }
 
     /// <summary>Completes when it is disposed.</summary>
     public Task Closed => closed.Task;
 
-    /// <summary>Thrown instead of a picture.</summary>
+    /// <summary>Thrown instead of a sample.</summary>
     public Exception? Failure { get; set; }
 
     public DashboardSample Capture()

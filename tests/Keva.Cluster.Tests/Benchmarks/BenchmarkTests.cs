@@ -40,7 +40,7 @@ public sealed class BenchmarkTests
     }
 
     [FactOnLinux]
-    public async Task A_run_against_the_ordinary_build_reports_the_cost_of_a_start_and_of_a_command_for_both_builds()
+    public async Task Comparing_two_builds_reports_the_startup_and_command_costs_of_both()
     {
         using var directory = new TemporaryDirectory();
         var json = directory.Sub("figures.json");

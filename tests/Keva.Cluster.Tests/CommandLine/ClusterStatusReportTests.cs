@@ -222,7 +222,7 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
-    public void Warnings_are_shown_with_the_node_that_gives_them()
+    public void Warnings_are_shown_with_the_reporting_node()
     {
         var answers = Answers("host1", "host2", "host3").ToArray();
         answers[1] = answers[1] with

@@ -205,7 +205,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Config_show_describes_the_settings_that_are_named()
+    public async Task Config_show_describes_the_requested_setting_or_section()
     {
         var one = await KevaProcess.RunAsync(["config", "show", "raft.retained-log-bytes"]);
         Assert.Equal(0, one.ExitCode);

@@ -47,7 +47,7 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_plan_estimates_mixed_value_sizes_and_a_restore_suggests_the_spread_rules_of_the_backup()
+    public async Task A_dry_run_estimates_the_bytes_to_move_and_a_restore_suggests_the_spread_rules_of_the_backup()
     {
         const int Half = 1_500;
         const int Large = 4_000;

@@ -20,7 +20,7 @@ public sealed class ShellHistoryTests
     [InlineData(" kv get a", null)]
     [InlineData("kv set a 'secret", null)]
     [InlineData("secret", null)]
-    public void The_file_has_nothing_that_may_be_secret(string line, string? kept) =>
+    public void Possible_secrets_are_redacted_from_the_history_file(string line, string? kept) =>
         Assert.Equal(kept, new ShellHistory(file: null, KevaCommands.CreateForShell()).Redact(line));
 
     [Fact]

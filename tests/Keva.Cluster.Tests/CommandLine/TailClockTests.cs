@@ -12,7 +12,7 @@ public sealed class TailClockTests
     [InlineData(3600, 0)]
     [InlineData(-3600, 0)]
     [InlineData(0, 3600)]
-    public async Task The_next_node_is_asked_from_the_same_moment_on_its_own_clock(int firstAheadSeconds, int secondAheadSeconds)
+    public async Task Tail_corrects_for_clock_skew_when_it_resumes_at_the_next_node(int firstAheadSeconds, int secondAheadSeconds)
     {
         var (firstAhead, secondAhead) = (TimeSpan.FromSeconds(firstAheadSeconds), TimeSpan.FromSeconds(secondAheadSeconds));
         var began = DateTimeOffset.UtcNow;

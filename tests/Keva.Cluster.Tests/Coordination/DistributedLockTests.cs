@@ -35,7 +35,7 @@ public sealed class DistributedLockTests(CoordinationFixture fixture) : IAsyncDi
     }
 
     [Fact]
-    public async Task Every_name_is_a_lock_of_its_own()
+    public async Task Every_name_is_a_separate_lock()
     {
         IDistributedLockProvider here = new KevaDistributedSynchronizationProvider(first);
         IDistributedLockProvider there = new KevaDistributedSynchronizationProvider(second);

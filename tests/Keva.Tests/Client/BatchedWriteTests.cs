@@ -67,7 +67,7 @@ public sealed class BatchedWriteTests
 
     /// <summary>This happens when the keys are in different spaces.</summary>
     [Fact]
-    public async Task After_a_refused_batch_the_client_sends_sets_singly()
+    public async Task After_a_refused_batch_the_client_sends_sets_unbatched()
     {
         var transactions = 0;
         var areAllAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -31,7 +31,7 @@ public sealed class ClientSettingsTests
     }
 
     [Fact]
-    public void A_client_with_a_name_takes_neither_token_nor_addresses_from_the_environment()
+    public void A_named_client_takes_neither_token_nor_addresses_from_the_environment()
     {
         static string? Variable(string name) => name switch { "KEVA_TOKEN" => "main", "KEVA_ADDRESS" => "http://main:3800", _ => null };
 

@@ -50,7 +50,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task The_first_duplicate_key_of_a_large_batch_is_deferred_and_further_duplicates_go_singly(int repeats)
+    public async Task The_first_duplicate_key_of_a_large_batch_is_deferred_and_further_duplicates_go_unbatched(int repeats)
     {
         const int InFlight = 4;
         await using var keva = await ConnectAsync();
@@ -238,7 +238,7 @@ public sealed class LeaderRoutingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refused_batch_starts_leader_discovery_and_its_writes_go_singly_with_new_idempotency_keys()
+    public async Task A_refused_batch_starts_leader_discovery_and_its_writes_go_unbatched_with_new_idempotency_keys()
     {
         // Only the refusal can tell the client of the layout, because no other answer is marked as routed.
         nodes.Before = (seen, _) => Answer(seen.Method == HttpMethod.Put ? FakeNodeHandler.Json("""{"revision":7}""") : null);

@@ -15,7 +15,7 @@ public sealed class WatchTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_quiet_watch_leaves_a_node_that_hangs_or_has_lost_the_cluster(bool hangs)
+    public async Task An_idle_watch_fails_over_from_a_node_that_hangs_or_has_lost_the_cluster(bool hangs)
     {
         var clock = new ManualTime();
         using var nodes = new FakeNodeHandler(async (request, cancellation) =>

@@ -24,7 +24,7 @@ public sealed class DataSyncTests
     [InlineData(1)]
     [InlineData(256 * 1024)]
     [InlineData((256 * 1024) + 1)]
-    public void WriteAgain_preserves_the_content_and_ignores_a_missing_file(int length)
+    public void Rewrite_preserves_the_content_and_ignores_a_missing_file(int length)
     {
         using var directory = new TemporaryDirectory();
         var content = new byte[length];

@@ -79,7 +79,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void Entries_take_the_place_of_a_conflicting_suffix()
+    public void Entries_replace_a_conflicting_suffix()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);
@@ -212,7 +212,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void Completions_come_for_every_write_in_order()
+    public void The_writes_of_each_group_complete_in_order()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group, OtherGroup);

@@ -195,7 +195,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void An_aborted_host_takes_no_new_system()
+    public void An_aborted_host_cannot_start_an_actor_system()
     {
         var host = new DeterministicDispatcher(1).AddHost("host");
         host.Abort();

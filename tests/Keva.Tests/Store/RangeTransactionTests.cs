@@ -15,7 +15,7 @@ public sealed class RangeTransactionTests
     private readonly List<KeyChange> changes = [];
 
     [Fact]
-    public void A_count_stays_true_while_a_deep_tree_grows_and_shrinks()
+    public void A_range_count_stays_correct_while_a_deep_tree_grows_and_shrinks()
     {
         var (random, map, exists) = (new Random(1), new KeyValueMap(), new bool[60_000]);
         for (var step = 0; step < 400_000; step++)

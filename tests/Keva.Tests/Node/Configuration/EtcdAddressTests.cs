@@ -20,7 +20,7 @@ public sealed class EtcdAddressTests : IDisposable
     [InlineData("etcd_port = 'none'", null, null)]
     [InlineData("", "127.0.0.1:3700", null)]
     [InlineData("", "0.0.0.0:2379", null)]
-    public void The_address_comes_from_one_source_and_needs_a_port_of_its_own(string line, string? option, string? url) =>
+    public void The_address_comes_from_one_source_and_needs_a_separate_port(string line, string? option, string? url) =>
         Assert.Equal(url, Load(line, option, 3700, 3800)?.EtcdUrl);
 
     [Fact]

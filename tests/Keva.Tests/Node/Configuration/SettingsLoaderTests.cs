@@ -67,7 +67,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_working_directory_each_node_of_a_file_has_its_own()
+    public void The_default_working_directory_is_named_after_the_node()
     {
         var settings = Good(File(ThreeNodes) with { NodeIdentity = "host2" });
         Assert.Equal(Path.Combine("keva-data", "host2"), settings.WorkingDirectory);

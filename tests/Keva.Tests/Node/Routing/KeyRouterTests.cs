@@ -242,7 +242,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task Keys_in_a_space_cannot_end_with_a_session_and_a_prefix_is_deleted_only_within_one_group()
+    public async Task Keys_in_a_space_cannot_belong_to_a_session_and_a_prefix_is_deleted_only_within_one_group()
     {
         var cache = await CreateAsync("cache/");
         await SetAsync("cache/x", "c");

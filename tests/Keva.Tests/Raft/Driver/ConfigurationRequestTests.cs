@@ -173,7 +173,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_server_accepts_a_removal_notice_only_from_a_leader_that_is_up_to_date_with_its_configuration()
+    public void A_server_ignores_a_removal_notice_that_is_older_than_its_configuration()
     {
         var named = new LogEntry(
             new LogIndex(1), new Term(3), EntryKind.Configuration, ClusterConfigurationCodec.Encode(ServerUnderTest.Voters(1, 2, 3)));

@@ -18,7 +18,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_proposal_for_another_term_than_the_current_one_is_refused()
+    public void A_proposal_for_a_past_or_future_term_is_refused()
     {
         var leader = Clusters.LeaderOfThree();
         leader.ProposeFor(new Term(0), "a").ProposeFor(new Term(2), "b");
@@ -123,7 +123,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_forwarded_proposal_is_taken_by_the_leader_of_its_term()
+    public void A_forwarded_proposal_is_accepted_by_the_leader_of_its_term()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Receive(2, new ForwardProposals(new Term(1), ServerUnderTest.ProposalsOf("a", "b")));
@@ -171,7 +171,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_proposal_larger_than_the_bound_is_taken_when_nothing_else_waits()
+    public void A_proposal_larger_than_the_limit_is_accepted_if_no_proposal_is_pending()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 1 });
         leader.Propose("a").Propose("b");
@@ -190,7 +190,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_leader_that_hands_over_takes_no_proposals()
+    public void A_leader_that_hands_over_accepts_no_proposals()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.Core.TransferLeadership(ServerUnderTest.Node(2))).Propose("a");
@@ -199,7 +199,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_stopping_server_takes_no_proposals_not_even_forwarded_ones()
+    public void A_stopping_server_accepts_no_proposals_not_even_forwarded_ones()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.BeginStop()).Propose("a").Forget();

@@ -181,7 +181,7 @@ public sealed class MembershipChangeTests
 
     /// <summary>§4.2.2: "it steps down once the configuration entry is committed"; until then it leads without counting itself.</summary>
     [Fact]
-    public void A_leader_that_is_removed_leads_until_that_is_committed_and_does_not_count_itself()
+    public void A_removed_leader_leads_until_its_removal_is_committed_and_does_not_count_itself()
     {
         var leader = Clusters.LeaderOfThree();
         Change(leader, ConfigurationChange.ToRemove(Node(1)));

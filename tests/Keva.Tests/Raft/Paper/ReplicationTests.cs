@@ -15,7 +15,7 @@ public sealed class ReplicationTests
     /// servers".
     /// </summary>
     [Fact]
-    public void A_leader_appends_a_command_and_sends_it_to_all_others()
+    public void A_leader_appends_a_command_and_sends_it_to_all_followers()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a");

@@ -60,7 +60,7 @@ public sealed class MajorityTests
     [InlineData("++-.-", VoteResult.Pending)]
     [InlineData("++-+-", VoteResult.Won)]
     [InlineData("---..", VoteResult.Lost)]
-    public void An_election_is_won_by_more_than_half_and_lost_when_that_is_out_of_reach(string votes, VoteResult result)
+    public void An_election_is_won_by_a_majority_and_lost_when_a_majority_is_out_of_reach(string votes, VoteResult result)
     {
         var configuration = ServerUnderTest.Voters([.. Enumerable.Range(1, votes.Length)]);
 

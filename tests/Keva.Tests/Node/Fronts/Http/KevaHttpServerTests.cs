@@ -33,7 +33,7 @@ public sealed class KevaHttpServerTests
     }
 
     [Fact]
-    public async Task A_port_that_is_taken_is_named_in_the_error()
+    public async Task A_port_in_use_is_named_in_the_error()
     {
         await using var first = Create("127.0.0.1", 0);
         await first.StartAsync();

@@ -37,7 +37,7 @@ public sealed class RestoreRunTests
     private Layout Layout => groups[""].Spaces.StoredLayout!;
 
     [Fact]
-    public async Task Each_key_reaches_its_owner_with_its_revisions_and_every_group_continues_above_them()
+    public async Task Restored_keys_keep_their_revisions_and_every_group_continues_at_a_higher_revision()
     {
         Assert.Null(await RestoreAsync(SampleBackup.Of([.. records, new CheckpointRecord(Token, "t"u8.ToArray(), 1, 1, 1)])));
 

@@ -21,7 +21,7 @@ public sealed class RemovalTests
         select (object[])[earlier, isInTable, isMoving, hasFailed];
 
     [Fact]
-    public void No_removal_takes_the_majority_of_a_group_even_with_yes() => Assert.All(OverallHealthTests.RandomClusters(), one =>
+    public void Even_a_forced_removal_never_breaks_the_quorum_of_a_space() => Assert.All(OverallHealthTests.RandomClusters(), one =>
     {
         var (cluster, running) = one;
         var node = running[^1];

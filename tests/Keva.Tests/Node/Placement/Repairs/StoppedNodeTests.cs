@@ -112,7 +112,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_space_without_a_replica_on_this_node_is_shown_as_such()
+    public async Task A_space_without_a_replica_on_this_node_is_still_listed()
     {
         MakeMember(isInSpace: false);
 

@@ -36,7 +36,7 @@ public sealed class MembershipActorTests
 
     // If two nodes have both moved, each knows only the other's old address. When they connect, gossip must learn the new address.
     [Fact]
-    public void Gossip_contacts_the_address_from_the_greeting_of_a_peer()
+    public void Gossip_contacts_the_address_from_the_handshake_of_a_peer()
     {
         Start();
         Assert.DoesNotContain(gossip.LookUps, lookUp => lookUp.Address == "elsewhere:3700");

@@ -56,7 +56,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public void Corrupted_greetings_are_decoded_or_refused_with_bounded_allocation()
+    public void Corrupted_handshakes_are_decoded_or_refused_with_bounded_allocation()
     {
         var body = HandshakeCodec.Encode(Samples.Formed, PeerLane.Bulk);
         for (var seed = 0; seed < 10_000; seed++)

@@ -11,7 +11,7 @@ public sealed class HandshakeCodecTests
     [InlineData(PeerLane.Control)]
     [InlineData(PeerLane.Bulk)]
     [InlineData(PeerLane.Actors)]
-    public void A_greeting_round_trips(PeerLane lane)
+    public void A_handshake_round_trips(PeerLane lane)
     {
         foreach (var hello in new[] { Samples.Unformed, Samples.Formed })
         {
@@ -28,7 +28,7 @@ public sealed class HandshakeCodecTests
     [InlineData(null, true)]
     [InlineData(12, true)]
     [InlineData(13, false)]
-    public void A_greeting_may_want_only_a_command_version_that_its_node_can_read(int? wanted, bool isValid)
+    public void A_handshake_may_want_only_a_command_version_that_its_node_can_read(int? wanted, bool isValid)
     {
         var sent = Samples.Unformed with { CommandVersion = 12, WantedCommandVersion = wanted };
 
@@ -37,7 +37,7 @@ public sealed class HandshakeCodecTests
     }
 
     [Fact]
-    public void A_greeting_may_contain_unknown_fields()
+    public void A_handshake_may_contain_unknown_fields()
     {
         byte[] body = [.. HandshakeCodec.Encode(Samples.Formed, PeerLane.Control), (15 << 3) | 0, 1];
 
@@ -47,7 +47,7 @@ public sealed class HandshakeCodecTests
     }
 
     [Fact]
-    public void Every_defect_of_a_greeting_is_named()
+    public void Every_defect_of_a_handshake_is_named()
     {
         AssertRefused("cluster name is missing", wire => wire.ClusterName = "");
         AssertRefused("node name is missing", wire => wire.Name = "");

@@ -120,7 +120,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_greeting_over_its_own_small_limit_is_refused_with_the_reason()
+    public async Task A_handshake_over_its_own_small_limit_is_refused_with_the_reason()
     {
         var huge = new byte[FrameHeader.Size];
         new FrameHeader(FrameHeader.HandshakeVersion, FrameType.Handshake, 2001).Write(huge, default);
@@ -129,7 +129,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_malformed_greeting_is_refused_with_the_reason() =>
+    public async Task A_malformed_handshake_is_refused_with_the_reason() =>
         await AssertRefusedAsync(
             Samples.FrameOf(
                 FrameType.Handshake,
@@ -138,7 +138,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
             "the node name is missing");
 
     [Fact]
-    public async Task A_payload_in_place_of_the_greeting_is_refused() =>
+    public async Task A_payload_in_place_of_the_handshake_is_refused() =>
         await AssertRefusedAsync(Samples.FrameOf(FrameType.Payload, [1, 2, 3], FrameHeader.HandshakeVersion), "instead of a greeting");
 
     [Theory]
@@ -146,7 +146,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     [InlineData("noise")]
     [InlineData("greeting again")]
     [InlineData("half")]
-    public async Task Garbage_behind_a_good_greeting_ends_that_connection_only(string kind)
+    public async Task Garbage_after_a_good_handshake_ends_that_connection_only(string kind)
     {
         var frame = Samples.FrameOf(FrameType.Payload, [1, 2, 3]);
         switch (kind)
@@ -197,7 +197,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_that_sends_no_greeting_in_time_is_disconnected()
+    public async Task A_peer_that_sends_no_handshake_in_time_is_disconnected()
     {
         var impatientInbound = new RecordingPeers(Samples.Formed);
         await using var impatient = new TestNetwork(ShortTimeouts);

@@ -35,7 +35,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void A_fixed_address_overrides_gossip_and_greetings()
+    public void A_fixed_address_overrides_gossip_and_handshakes()
     {
         var listed = new Dictionary<string, MemberAddresses>(StringComparer.Ordinal) { ["n2"] = new("proxy:2", "proxy:12") };
         var behindProxies = new PeerDirectory(Id(1), "n1", listed, areListedFixed: true);
@@ -81,7 +81,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void Gossip_and_greetings_cannot_rename_a_member()
+    public void Gossip_and_handshakes_cannot_rename_a_member()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         directory.OnHandshake(Hello(2, "liar:2") with { Name = "n9" });

@@ -19,7 +19,7 @@ public sealed class SecuritySettingsTests : IDisposable
     [InlineData("", TlsMode.Required)]
     [InlineData("transition='accept'\n", TlsMode.Accept)]
     [InlineData("transition='send'\n", TlsMode.Send)]
-    public void One_file_serves_all_nodes_and_paths_begin_where_it_is(string transition, TlsMode mode)
+    public void Certificate_paths_resolve_per_node_and_relative_to_the_configuration_file(string transition, TlsMode mode)
     {
         var settings = Load($"{Node}{Files}gossip_key='{Key}'\n{transition}").Settings!;
 

@@ -86,7 +86,7 @@ public sealed class RequestMetricsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_request_whose_client_went_away_is_counted_as_such()
+    public async Task A_request_whose_client_went_away_is_counted_with_status_499()
     {
         var entered = new TaskCompletionSource();
         var gone = new TaskCompletionSource();

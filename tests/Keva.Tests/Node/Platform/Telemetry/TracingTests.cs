@@ -139,7 +139,7 @@ public sealed class TracingTests : IDisposable
     }
 
     [Fact]
-    public void StartElsewhere_does_not_change_the_current_activity()
+    public void StartDetached_does_not_change_the_current_activity()
     {
         var before = Activity.Current;
         using var span = KevaActivity.StartDetached("journal", ActivityKind.Internal, Parent);

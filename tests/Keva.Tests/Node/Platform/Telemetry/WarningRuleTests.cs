@@ -48,7 +48,7 @@ public sealed class WarningRuleTests
     }
 
     [Fact]
-    public void Every_rule_has_a_code_of_its_own() => Assert.Distinct(AllRules().Select(rule => rule.Code));
+    public void Every_rule_has_a_unique_code() => Assert.Distinct(AllRules().Select(rule => rule.Code));
 
     [Fact]
     public void A_slow_fsync_raises_a_warning_with_its_duration()

@@ -47,7 +47,7 @@ internal sealed class RandomRequests(int seed, IReadOnlyList<long> revisions)
         var put = new PutRequest { Key = Key(), PrevKv = !Rarely(), IgnoreValue = Rarely() && Rarely(), IgnoreLease = Rarely() };
         put.Value = put.IgnoreValue && !Rarely() ? ByteString.Empty : Value();
 
-        // If both the key and the lease are missing, etcd names the one in a put, and the other in a transaction.
+        // If both the key and the lease are missing, etcd reports different errors for a put and a transaction.
         put.Lease = Rarely() && !put.IgnoreValue && (!put.IgnoreLease || Rarely()) ? Lease() : 0;
         return put;
     }

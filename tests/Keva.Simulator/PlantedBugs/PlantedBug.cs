@@ -11,10 +11,10 @@ internal sealed record PlantedBug(string Name, string Area, string What, int? Se
     public string[] SeedOptions => Area is "moves" or "repairs" or "caches" or "ranges" or "order" ? [$"--{Area}"] : [];
 }
 
-/// <summary>A change at one place of the product. It has an effect while the bug is active.</summary>
+/// <summary>A change at one site of the product. It has an effect while the bug is active.</summary>
 /// <param name="Line">The line in the bug's file.</param>
-/// <param name="Member">The member that contains the place: type and name, and if necessary the type of a parameter.</param>
-/// <param name="Name">The name that marks the place; null if the kind is enough.</param>
+/// <param name="Member">The member that contains the site: type and name, and if necessary the type of a parameter.</param>
+/// <param name="Name">The name that marks the site; null if the kind is enough.</param>
 /// <param name="With">Another name in the same statement, if the first one is not unique.</param>
 /// <param name="Code">The expression or the statements of the bug; empty if the bug only skips something.</param>
 internal sealed record BugEdit(int Line, string Member, BugSiteKind Kind, string? Name, string? With, string Code)
@@ -23,7 +23,7 @@ internal sealed record BugEdit(int Line, string Member, BugSiteKind Kind, string
         string.Join(' ', new[] { Kind.ToString().ToLowerInvariant(), Name, With is null ? null : $"with {With}" }.OfType<string>());
 }
 
-/// <summary>The kinds of places. Files of bugs use the same names.</summary>
+/// <summary>The kinds of sites. Files of bugs use the same names.</summary>
 internal enum BugSiteKind
 {
     /// <summary>The expression that is assigned to a variable, a property or a named argument, or over which a loop runs.</summary>
@@ -41,15 +41,15 @@ internal enum BugSiteKind
     /// <summary>The beginning of the member.</summary>
     Begin,
 
-    /// <summary>The place in front of the statement that contains the name.</summary>
+    /// <summary>The site in front of the statement that contains the name.</summary>
     Before,
 
-    /// <summary>The place after the statement that contains the name.</summary>
+    /// <summary>The site after the statement that contains the name.</summary>
     After,
 
     /// <summary>The statement that contains the name. The bug skips it.</summary>
     Skip,
 }
 
-/// <summary>A bug cannot be inserted. Its file is invalid, or the place that it names does not exist.</summary>
+/// <summary>A bug cannot be inserted. Its file is invalid, or the site that it names does not exist.</summary>
 internal sealed class PlantingException(string message) : Exception(message);

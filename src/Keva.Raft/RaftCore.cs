@@ -233,7 +233,7 @@ public sealed class RaftCore : IRoleTransitions
     /// <summary>Whether this server is about to shut down.</summary>
     public bool IsStopping => state.IsStopping;
 
-    /// <summary>Tells the core that this server is about to shut down. From now on, the server does not stand for election.</summary>
+    /// <summary>Tells the core that this server is about to shut down. From now on, the server does not campaign.</summary>
     public void BeginStop() => state.IsStopping = true;
 
     /// <summary>The state machine has applied the log up to <paramref name="index"/>.</summary>

@@ -4,7 +4,7 @@ namespace Keva.Raft;
 public sealed record RaftOptions
 {
     /// <summary>
-    /// How many ticks a follower waits for its leader before it stands for election. Each wait is chosen at random from [ElectionTicks, 2 ×
+    /// How many ticks a follower waits for its leader before it campaigns. Each wait is chosen at random from [ElectionTicks, 2 ×
     /// ElectionTicks) (§3.4). Two other timeouts have the same length: a leader steps down if it has not heard from a quorum for this many
     /// ticks, and a follower refuses other candidates for this many ticks after it has heard from its leader (§4.2.3).
     /// </summary>

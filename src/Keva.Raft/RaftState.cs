@@ -71,7 +71,7 @@ internal sealed class RaftState
 
     public Term Term => HardState.Term;
 
-    /// <summary>The leader of the present term, if this server knows it.</summary>
+    /// <summary>The leader of the current term, if this server knows it.</summary>
     public NodeId Leader { get; set; }
 
     /// <summary>
@@ -84,7 +84,7 @@ internal sealed class RaftState
     /// <summary>Reads of this server's clients that no leader has confirmed yet.</summary>
     public LocalReads LocalReads { get; }
 
-    /// <summary>Whether the disk accepts writes. If it does not, this server neither stands for election nor accepts proposals.</summary>
+    /// <summary>Whether the disk accepts writes. If it does not, this server neither campaigns nor accepts proposals.</summary>
     public bool CanPersist { get; set; } = true;
 
     /// <summary>Says whether a follower should take over the leadership only if no other follower can.</summary>
@@ -93,7 +93,7 @@ internal sealed class RaftState
     /// <summary>Says whether a leader must not confirm reads yet, because its state machine first needs more entries.</summary>
     public Func<bool> HoldsReads { get; set; } = static () => false;
 
-    /// <summary>Whether this server is about to shut down. If so, it does not stand for election.</summary>
+    /// <summary>Whether this server is about to shut down. If so, it does not campaign.</summary>
     public bool IsStopping { get; set; }
 
     /// <summary>
@@ -165,8 +165,8 @@ internal sealed class RaftState
     }
 
     /// <summary>
-    /// Whether this server may stand for election: it is a voter, and its disk accepts writes. A server that is being removed may be the
-    /// only one whose log is complete enough to win. So it may stand until its removal is committed, but it does not count its own vote
+    /// Whether this server may campaign: it is a voter, and its disk accepts writes. A server that is being removed may be the
+    /// only one whose log is complete enough to win. So it may campaign until its removal is committed, but it does not count its own vote
     /// (§4.2.2).
     /// </summary>
     public bool CanCampaign =>

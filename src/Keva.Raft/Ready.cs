@@ -22,7 +22,7 @@ public readonly record struct OutgoingMessage(NodeId To, RaftMessage Message, Du
 /// <summary>A read that any server may answer once it has applied the log up to <paramref name="ReadIndex"/>.</summary>
 public readonly record struct ConfirmedRead(long ReadId, LogIndex ReadIndex);
 
-/// <summary>A chunk of a snapshot from the leader of the present term.</summary>
+/// <summary>A chunk of a snapshot from the leader of the current term.</summary>
 public readonly record struct IncomingSnapshotChunk(NodeId From, InstallSnapshotRequest Request);
 
 /// <summary>

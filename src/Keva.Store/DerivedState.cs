@@ -25,10 +25,10 @@ internal sealed class DerivedState
 
     public int IdempotencyCount { get; private set; }
 
-    /// <summary>The total size in bytes of the answers that are kept for retries (<see cref="KeptAnswers"/>).</summary>
+    /// <summary>The total size in bytes of the idempotency records (<see cref="KeptAnswers"/>).</summary>
     public long IdempotencyBytes { get; private set; }
 
-    /// <summary>How many kept answers do not name a key, and so cannot move to another group.</summary>
+    /// <summary>How many idempotency records do not name a key, and so cannot move to another group.</summary>
     public int KeylessIdempotencyCount { get; private set; }
 
     /// <summary>The spaces, which are key prefixes that have a Raft group of their own.</summary>

@@ -8,14 +8,15 @@ namespace Keva.Store;
 /// <summary>By how much a command can raise <see cref="StateMachine.UsedBytes"/>. A leader asks before it takes the command.</summary>
 /// <param name="Data">The growth of users' data.</param>
 /// <param name="Bookkeeping">
-/// The growth through sessions, locks, tokens, spaces, deadlines and kept answers. Clients need these records even if the store is full.
+/// The growth through sessions, locks, tokens, spaces, deadlines and idempotency records. Clients need these records even if the store is
+/// full.
 /// </param>
 internal readonly record struct Growth(long Data, long Bookkeeping)
 {
     /// <summary>A key of a session counts as a lock if its value has at most this many bytes. Akka's leases are such keys.</summary>
     private const int MaxLockValueBytes = 1024;
 
-    // In a kept answer, a step takes at most this many bytes besides its key and its value, and so does the answer's header.
+    // In an idempotency record, a step takes at most this many bytes besides its key and its value, and so does the record's header.
     private const int BytesOfKeptStep = 48;
 
     // No step adds more than this many bytes for each byte that it has in the log.
@@ -27,8 +28,8 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     public bool IsForCoordination { get; init; }
 
     /// <summary>
-    /// Whether the command does nothing but delete existing keys. Its kept answer may be larger than a small key. But a full store must
-    /// take it, and has only so many keys to delete.
+    /// Whether the command does nothing but delete existing keys. Its idempotency record may be larger than a small key. But a full store
+    /// must take it, and has only so many keys to delete.
     /// </summary>
     public bool OnlyDeletes { get; init; }
 
@@ -56,7 +57,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
 
     /// <summary>
     /// Returns the growth if the command were applied to this state. Other commands may come first, so the result is the larger of a
-    /// transaction's two branches. For the same reason, a deletion makes no room for the data of other steps: many transactions could
+    /// transaction's two branches. For the same reason, a deletion frees no capacity for the data of other steps: many transactions could
     /// count on deleting the same key.
     /// </summary>
     public static Growth Measure(ReadOnlyMemory<byte> payload, StateMachine state)
@@ -153,7 +154,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         StepKind.ChangeLayout when LayoutCodec.Decode(step.Value) is LayoutChange.Install { Layout.Slice: { } slice } install
             && (slice.IsRestore || slice.From != Home.Main) => new Growth(install.Records.Sum(moved => RecordCharge.Of(moved)), 0),
 
-        // An existing counter grows by a few digits at most, so it goes on counting in a full store.
+        // An existing counter grows by a few digits at most, so it continues counting in a full store.
         StepKind.Increment => record.IsNone
             ? new Growth(RecordCharge.Of(step.Key.Length, Counters.MaxBytes, step.TimeToLive != 0, step.Session != UInt128.Zero), 0)
             : new Growth(0, Counters.MaxBytes),

@@ -37,7 +37,7 @@ internal sealed class LifetimeIndex
         }
     }
 
-    /// <summary>The record has moved in memory. A reference to its old place would keep that whole segment alive.</summary>
+    /// <summary>The record has moved in memory. A reference to its old location would keep that whole segment alive.</summary>
     public void OnMoved(KeyValueRecord record)
     {
         if (record.Lifetime.EndsAt is not 0 and var endsAt)

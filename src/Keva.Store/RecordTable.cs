@@ -48,7 +48,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
         var record = memory.Add(
             new RecordView(old.KeySpan, old.Value.Span, old.CreateRevision, old.ModRevision, keptVersion) { ValuePrefix = front });
 
-        // The caller may have found the old record before RecordMemory compacted its segments. The record may have moved since, so locate
+        // The caller may have found the old record before RecordArena compacted its segments. The record may have moved since, so locate
         // it again.
         var slot = records.Locate(record.KeySpan);
         Replace(slot, slot.Record, record);

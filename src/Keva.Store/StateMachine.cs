@@ -222,7 +222,7 @@ public sealed class StateMachine
         SetApplied(index, term);
     }
 
-    /// <summary>Describes the present state as the metadata of a checkpoint.</summary>
+    /// <summary>Describes the current state as the metadata of a checkpoint.</summary>
     public StoreMetadata Describe() => new(AppliedIndex, AppliedTerm, Revision, table.Records.Count, StateHash);
 
     /// <summary>

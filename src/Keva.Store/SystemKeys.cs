@@ -10,8 +10,8 @@ namespace Keva.Store;
 /// <remarks>
 /// <code>
 /// ff 's' | session : 16 bytes                                a session; the value is its time to live, int64, in milliseconds
-/// ff 'q' | name length : uint32 | name | revision : int64    a session's place in a lock queue; no value
-/// ff 'a' | idempotency key                                   the kept result of a transaction, as <see cref="KeptAnswers"/> describes
+/// ff 'q' | name length : uint32 | name | revision : int64    a session's entry in a lock queue; no value
+/// ff 'a' | idempotency key                                   an idempotency record, as <see cref="KeptAnswers"/> describes
 /// ff 'c'                                                     the oldest revision that etcd's clients may read:
 /// <see cref="Ranges.CompactionFloor"/> ff 'e' | name                                              an emptied group that has ended: no key
 /// changed after this revision, int64 ff 'g' | …                                                 only among a checkpoint's changes: which
@@ -84,7 +84,7 @@ public static class SystemKeys
         return key;
     }
 
-    /// <summary>The key prefix of all places in this lock queue. Each session in the queue has a record for its place.</summary>
+    /// <summary>The key prefix of all entries in this lock queue. Each session in the queue has one entry.</summary>
     public static byte[] Queue(ReadOnlySpan<byte> name)
     {
         var key = new byte[PrefixSize + sizeof(uint) + name.Length];
@@ -137,7 +137,7 @@ public static class SystemKeys
     internal static ReadOnlySpan<byte> PrefixOfSpace(ReadOnlySpan<byte> key) => key[PrefixSize..];
 
     /// <summary>
-    /// Whether the key names a session's place in a lock queue, or is the prefix that all places in a queue share. If so, also returns the
+    /// Whether the key names a session's entry in a lock queue, or is the prefix that all entries in a queue share. If so, also returns the
     /// name of the queue.
     /// </summary>
     public static bool IsQueue(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> name)
@@ -149,7 +149,7 @@ public static class SystemKeys
     }
 
     /// <summary>
-    /// Whether changes of this key are hidden from watches. The store's own records are hidden, except tokens, spaces, and places in lock
+    /// Whether changes of this key are hidden from watches. The store's own records are hidden, except tokens, spaces, and entries in lock
     /// queues. Spaces and slices are reported because a watch must end if its keys move to another Raft group.
     /// </summary>
     internal static bool IsInternal(ReadOnlySpan<byte> key) => key is [Mark, not ((byte)'q' or (byte)'k' or (byte)'p' or (byte)'i'), ..];
@@ -165,7 +165,7 @@ public static class SystemKeys
         return isSession;
     }
 
-    /// <summary>The key of a session's place in a lock queue. The revision is the one at which the session joined the queue.</summary>
+    /// <summary>The key of a session's entry in a lock queue. The revision is the one at which the session joined the queue.</summary>
     internal static byte[] QueueEntry(ReadOnlySpan<byte> queue, long revision)
     {
         var key = new byte[queue.Length + sizeof(long)];

@@ -21,7 +21,7 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
     /// <param name="snapshotChunkBytes">The size of a snapshot's chunks.</param>
     /// <param name="journal">The actor that stores the logs of all groups.</param>
     /// <param name="gateway">The actor that passes on clients' requests to this group.</param>
-    /// <param name="membership">The actor that is told who is a member of the group.</param>
+    /// <param name="membership">The actor that is notified of the group's members.</param>
     public static GroupActors Start(
         IActorRefFactory parent,
         RaftActorSetup consensus,

@@ -33,7 +33,7 @@ internal sealed record GroupSetup(
 
 /// <summary>How a Raft group gets its members. Group 0 and the spaces differ only in this.</summary>
 /// <param name="Rules">The rules by which the leader adds and removes members by itself.</param>
-/// <param name="Listener">The actor that is told who is a member.</param>
+/// <param name="Listener">The actor that is notified of the group's members.</param>
 /// <param name="First">Returns the first configuration, if neither the journal nor the checkpoint contains one.</param>
 internal sealed record GroupMembership(MembershipSettings Rules, IActorRef Listener, Func<ClusterConfiguration> First)
 {

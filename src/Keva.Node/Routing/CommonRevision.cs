@@ -34,7 +34,7 @@ internal sealed class CommonRevision(GroupStores stores, SpaceDirectory director
 
     /// <summary>
     /// Like <see cref="ReachAsync"/>, for a list from whose revision a watch may begin. A watch of spread keys also follows group 0, which
-    /// may have forgotten the revision of quiet parts long ago. This node's own replica of group 0 gives a recent revision.
+    /// may have compacted the revision of quiet parts long ago. This node's own replica of group 0 gives a recent revision.
     /// </summary>
     public async Task<ReadPoint> ReachForListAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted)
     {

@@ -40,7 +40,7 @@ internal static class GroupsWithoutLayout
     public static ReadOnlyMemory<byte> ProbeKeyOf(SpaceTable table, Space space) =>
         table.StoredLayout is null ? space.Prefix : SystemKeys.Layout;
 
-    /// <summary>The steps that give up a slice under way.</summary>
+    /// <summary>The steps that give up a slice that is being moved.</summary>
     public static TransactionStep[] StepsToReopen(SpaceTable table) =>
         table.StoredLayout is null ? [] : [new LayoutChange.Reopen().ToStep()];
 

@@ -6,8 +6,8 @@ using Keva.Store.Commands;
 namespace Keva.Node.Routing;
 
 /// <summary>
-/// Remembers to which spaces this node has sent writes with an <c>Idempotency-Key</c>. Each Raft group stores the answers to its own
-/// writes, so that a repeated write has no second effect.
+/// Remembers to which spaces this node has sent writes with an <c>Idempotency-Key</c>. Each Raft group keeps idempotency records for its
+/// own writes, so that a repeated write has no second effect.
 /// </summary>
 internal sealed class IdempotentWrites(TimeProvider clock)
 {
@@ -20,7 +20,7 @@ internal sealed class IdempotentWrites(TimeProvider clock)
     // The latest writes: each slot has the hash of an idempotency key in its upper half, and the write's group in its lower half.
     private ulong[]? latest;
 
-    /// <summary>The Raft groups of spaces in which the answers to this node's writes may still be stored.</summary>
+    /// <summary>The Raft groups of spaces that may still have idempotency records of this node's writes.</summary>
     public IEnumerable<uint> Groups
     {
         get
@@ -39,16 +39,20 @@ internal sealed class IdempotentWrites(TimeProvider clock)
         }
     }
 
-    /// <summary>Whether the transaction only deletes stored answers that their client no longer needs.</summary>
+    /// <summary>Whether the transaction only deletes idempotency records that their client no longer needs.</summary>
     public static bool OnlyForgets(Transaction transaction) =>
         transaction is { If.IsEmpty: true, Then.IsEmpty: false }
         && transaction.Then.All(step => step.Kind == StepKind.Delete && SystemKeys.IsAnswer(step.Key.Span));
 
-    /// <summary>The group that got the write with this stored answer; null if this node did not send it, or has forgotten it.</summary>
+    /// <summary>
+    /// The group that got the write with this idempotency record; null if this node did not send it, or has forgotten it.
+    /// </summary>
     public uint? GroupOf(ReadOnlySpan<byte> answerKey) =>
         HashOf(answerKey) is var hash && latest?[hash % Slots] is { } slot && slot >> 32 == hash ? (uint)slot : null;
 
-    /// <summary>Remembers for a while which group gets a write. A mix-up only lets a stored answer live until it expires.</summary>
+    /// <summary>
+    /// Remembers for a while which group gets a write. A hash collision only lets an idempotency record live until it expires.
+    /// </summary>
     public void Remember(ReadOnlySpan<byte> idempotencyKey, uint group)
     {
         var hash = HashOf(SystemKeys.Answer(idempotencyKey));
@@ -56,8 +60,8 @@ internal sealed class IdempotentWrites(TimeProvider clock)
     }
 
     /// <summary>
-    /// Notes that this node sends a write with an idempotency key to the space. Returns whether the cluster's main Raft group (group 0) may
-    /// have applied the same write before the space existed.
+    /// Records that this node sends a write with an idempotency key to the space. Returns whether the cluster's main Raft group (group 0)
+    /// may have applied the same write before the space existed.
     /// </summary>
     public bool RecordWrite(Space space)
     {

@@ -97,7 +97,7 @@ internal sealed class KeyUsage
             }
         }
 
-        // The released .NET client gathers single writes into transactions that only set keys, and sends them one by one after a refusal.
+        // The released .NET client batches single writes into transactions that only set keys, and sends them one by one after a refusal.
         if (!transaction.If.IsEmpty || transaction.Then.Any(step => step.Kind != StepKind.Set))
         {
             RecordKeys([.. transaction.If.Select(one => one.Key), .. transaction.Then.Concat(transaction.Else).Select(one => one.Key)]);

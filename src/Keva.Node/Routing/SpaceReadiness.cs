@@ -9,7 +9,7 @@ namespace Keva.Node.Routing;
 /// Says whether this node's replicas have caught up since the node started. A rolling restart waits until they have caught up, so that two
 /// replicas of a space are never unavailable at the same time. A new node also waits while a space lacks the replica of a former member,
 /// so that an operator can replace one node after the other. Replicas that the node gets later do not affect its readiness, and neither
-/// does a space without a majority. Finally, the node waits until the leaders have told all members that it serves.
+/// does a space without a majority. Finally, the node waits until the leaders have reported to all members that it serves.
 /// </summary>
 internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider clock)
 {

@@ -43,8 +43,8 @@ internal sealed class ServiceLayer
     public Services Services { get; }
 
     /// <summary>
-    /// The services for a front that never blocks. While only few requests are under way, such a front goes on in the thread that delivers
-    /// an answer.
+    /// The services for a front that never blocks. While only a few requests are in flight, such a front continues on the thread that
+    /// delivers an answer.
     /// </summary>
     public Services ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
 

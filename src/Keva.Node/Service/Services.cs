@@ -33,7 +33,9 @@ internal sealed record Services
 
     public required TimeProvider Clock { get; init; }
 
-    /// <summary>Draws the id of a session or a lease. Whoever knows an id can end its session, so ids must be hard to guess.</summary>
+    /// <summary>
+    /// Generates the id of a session or a lease. Any client with an id can end its session, so ids must be hard to guess.
+    /// </summary>
     public Func<UInt128> NewId { get; init; } = static () => BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
 
     /// <summary>Whether a node that does not lead forwards the writes of sessions and locks.</summary>

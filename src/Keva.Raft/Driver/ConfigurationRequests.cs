@@ -113,7 +113,7 @@ internal sealed class ConfigurationRequests(
             return ConfigurationRefusal.None;
         }
 
-        // While a change is under way, it may be an earlier attempt of this very request. A veto would then be a false refusal.
+        // While a change is in progress, it may be an earlier attempt of this very request. A veto would then be a false refusal.
         if (core is { Role: RoleKind.Leader, IsConfigurationCommitted: true, Configuration.IsJoint: false } && check(change) is { } veto)
         {
             problem = veto.Problem;

@@ -31,8 +31,8 @@ internal sealed class LogRetention(RaftCore core, RaftOptions options)
         var maxBytes = Math.Min(options.RetainedLogBytesForFollowers, Share?.MaxBytesForFollowers ?? long.MaxValue);
         if (sendings.Count > 0 || catchingUp.Count > 0)
         {
-            // The follower needs all entries since the snapshot's checkpoint, and clients go on writing. If these entries were trimmed, the
-            // whole transfer would have been in vain. So keep as much as the node's memory allows.
+            // The follower needs all entries since the snapshot's checkpoint, and clients continue writing. If these entries were trimmed,
+            // the whole transfer would have been in vain. So keep as much as the node's memory allows.
             maxBytes = Share?.MaxBytesForFollowers
                 ?? Math.Max(maxBytes, sendings.Select(sending => sending.Bytes).Concat(catchingUp.Values).Max());
         }

@@ -117,7 +117,7 @@ public readonly record struct Leadership(Term Term, NodeId Leader);
 public interface IMembershipPort
 {
     /// <summary>
-    /// A new Raft configuration has taken effect, or the present one was committed. Also called when the driver starts. A configuration
+    /// A new Raft configuration has taken effect, or the current one was committed. Also called when the driver starts. A configuration
     /// that is not committed may still be undone.
     /// </summary>
     void ConfigurationChanged(ClusterConfiguration configuration, bool isCommitted);

@@ -113,7 +113,7 @@ public enum ConfigurationRefusal
     /// <summary>The leader's disk accepts no writes.</summary>
     DiskFull,
 
-    /// <summary>The change is invalid in the present configuration. The accompanying error message says why.</summary>
+    /// <summary>The change is invalid in the current configuration. The accompanying error message says why.</summary>
     Invalid,
 
     /// <summary>The change was not completed in time. It may have begun, and it may still take effect.</summary>

@@ -46,7 +46,7 @@ public enum ProposalRefusal : byte
 public sealed record ForwardRefused(Term Term, Term ProposedFor, IReadOnlyList<ProposalId> Proposals, ProposalRefusal Reason)
     : RaftMessage(Term)
 {
-    /// <summary>For <see cref="ProposalRefusal.StoreFull"/>: the voter that has the least room.</summary>
+    /// <summary>For <see cref="ProposalRefusal.StoreFull"/>: the voter that has the least free capacity.</summary>
     internal MemberCapacity? Fullest { get; init; }
 }
 

@@ -15,7 +15,8 @@ public enum JournalCondition : byte
 }
 
 /// <summary>
-/// A follower tells the leader whether its journal accepts writes and which members it cannot reach. Consensus does not use the message.
+/// A follower reports to the leader whether its journal accepts writes and which members it cannot reach. Consensus does not use the
+/// message.
 /// </summary>
 /// <param name="Term">
 /// The latest term on the sender's disk. A message with a newer term could not be sent until that term was on disk. Using the stored term
@@ -25,13 +26,13 @@ public enum JournalCondition : byte
 /// <param name="OutOfReach">The members to which the sender has no connection, ascending.</param>
 public sealed record ConditionReport(Term Term, JournalCondition Journal, ImmutableArray<NodeId> OutOfReach) : RaftMessage(Term)
 {
-    /// <summary>The sender's room for data; null if the sender runs a release without a limit.</summary>
+    /// <summary>The sender's capacity; null if the sender runs a release without a limit.</summary>
     internal NodeCapacity? Capacity { get; init; }
 
-    /// <summary>How much of the sender's use belongs to the group that the report is for.</summary>
+    /// <summary>How much of the sender's usage belongs to the group that the report is for.</summary>
     internal long GroupBytes { get; init; }
 
-    /// <summary>The size below which the group need not shrink to make room on the sender, because other groups evict, too.</summary>
+    /// <summary>The size below which the group need not shrink to free memory on the sender, because other groups evict, too.</summary>
     internal long EvictionFloor { get; init; }
 
     /// <summary>In group 0: a fingerprint of the prefixes whose keys the sender would evict; 0 if the sender does not say.</summary>
@@ -43,7 +44,7 @@ public sealed record ConditionReport(Term Term, JournalCondition Journal, Immuta
     /// <summary>Whether the sender's clock differs by seconds from the leader's time.</summary>
     internal bool IsClockOff { get; init; }
 
-    /// <summary>How much of the sender's use belongs to its other groups.</summary>
+    /// <summary>How much of the sender's usage belongs to its other groups.</summary>
     internal long OtherBytes => Math.Max(0, (Capacity?.UsedBytes ?? 0) - GroupBytes);
 }
 
@@ -82,7 +83,7 @@ public enum VotingPart : byte
     OutgoingVoter = 2,
 }
 
-/// <summary>The health of one member, as the leader judges it.</summary>
+/// <summary>The health of one member, as the leader evaluates it.</summary>
 public readonly record struct MemberReport(NodeId Member, VotingPart Part, MemberStanding Standing);
 
 /// <summary>Two members that cannot reach each other. The lower id comes first.</summary>
@@ -94,7 +95,7 @@ public readonly record struct BrokenLink(NodeId One, NodeId Other)
 }
 
 /// <summary>
-/// A leader tells all members the health of each member. Only the leader knows the health of all members. With this message, every node can
+/// A leader reports each member's health to all members. Only the leader knows the health of all members. With this message, every node can
 /// report the same cluster health to operators. Consensus does not use the message.
 /// </summary>
 /// <param name="Term">The leader's term.</param>
@@ -109,7 +110,7 @@ public sealed record HealthReport(Term Term, ImmutableArray<MemberReport> Member
     /// </summary>
     public long LogTime { get; init; }
 
-    /// <summary>The room for data on each member that has reported it, ascending.</summary>
+    /// <summary>The capacity of each member that has reported it, ascending.</summary>
     internal ImmutableArray<MemberCapacity> Capacities { get; init; } = [];
 
     /// <summary>In group 0: the size of each group that a member has reported, ascending.</summary>

@@ -31,7 +31,7 @@ public sealed record AppendEntriesRejected(Term Term, LogIndex RejectedPrevious,
 public sealed record CommitNotice(Term Term, LogIndex CommitIndex) : RaftMessage(Term);
 
 /// <summary>
-/// Prevents followers from standing for election, and tells them the commit index. The answer repeats <paramref name="Round"/>, the number
+/// Prevents followers from campaigning, and tells them the commit index. The answer repeats <paramref name="Round"/>, the number
 /// of this round of heartbeats. That lets the leader confirm its leadership before it serves reads (§6.4). A heartbeat contains no entries
 /// and is never queued behind messages with entries. With <paramref name="StateHash"/>, the receiver can detect that its state differs from
 /// the leader's.

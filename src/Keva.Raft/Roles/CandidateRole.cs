@@ -2,7 +2,7 @@ using Keva.Raft.Messages;
 
 namespace Keva.Raft.Roles;
 
-/// <summary>Stands for election in a new term (§3.4).</summary>
+/// <summary>Campaigns in a new term (§3.4).</summary>
 internal sealed class CandidateRole(RaftState state, IRoleTransitions changes) : CampaignRole(state, changes)
 {
     private bool ownVoteCounted;

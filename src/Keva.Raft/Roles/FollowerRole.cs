@@ -2,7 +2,7 @@ using Keva.Raft.Messages;
 
 namespace Keva.Raft.Roles;
 
-/// <summary>Receives entries from the leader, and stands for election if it no longer hears from one (§3.4).</summary>
+/// <summary>Receives entries from the leader, and campaigns if it no longer hears from one (§3.4).</summary>
 internal sealed class FollowerRole : Role
 {
     private readonly int electionTimeout;
@@ -42,7 +42,7 @@ internal sealed class FollowerRole : Role
         }
         else
         {
-            // This server cannot stand for election. It still forgets the leader, so that its clients do not wait for a leader that is
+            // This server cannot campaign. It still forgets the leader, so that its clients do not wait for a leader that is
             // gone.
             State.Leader = NodeId.None;
         }

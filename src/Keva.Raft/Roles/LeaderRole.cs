@@ -25,8 +25,8 @@ internal sealed class LeaderRole : Role
     private bool wasPartialRound;
     private LeadershipTransfer? transfer;
 
-    // Once this leader has asked the target of a transfer to stand for election, this leader no longer uses its lease. So the target can
-    // stand at any time, without waiting for the lease to expire.
+    // Once this leader has asked the target of a transfer to campaign, this leader no longer uses its lease. So the target can campaign at
+    // any time, without waiting for the lease to expire.
     private bool hasSentTimeoutNow;
 
     public LeaderRole(RaftState state, IRoleTransitions changes)
@@ -42,7 +42,7 @@ internal sealed class LeaderRole : Role
         Append([new LogEntry(termStartIndex, state.Term, EntryKind.NoOperation, ReadOnlyMemory<byte>.Empty)]);
         foreach (var id in followers.ByNode.Keys)
         {
-            // No server can answer reads until this entry is committed, so tell every follower of the commit at once.
+            // No server can answer reads until this entry is committed, so notify every follower of the commit at once.
             AwaitCommit(id, termStartIndex);
         }
 
@@ -511,8 +511,8 @@ internal sealed class LeaderRole : Role
         }
     }
 
-    // §4.2.2: a leader that is not in the new configuration leads until that configuration is committed. It then tells the others about the
-    // commit, and asks the follower with the most entries to stand for election at once. The leader does not wait for that follower to
+    // §4.2.2: a leader that is not in the new configuration leads until that configuration is committed. It then notifies the others of the
+    // commit, and asks the follower with the most entries to campaign at once. The leader does not wait for that follower to
     // catch up: under load, no follower has the whole log. But the chosen follower has all committed entries, and most likely all entries
     // that were sent.
     private void StepDownAsNonVoter()

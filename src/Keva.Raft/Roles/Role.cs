@@ -13,7 +13,7 @@ public enum RoleKind
 
 /// <summary>
 /// What a server does with each message, depending on its role. There is one method per message type. <see cref="RaftCore.Step"/> handles
-/// messages of other terms first. So here, <c>message.Term</c> is the present term, except in a pre-vote message, where it is the term of
+/// messages of other terms first. So here, <c>message.Term</c> is the current term, except in a pre-vote message, where it is the term of
 /// the proposed election.
 /// </summary>
 internal abstract class Role(RaftState state, IRoleTransitions changes)

@@ -9,7 +9,7 @@ namespace Keva.Store.Backups;
 /// <remarks>
 /// Little endian:
 /// <code>
-/// key length : uint32 | value length : uint32 | create : int64 | mod : int64 | version : int64 | ends at : int64 | key | value
+/// key length : uint32 | value length : uint32 | create : int64 | mod : int64 | version : int64 | expiry : int64 | key | value
 /// </code>
 /// </remarks>
 public readonly ref struct BackupRecord

@@ -13,7 +13,7 @@ public enum ConditionKind : byte
     ValueIs = 3,
 
     /// <summary>
-    /// The key names a session's place in a lock queue (<see cref="StepKind.Join"/>), and this place exists and is the first in its queue.
+    /// The key names a session's entry in a lock queue (<see cref="StepKind.Join"/>), and this entry exists and is the first in its queue.
     /// </summary>
     IsFirst = 4,
 

@@ -23,7 +23,7 @@ public enum StepKind : byte
     /// <summary>Removes the step's session from the lock queue that the key names.</summary>
     Leave = 7,
 
-    /// <summary>Returns the record of the first place in the lock queue that the key names.</summary>
+    /// <summary>Returns the first entry in the lock queue that the key names.</summary>
     First = 8,
 
     /// <summary>
@@ -50,8 +50,8 @@ public enum StepKind : byte
     ChangeLayout = 12,
 
     /// <summary>
-    /// Stands for a transaction whose keys are not together. The group of the first key returns the kept answer if there is one, and
-    /// otherwise keeps the refusal as the answer. The step's value is the hash of that transaction. Only nodes use it.
+    /// Stands for a transaction whose keys are not together. The group of the first key answers from the idempotency record if there is
+    /// one, and otherwise saves the refusal in a new record. The step's value is the hash of that transaction. Only nodes use it.
     /// </summary>
     Refuse = 13,
 

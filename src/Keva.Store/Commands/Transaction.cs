@@ -67,7 +67,7 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     /// <summary>For a transaction that <see cref="OnlyReads"/>: the revision at which it reads; 0 for now.</summary>
     internal long ReadsAt { get; init; }
 
-    /// <summary>The key whose Raft group keeps the answer; empty if the transaction has no key.</summary>
+    /// <summary>The key whose Raft group keeps the idempotency record; empty if the transaction has no key.</summary>
     internal ReadOnlyMemory<byte> FirstKey
     {
         get

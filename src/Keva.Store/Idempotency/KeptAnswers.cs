@@ -8,7 +8,7 @@ using Keva.Store.Snapshots;
 namespace Keva.Store;
 
 /// <summary>
-/// The results of transactions with an idempotency key. If a client sends such a transaction again, the store returns the kept result and
+/// The results of transactions with an idempotency key. If a client sends such a transaction again, the store returns the saved result and
 /// does not apply the transaction a second time. Each result is stored as a record that expires, with this layout:
 /// <code>
 /// hash of the transaction : 16 bytes | term in which the expiry was set : int64 | flags : byte | deleted : int32 | revision : int64
@@ -21,22 +21,22 @@ namespace Keva.Store;
 /// <see cref="CommandKind.RepeatableTransaction"/>, the store saves space by keeping only those values that are sent to the client. If the
 /// remaining values total more than <see cref="MostValueBytes"/>, the store keeps none of them.
 /// <para>
-/// In a group with a <see cref="Layout"/>, an answer has flag 4, and moves with its key. Flag 8 means that the transaction was refused
-/// (<see cref="StepKind.Refuse"/>).
+/// In a group with a <see cref="Layout"/>, an idempotency record has flag 4, and moves with its key. Flag 8 means that the transaction was
+/// refused (<see cref="StepKind.Refuse"/>).
 /// </para>
 /// </summary>
 public static class KeptAnswers
 {
-    /// <summary>How long an answer is kept: ten minutes, in milliseconds.</summary>
+    /// <summary>How long an idempotency record is kept: ten minutes, in milliseconds.</summary>
     public const long TimeToLive = 10 * 60 * 1000;
 
     public const int Most = 100_000;
     public const long MostBytes = 64 << 20;
 
-    /// <summary>The limit for the total size of the values in one answer, in bytes.</summary>
+    /// <summary>The limit for the total size of the values in one idempotency record, in bytes.</summary>
     public const long MostValueBytes = 1 << 20;
 
-    /// <summary>The keys of all answers.</summary>
+    /// <summary>The keys of all idempotency records.</summary>
     internal static readonly KeyInterval Keys = KeyInterval.ForPrefix(SystemKeys.Answer([]));
 
     private const byte Succeeded = 1;
@@ -52,10 +52,10 @@ public static class KeptAnswers
     private const int HeaderSize = RevisionAt + sizeof(long);
 
     /// <summary>
-    /// Looks up the transaction's idempotency key. If the transaction is a retry, returns the kept result. Returns a refusal if a different
-    /// transaction has used the key, or if there is no room to keep another result. Otherwise returns null.
+    /// Looks up the transaction's idempotency key. If the transaction is a retry, returns the saved result. Returns a refusal if a
+    /// different transaction has used the key, or if there is no capacity for another record. Otherwise returns null.
     /// </summary>
-    /// <param name="revision">The revision of the store after the first execution; 0 if there is no kept result.</param>
+    /// <param name="revision">The revision of the store after the first execution; 0 if there is no saved result.</param>
     internal static TransactionResult? Find(RecordTable table, Transaction transaction, out long revision)
     {
         revision = 0;
@@ -128,9 +128,9 @@ public static class KeptAnswers
     }
 
     /// <summary>
-    /// If an answer is about to expire and its expiry time was set in an earlier term, restarts the answer's time to live. The clock of
-    /// this term's leader may be ahead of the earlier leader's clock. Without the extension, an answer could expire too early, and a write
-    /// that a client sends again would be applied twice.
+    /// If an idempotency record is about to expire and its expiry time was set in an earlier term, restarts the record's time to live. The
+    /// clock of this term's leader may be ahead of the earlier leader's clock. Without the extension, the record could expire
+    /// too early, and a write that a client sends again would be applied twice.
     /// </summary>
     internal static bool TryExtend(RecordTable table, KeyValueRecord record, long time, long term)
     {
@@ -147,7 +147,9 @@ public static class KeptAnswers
         return true;
     }
 
-    /// <summary>The key with which a record moves to another group: its own, or the one that an answer names. Empty for none.</summary>
+    /// <summary>
+    /// The key with which a record moves to another group: its own, or the one that an idempotency record names. Empty for none.
+    /// </summary>
     internal static ReadOnlyMemory<byte> RoutingKeyOf(KeyValueRecord record)
     {
         if (!SystemKeys.IsAnswer(record.KeySpan))
@@ -162,12 +164,12 @@ public static class KeptAnswers
         return length > 0 && length <= answer.Length - HeaderSize - sizeof(int) ? answer.Slice(HeaderSize + sizeof(int), length) : default;
     }
 
-    /// <summary>Stores an answer from another group, unless this group has one for the same idempotency key.</summary>
+    /// <summary>Stores an idempotency record from another group, unless this group has one for the same idempotency key.</summary>
     internal static void Install(RecordTable table, KeyValueRecord moved)
     {
         if (!table.Records.TryGet(moved.KeySpan, out _))
         {
-            // Another leader's clock has set the deadline. No group has term 0, so TryExtend renews the answer once.
+            // Another leader's clock has set the deadline. No group has term 0, so TryExtend renews the record once.
             var answer = moved.Value.ToArray();
             BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(TermAt), 0);
             table.Set(moved.KeySpan, answer, moved.Lifetime, moved.ModRevision, out _);

@@ -6,7 +6,7 @@ internal sealed record Slice(KeyInterval Keys, Home From, Home To)
     /// <summary>Closes all keys while a backup is restored. The keys keep their homes, and only the restore opens them again.</summary>
     public static readonly Slice ForRestore = new(KeyInterval.UserKeys, Home.Main, Home.Main);
 
-    /// <summary>Closes all keys while a layout is in doubt. No key moves to its home: that only tells it from a restore.</summary>
+    /// <summary>Closes all keys while a layout is in doubt. No key moves to its home: that only distinguishes it from a restore.</summary>
     public static readonly Slice ForDoubt = new(KeyInterval.UserKeys, Home.Main, Home.Spread(parts: 1));
 
     public bool IsRestore => From == To;
@@ -25,7 +25,7 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
 {
     public Slice? Slice { get; init; }
 
-    /// <summary>Why the move cannot go on; empty if nothing is in its way.</summary>
+    /// <summary>Why the move cannot continue; empty if nothing is in its way.</summary>
     public string Obstacle { get; init; } = "";
 
     public long KeysMoved { get; init; }
@@ -91,7 +91,7 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
     public bool IsAnyClosed(KeyInterval keys) =>
         Slice?.Keys.Intersect(keys).IsEmpty == false || (IsInDoubt && Pending.Any(pending => !pending.Keys.Intersect(keys).IsEmpty));
 
-    /// <summary>The next layout, in which the slice stays where it was. A restore goes on.</summary>
+    /// <summary>The next layout, in which the slice stays where it was. A restore continues.</summary>
     public Layout Reopened() => this with { Number = Number + 1, Slice = Slice is { IsRestore: true } ? Slice : null };
 
     /// <summary>

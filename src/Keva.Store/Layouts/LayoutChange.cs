@@ -29,7 +29,7 @@ internal abstract record LayoutChange
     /// <summary>In group 0: announces, switches or reopens a slice, unless the layout's number has changed.</summary>
     public sealed record Replace(long Expected, Layout Next) : LayoutChange;
 
-    /// <summary>In group 0: gives up the slice that is under way, whichever it is.</summary>
+    /// <summary>In group 0: gives up the slice that is being moved, whichever it is.</summary>
     public sealed record Reopen : LayoutChange;
 
     /// <summary>
@@ -44,8 +44,8 @@ internal abstract record LayoutChange
     public sealed record Survey(string Group, Layout Layout, KeyInterval Keys, int MaxKeys, int MaxBytes) : Adopt(Group, Layout);
 
     /// <summary>
-    /// Adopts the layout, which closes its slice. Returns the group's record of the layout, and then a page of the records and kept
-    /// answers that leave the group.
+    /// Adopts the layout, which closes its slice. Returns the group's record of the layout, and then a page of the records and idempotency
+    /// records that leave the group.
     /// </summary>
     /// <param name="After">The last key of the previous page; empty for the first page.</param>
     public sealed record Read(string Group, Layout Layout, ReadOnlyMemory<byte> After, int MaxBytes) : Adopt(Group, Layout)

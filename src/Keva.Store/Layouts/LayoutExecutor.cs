@@ -62,7 +62,7 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
         return true;
     }
 
-    /// <summary>Removes the keys that belong to other groups, and tells no watcher.</summary>
+    /// <summary>Removes the keys that belong to other groups, and notifies no watcher.</summary>
     public void RemoveForeignKeys(KeyInterval keys, string group, Layout layout)
     {
         while (table.Records.In(keys).FirstOrDefault(record => layout.OwnerOf(record.KeySpan) != group) is { IsNone: false } foreign)
@@ -148,8 +148,9 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
     {
         var hasChanged = Adopt(survey.Group, survey.Layout);
 
-        // Answers from before the first layout do not name a key, so they cannot move. Every node can look them up in group 0, but not in
-        // a space. The result is no refusal, because the space must keep the layout, so that its new answers name a key.
+        // Idempotency records from before the first layout do not name a key, so they cannot move. Every node can look them up in group 0,
+        // but not in a space. The result is no refusal, because the space must keep the layout, so that its new idempotency records name a
+        // key.
         if (survey.Group.Length > 0 && table.Derived.KeylessIdempotencyCount > 0)
         {
             return Done(hasChanged) with { Succeeded = false };

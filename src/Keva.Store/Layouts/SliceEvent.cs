@@ -1,7 +1,7 @@
 namespace Keva.Store.Layouts;
 
 /// <summary>
-/// Tells a group's watches that keys were closed, or have arrived from another group. It travels among the changes of keys, so that it
+/// Notifies a group's watches that keys were closed, or have arrived from another group. It travels among the changes of keys, so that it
 /// has a place in their order and in their saved history. It is no record of the state.
 /// </summary>
 /// <param name="ClosedAt">

@@ -2,7 +2,7 @@ using Keva.Store.Commands;
 
 namespace Keva.Store.Ranges;
 
-/// <summary>Returns all changes of keys with the prefix after the revision; null if some of these changes are forgotten.</summary>
+/// <summary>Returns all changes of keys with the prefix after the revision; null if some of these changes are compacted.</summary>
 internal delegate IReadOnlyList<KeyChange>? ChangesSince(long revision, ReadOnlyMemory<byte> prefix);
 
 /// <summary>

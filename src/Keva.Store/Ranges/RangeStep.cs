@@ -25,7 +25,7 @@ internal abstract record RangeStep
         /// <summary>The most records to return; 0 or less for all.</summary>
         public long Limit { get; init; }
 
-        /// <summary>The revision at which to read; 0 or less for now. Only a transaction that only reads can look at the past.</summary>
+        /// <summary>The revision at which to read; 0 or less for now. Only a transaction that only reads can read the past.</summary>
         public long Revision { get; init; }
 
         /// <summary>Records that are equal in this respect are in ascending order of their keys.</summary>

@@ -11,7 +11,7 @@ namespace Keva.Store;
 /// <code>
 /// group : uint32 | index : int64 | term : int64 | revision : int64 | flags : byte | length : uint32 | configuration | wanted configuration
 /// </code>
-/// From command version 11 on, a flag may announce <c>length : uint32 | earlier orders</c> in front of the wanted configuration.
+/// From command version 11 on, a flag may announce <c>length : uint32 | earlier targets</c> in front of the wanted configuration.
 /// </summary>
 /// <param name="Prefix">The beginning of the space's keys. It ends with a slash.</param>
 /// <param name="Group">The number of the Raft group. No other space ever gets it.</param>
@@ -65,11 +65,11 @@ public sealed record Space(
 
     /// <summary>
     /// The voters that were wanted since <see cref="Configuration"/> was recorded, and are wanted no more. The group's leader may still
-    /// follow such an order. Null if the record does not keep the orders. The store does not interpret them.
+    /// follow such a target. Null if the record does not keep the targets. The store does not interpret them.
     /// </summary>
     internal byte[]? EarlierTargets { get; init; }
 
-    /// <summary>Whether the record is still the one with which the group was founded, so that the group has never had an order.</summary>
+    /// <summary>Whether the record is still the one with which the group was founded, so that the group has never had a target.</summary>
     internal bool IsAsFounded => RecordRevision == Start.Revision;
 
     /// <summary>How many replicas the group should have, if the cluster has that many nodes.</summary>

@@ -2,7 +2,7 @@ using Keva.Store;
 
 namespace Keva.Node.Group.Capacity;
 
-/// <summary>Asks the store by how much each of these commands would raise the use. The answer is <see cref="WritesMeasured"/>.</summary>
+/// <summary>Asks the store by how much each of these commands would raise the usage. The answer is <see cref="WritesMeasured"/>.</summary>
 internal sealed record MeasureWrites(IReadOnlyList<ReadOnlyMemory<byte>> Payloads);
 
 /// <param name="Growths">In the order of the payloads.</param>

@@ -8,8 +8,8 @@ using Keva.Raft.Messages;
 namespace Keva.Node.Group.Capacity;
 
 /// <summary>
-/// Knows how much room for data the members of a group have. Each member reports its use and its limit to the leader, and the leader tells
-/// all members. A member that runs a release without a limit reports nothing, and so limits nothing.
+/// Tracks the capacity of a group's members. Each member reports its usage and its limit to the leader, and the leader reports them to all
+/// members. A member that runs a release without a limit reports nothing, and so limits nothing.
 /// </summary>
 internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
 {
@@ -23,14 +23,15 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
     private LogIndex? initialCommit;
     private bool hasCaughtUp;
 
-    /// <summary>The use and the limit of the members, as the leader has last found them.</summary>
+    /// <summary>The usage and the limit of the members, as the leader has last found them.</summary>
     public ImmutableArray<MemberCapacity> Members { get; private set; } = [];
 
     /// <summary>In group 0: the size of each group of the cluster, as far as the leader knows.</summary>
     public ImmutableArray<GroupSize> Groups { get; private set; } = [];
 
     /// <summary>
-    /// For the leader: the voter with the least room. Each voter will hold what the leader holds in this group, even if it lags behind now.
+    /// For the leader: the voter with the least free capacity. Each voter will hold what the leader holds in this group, even if it lags
+    /// behind now.
     /// </summary>
     public MemberCapacity Fullest
     {
@@ -53,7 +54,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
     public bool EvictsOtherKeys(NodeId member) =>
         reports.TryGetValue(member, out var last) && last.Report.EvictPrefixes is not 0 and var theirs && theirs != OwnPrefixes;
 
-    /// <summary>For the leader: how many bytes this group must evict now, so that every voter has room.</summary>
+    /// <summary>For the leader: how many bytes this group must evict now, so that every voter has free capacity.</summary>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
     public long BytesToEvict(long shortfall)
     {
@@ -64,7 +65,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
             maxShare = maxShare is null || share > maxShare ? share : maxShare;
         }
 
-        // Other groups evict only for a voter that is nearly full. For a large write below that use, this group must make room itself.
+        // Other groups evict only for a voter that is nearly full. For a large write below that usage, this group must free memory itself.
         return maxShare ?? shortfall;
     }
 
@@ -151,7 +152,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
         _ => report,
     };
 
-    /// <summary>The use and the limit of a member; null if they are unknown.</summary>
+    /// <summary>The usage and the limit of a member; null if they are unknown.</summary>
     public NodeCapacity? CapacityOf(NodeId member) => Find(member)?.Capacity;
 
     // A silent member keeps its last known limit, because it must hold the data when it returns.
@@ -175,14 +176,14 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
         ? Math.Clamp(memory.UsedBytes - floor, 0, Math.Max(shortfall, voter.BytesAbove(EvictionFloor.LowWatermark)))
         : null;
 
-    // The other groups of a silent member do not count. Otherwise deleting their keys would make no room until that member returns.
+    // The other groups of a silent member do not count. Otherwise deleting their keys would free no capacity until that member returns.
     private OtherVoter WithoutThisGroup(MemberCapacity member)
     {
         var report = reports.TryGetValue(member.Member, out var last) ? last.Report : null;
         return new OtherVoter(member.Member, member.Capacity with { UsedBytes = report?.OtherBytes ?? 0 }, report?.EvictionFloor ?? 0);
     }
 
-    /// <param name="OtherGroups">The voter's limit, and the use of its other groups.</param>
+    /// <param name="OtherGroups">The voter's limit, and the usage of its other groups.</param>
     /// <param name="Floor">See <see cref="EvictionFloor"/>.</param>
     private readonly record struct OtherVoter(NodeId Member, NodeCapacity OtherGroups, long Floor);
 }

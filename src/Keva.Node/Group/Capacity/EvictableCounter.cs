@@ -18,7 +18,7 @@ internal sealed class EvictableCounter(ImmutableArray<byte[]> prefixes)
     private TimeSpan notBefore;
     private bool isScheduled;
 
-    /// <summary>Returns the time after which to call <see cref="Continue"/>; null if a count is planned or under way.</summary>
+    /// <summary>Returns the time after which to call <see cref="Continue"/>; null if a count is scheduled or in progress.</summary>
     public TimeSpan? Schedule(TimeSpan now)
     {
         if (isScheduled)

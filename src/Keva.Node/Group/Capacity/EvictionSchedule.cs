@@ -18,7 +18,7 @@ internal sealed class EvictionSchedule
     public LogIndex? FoundNothingAt { get; private set; }
 
     /// <summary>Returns how many bytes to evict now; 0 for none. After any other result, call <see cref="OnFound"/>.</summary>
-    /// <param name="voters">Knows how much room the voters need.</param>
+    /// <param name="voters">Knows how many bytes the voters need to free.</param>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
     public long Next(CapacityMonitor voters, long shortfall, LogIndex applied, TimeSpan now)
     {

@@ -33,7 +33,7 @@ internal interface IGatedLog
     /// <inheritdoc cref="CapacityMonitor.Fullest"/>
     MemberCapacity Fullest { get; }
 
-    /// <summary>Whether evicting keys may make room soon.</summary>
+    /// <summary>Whether evicting keys may free memory soon.</summary>
     bool MayEvict { get; }
 
     /// <inheritdoc cref="EvictionSchedule.FoundNothingAt"/>
@@ -53,12 +53,12 @@ internal interface IGatedLog
 }
 
 /// <summary>
-/// Decides which writes a leader has room for, before they enter the log. The state machine never refuses a write for lack of room, because
-/// nodes have different limits, and their states must stay equal.
+/// Decides which writes a leader has capacity for, before they enter the log. The state machine never refuses a write for lack of capacity,
+/// because nodes have different limits, and their states must stay equal.
 /// </summary>
 /// <remarks>
-/// Far from all limits, a write passes at once, on an estimate of its growth. Near a limit, the store weighs the write first. If room is
-/// about to come, through a checkpoint or through eviction, the write waits a moment instead of being refused. Writes keep their order.
+/// Far from all limits, a write passes at once, on an estimate of its growth. Near a limit, the store measures the write first. If a
+/// checkpoint or an eviction is about to free capacity, the write waits a moment instead of being refused. Writes keep their order.
 /// </remarks>
 internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
 {
@@ -77,7 +77,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     private long reservedSinceFlush;
     private LogIndex lastGrowth;
 
-    // The group's lowest use since the store became full; null while the store has room.
+    // The group's lowest usage since the store became full; null while the store is not full.
     private long? usageWhenFull;
 
     public bool IsEmpty => waiting.Count == 0;
@@ -118,7 +118,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         beingMeasured = null;
     }
 
-    /// <summary>Counts writes as under way until the store has applied them.</summary>
+    /// <summary>Counts writes as in flight until the store has applied them.</summary>
     public void Reserve(long bytes)
     {
         reservedSinceFlush += bytes;
@@ -143,7 +143,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         }
     }
 
-    /// <summary>The use of the group now includes the entries up to this index.</summary>
+    /// <summary>The usage of the group now includes the entries up to this index.</summary>
     public void Release(LogIndex applied)
     {
         while (reservations.TryPeek(out var first) && first.Last <= applied)
@@ -185,7 +185,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
                 estimate += Growth.Estimate(submission.Proposals[i].Payload);
             }
 
-            // Estimates take only half of the room, so that they cannot crowd out the weighed writes of other groups.
+            // Estimates take only half of the free bytes, so that they cannot crowd out the measured writes of other groups.
             var fullest = log.Fullest.Capacity;
             if (log.Disks != DiskCapacity.Enough
                 || log.IsExpiring
@@ -308,7 +308,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         var leavesHeadroom = mayWait && deservesEviction && log.MayEvict;
 
         // No other group evicts until the node is nearly full. Until then, a large write may use the headroom. Otherwise this group would
-        // have to make room by itself, perhaps with keys that should stay longest.
+        // have to free memory by itself, perhaps with keys that should stay longest.
         var mayUseHeadroom = growth.Total > HeadroomOf(fullest) && fullest.BytesAbove(EvictionFloor.HighWatermark) <= 0;
         var freeBytes = fullest.FreeBytes - (leavesHeadroom && !mayUseHeadroom ? HeadroomOf(fullest) : 0);
         if (growth.Total <= freeBytes - memory.Node.ReservedBytes)
@@ -328,7 +328,8 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
 
         if (growth.Total <= freeBytes)
         {
-            // Only reservations are in the way, and they may be too high. The store is full only if it has no room once they are applied.
+            // Only reservations are in the way, and they may be too high. The store is full only if it has no free capacity once they are
+            // applied.
             return mayWait ? Verdict.Wait : Verdict.Busy;
         }
 
@@ -349,7 +350,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     }
 
     /// <summary>
-    /// Counts from the use at which the store became full, and not from the limit. So locks also work in a store that was far above the
+    /// Counts from the usage at which the store became full, and not from the limit. So locks also work in a store that was far above the
     /// limit when the node started.
     /// </summary>
     private long BookkeepingAllowance(Growth growth)
@@ -357,7 +358,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         var used = memory.UsedBytes;
         usageWhenFull = Math.Min(usageWhenFull ?? used, used);
 
-        // Sessions exist only in group 0. Kept answers get only half of the room, so that they cannot crowd out locks.
+        // Sessions exist only in group 0. Idempotency records get only half of the allowance, so that they cannot crowd out locks.
         var budget = memory.Group == GroupId.Zero ? Budgets.BookkeepingBytes : Budgets.BookkeepingBytes / memory.Node.GroupCount;
         return usageWhenFull.Value + (growth.IsForCoordination ? budget : budget / 2) - used;
     }
@@ -380,7 +381,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
 
         public TimeSpan Arrived => arrived;
 
-        /// <summary>The growth of each proposal; null until the store has weighed them.</summary>
+        /// <summary>The growth of each proposal; null until the store has measured them.</summary>
         public ReadOnlyMemory<Growth>? Growths { get; set; }
     }
 }

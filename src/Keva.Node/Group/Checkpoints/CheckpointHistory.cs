@@ -82,7 +82,7 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
         return new HistoryDelta(storedRange?.Last, []);
     }
 
-    /// <summary>Tells this object whether the changes returned by <see cref="TakeDelta"/> are in the checkpoint now.</summary>
+    /// <summary>Records whether the changes returned by <see cref="TakeDelta"/> are in the checkpoint now.</summary>
     public void OnWritten(bool isThere) => rangeAfterWrite = storedRange = isThere ? rangeAfterWrite : storedRange;
 }
 

@@ -47,7 +47,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
     /// </summary>
     public IReadOnlyDictionary<NodeId, MemberAddresses> Addresses { get; set; } = new Dictionary<NodeId, MemberAddresses>();
 
-    /// <summary>Knows how much room for data the members have.</summary>
+    /// <summary>Tracks the capacity of the members.</summary>
     public CapacityMonitor? Capacity { get; init; }
 
     public void OnLeaderContact() => leaderContact = now();
@@ -116,7 +116,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
                 CommandsHeldBackBy = upgrade.HeldBackBy(core.Configuration, connected, wantedCommands),
                 Health = health,
 
-                // The leader's judgement takes a moment to arrive. A node that has all committed entries by then can serve.
+                // The leader's health report takes a moment to arrive. A node that has all committed entries by then can serve.
                 IsFarBehind = LagsWhileOthersServe(health) && core.LeaderCommitIndex > core.Log.LastIndex,
                 GroupSizes = Capacity?.Groups ?? [],
             },

@@ -242,7 +242,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         ArmTimer();
     }
 
-    // Tells the membership actor who the Raft leader is. That actor uses this information only to manage the Akka cluster. A node may hear
+    // Reports the Raft leader to the membership actor. That actor uses this information only to manage the Akka cluster. A node may hear
     // the leader, but be unable to reply because it cannot store the new term on its disk. The leader will then remove the node from the
     // Akka cluster, just as if the node were cut off. So in that case, this method reports that there is no leader.
     private void ReportLeader()
@@ -297,7 +297,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         driver.OnCheckpoint(checkpoint);
     }
 
-    // If another group has come, this group gives up a part of its log.
+    // If the node has gained another group, this group gives up a part of its log.
     private void UpdateLogShare()
     {
         if (ComputeLogShare() != driver.LogShare)

@@ -8,7 +8,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Group.Consensus;
 
 /// <summary>
-/// Gives each batch of a leader its place in the order of all Raft groups. The leader tells the other nodes of that place while it
+/// Gives each batch of a leader its position in the order of all Raft groups. The leader reports that position to the other nodes while it
 /// replicates the batch. So a write that begins after the batch's answers gets a higher revision, unless that message is late.
 /// </summary>
 internal sealed class RevisionStamper(

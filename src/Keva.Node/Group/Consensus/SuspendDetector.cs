@@ -9,7 +9,7 @@ namespace Keva.Node.Group.Consensus;
 /// <param name="leaseTime">How long an old lease may still seem to be valid after a pause.</param>
 internal sealed class SuspendDetector(TimeProvider clock, Func<TimeSpan> now, TimeSpan leaseTime)
 {
-    // Without a suspension, the time of day and the monotonic clock drift apart by less than this between two calls of Look. If somebody
+    // Without a suspension, the time of day and the monotonic clock drift apart by less than this between two calls of Check. If somebody
     // changes the system clock, this class may see a pause where there was none. The only effect is that the node does not trust its lease
     // for a while.
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(50);

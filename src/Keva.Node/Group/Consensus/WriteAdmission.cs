@@ -57,10 +57,10 @@ internal sealed class WriteAdmission : IGatedLog
 
     public LeaderClock Clock { get; }
 
-    /// <summary>Whether a write waits for something that no message announces, so that the actor must look again soon.</summary>
+    /// <summary>Whether a write waits for something that no message announces, so that the actor must check again soon.</summary>
     public bool IsWaiting => !gate.IsEmpty || IsExpiring;
 
-    // Full disks may not take the commands that end the records, and reads and deletions must go on.
+    // Full disks may not take the commands that expire the records, and reads and deletions must continue.
     public bool IsExpiring => driver.IsLeader && (ledTerm != Core.Term || !overdue.AreGone) && Disks == DiskCapacity.Enough;
 
     public DiskCapacity Disks
@@ -105,7 +105,7 @@ internal sealed class WriteAdmission : IGatedLog
         ProposeOwn(answer.Payloads);
     }
 
-    /// <summary>Call this if the leader has not run for a while. It has ended no record in that time.</summary>
+    /// <summary>Call this if the leader has not run for a while. It has expired no record in that time.</summary>
     public void OnPause() => overdue.Begin(Core.Log.LastIndex);
 
     public void OnOverdueCounted(OverdueCounted answer) => ExpireRecords(overdue.OnCounted(answer, Core.Log.LastIndex, setup.Now()));
@@ -173,7 +173,7 @@ internal sealed class WriteAdmission : IGatedLog
         setup.Memory.Node.LogBytes >= setup.Memory.Node.MaxLogBytes / 2 * 3
         && entries.Entries.ToArray().Any(entry => entry.Kind == EntryKind.Command && Growth.SetsKeys(entry.Payload));
 
-    /// <summary>A learner of a release without a limit reports nothing, and has room for everything.</summary>
+    /// <summary>A learner of a release without a limit reports nothing, and counts as unlimited.</summary>
     public bool HasCapacityToVote(NodeId learner) => !KnowsStoreLimit(learner) || Capacity.HasCapacityToVote(learner);
 
     public void Pass(Submission submission)

@@ -5,8 +5,8 @@ using Keva.Store;
 namespace Keva.Node.Group.Expiry;
 
 /// <summary>
-/// Lets a leader remove the records that have expired while nobody led, before it serves. Only an entry in the log ends a record, so until
-/// then a read would return such a record, and a write could revive it.
+/// Lets a leader remove the records that have expired while nobody led, before it serves. Only an entry in the log removes an expired
+/// record, so until then a read would return such a record, and a write could revive it.
 /// </summary>
 internal sealed class OverdueRecords
 {
@@ -31,7 +31,7 @@ internal sealed class OverdueRecords
         awaitedIndex = last;
     }
 
-    /// <summary>Returns the next question for the store; null if there is none now.</summary>
+    /// <summary>Returns the next query for the store; null if there is none now.</summary>
     /// <param name="logTime">The time that the leader stamps on commands.</param>
     public CountOverdue? Next(LogIndex applied, LogIndex last, long logTime, TimeSpan now)
     {
@@ -50,7 +50,7 @@ internal sealed class OverdueRecords
         return applied >= awaitedIndex || wasRefused ? query = new CountOverdue(logTime, MaxRecordsInRound) : null;
     }
 
-    /// <summary>Returns how many commands that end records the leader must append now.</summary>
+    /// <summary>Returns how many expiry commands the leader must append now.</summary>
     public int OnCounted(OverdueCounted answer, LogIndex last, TimeSpan now)
     {
         if (!ReferenceEquals(answer.Request, query))
@@ -63,7 +63,7 @@ internal sealed class OverdueRecords
         awaitedIndex = last + commands;
         retryAt = now + RetryInterval;
 
-        // New records become due all the time, so a count of zero may never come.
+        // More records expire all the time, so a count of zero may never come.
         isLastRound = answer.Count < MaxRecordsInRound;
         AreGone = commands == 0;
         return commands;

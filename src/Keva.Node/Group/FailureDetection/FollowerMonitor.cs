@@ -5,7 +5,7 @@ using Keva.Raft.Progress;
 namespace Keva.Node.Group.FailureDetection;
 
 /// <summary>
-/// Judges the health of a leader's followers by which entries they acknowledge, and how quickly. An open connection to a follower proves
+/// Evaluates the health of a leader's followers by which entries they acknowledge, and how quickly. An open connection to a follower proves
 /// nothing, because a hung process keeps its connections open.
 /// </summary>
 internal sealed class FollowerMonitor
@@ -35,7 +35,7 @@ internal sealed class FollowerMonitor
         samples.Clear();
     }
 
-    /// <summary>Notes where the leader's log ends. Call this before <see cref="Evaluate"/>.</summary>
+    /// <summary>Records where the leader's log ends. Call this before <see cref="Evaluate"/>.</summary>
     public void SampleLastIndex(LogIndex lastIndex, TimeSpan now)
     {
         if (samples.Count == 0)
@@ -79,7 +79,7 @@ internal sealed class FollowerMonitor
             (false, _) => MemberStanding.Silent,
 
             // A follower whose disk takes no writes may be unable to answer heartbeats, because it must store a new term before it answers.
-            // So look at what the follower has reported about its disk before judging it as not answering.
+            // So check what the follower has reported about its disk before marking it as not answering.
             (_, JournalCondition.DiskFull) => MemberStanding.DiskFull,
             (_, JournalCondition.DiskStalls) => MemberStanding.DiskStalls,
             _ when now - track.HeardAt >= MaxSilence => MemberStanding.Silent,

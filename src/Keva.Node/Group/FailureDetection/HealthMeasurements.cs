@@ -32,6 +32,6 @@ internal sealed record HealthMeasurements(
     /// <summary>The time of day on this node's clock; null if it need not be compared with the leader's time.</summary>
     public DateTimeOffset? WallClock { get; init; }
 
-    /// <summary>Adds the room for data to a report that this node is about to send.</summary>
+    /// <summary>Adds capacity figures to a report that this node is about to send.</summary>
     public Func<RaftMessage, RaftMessage> AddCapacity { get; init; } = static report => report;
 }

@@ -20,7 +20,7 @@ internal sealed class HealthMonitor(NodeId self)
     /// <summary>A report stays valid for this long, so the loss of one or two reports does no harm.</summary>
     public static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(6);
 
-    // A member reports at once when its use has changed by this fraction of its limit.
+    // A member reports at once when its usage has changed by this fraction of its limit.
     private const int UsageSteps = 256;
 
     private readonly FollowerMonitor followers = new();
@@ -113,7 +113,7 @@ internal sealed class HealthMonitor(NodeId self)
     }
 
     /// <summary>
-    /// Judges the members without a report from the leader. Without that report, this node can tell whether another member is reachable,
+    /// Evaluates the members without a report from the leader. Without that report, this node can tell whether another member is reachable,
     /// but not whether that member is healthy.
     /// </summary>
     private HealthReport EvaluateLocally(HealthMeasurements measured)
@@ -204,7 +204,7 @@ internal sealed class HealthMonitor(NodeId self)
         _ => false,
     };
 
-    // The leader knows the size of its own group, so only a change in the sender's other groups, or of the floor, is news.
+    // The leader knows the size of its own group, so only a change in the sender's other groups, or of the floor, needs a new report.
     private static bool IsSimilarCapacity(ConditionReport one, ConditionReport other)
     {
         var step = (one.Capacity?.MaxBytes ?? 0) / UsageSteps;

@@ -5,7 +5,7 @@ namespace Keva.Node.Group.FailureDetection;
 
 /// <summary>
 /// Knows whether this node's journal takes writes. The journal reports a full disk itself. It cannot report a disk that hangs, so this
-/// class looks at how long the current disk operation has lasted.
+/// class checks how long the current disk operation has lasted.
 /// </summary>
 /// <param name="busyFor">Returns how long the current disk operation has lasted.</param>
 internal sealed class JournalMonitor(Func<TimeSpan> busyFor)

@@ -25,15 +25,15 @@ internal sealed record AutopilotState(
     /// <summary>Whether a space may lose its majority for good if this member is removed. Then only an operator may remove it.</summary>
     public Func<NodeId, bool> IsNeededBySpace { get; init; } = static _ => false;
 
-    /// <summary>Whether a learner is known to have room for the data.</summary>
+    /// <summary>Whether a learner is known to have capacity for the data.</summary>
     public Func<NodeId, bool> HasCapacity { get; init; } = static _ => true;
 }
 
 /// <summary>
 /// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. A learner that has caught up
-/// and has room becomes a voter (dissertation §4.2.1), as long as there are fewer voters than the settings ask for. If a member has a new
-/// address, the leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, a member
-/// that failed long ago is removed.
+/// and has enough capacity becomes a voter (dissertation §4.2.1), as long as there are fewer voters than the settings ask for. If a member
+/// has a new address, the leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, a
+/// member that failed long ago is removed.
 /// </summary>
 internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {

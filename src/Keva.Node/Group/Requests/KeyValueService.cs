@@ -17,7 +17,7 @@ namespace Keva.Node.Group.Requests;
 
 /// <summary>Implements <see cref="IKeyValueStore"/>: each call sends a message to the gateway and waits for the answer.</summary>
 /// <param name="requests">
-/// Tells whether only a few requests are in progress. In that case the caller continues on the thread that delivers the answer, so the
+/// Says whether only a few requests are in progress. In that case the caller continues on the thread that delivers the answer, so the
 /// caller must never block. Pass null for an application that embeds the node, because the application may block.
 /// </param>
 internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views, TimeSpan timeout, RequestsUnderWay? requests = null)

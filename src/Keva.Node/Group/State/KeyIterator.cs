@@ -20,10 +20,10 @@ internal ref struct KeyIterator
     private int foldedLength;
     private bool isDone;
 
-    /// <param name="state">The state. It must not change during the walk.</param>
-    /// <param name="past">The keys at an earlier revision; null for the present keys.</param>
+    /// <param name="state">The state. It must not change during the iteration.</param>
+    /// <param name="past">The keys at an earlier revision; null for the current keys.</param>
     /// <param name="prefix">The prefix that the keys must have; empty for all keys.</param>
-    /// <param name="after">The walk begins with the first name after this one; empty to begin with the first name.</param>
+    /// <param name="after">The iteration begins with the first name after this one; empty to begin with the first name.</param>
     /// <param name="delimiter">
     /// If a key contains this delimiter after the prefix, its folded name ends with the first such delimiter. Empty for no folding.
     /// </param>
@@ -43,7 +43,7 @@ internal ref struct KeyIterator
         this.after = after;
         this.delimiter = delimiter;
 
-        // If 'after' begins with a folded name, the walk skips all keys that begin with this name.
+        // If 'after' begins with a folded name, the iteration skips all keys that begin with this name.
         if (after.StartsWith(prefix) && FoldedLengthOf(after) is > 0 and var length)
         {
             SeekPast(after[..length]);

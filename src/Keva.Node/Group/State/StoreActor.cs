@@ -79,7 +79,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     /// <param name="setup">The settings and dependencies.</param>
     /// <param name="gateway">The actor that answers clients.</param>
-    /// <param name="watching">The actor that is told of every change of a key.</param>
+    /// <param name="watching">The actor that is notified of every change of a key.</param>
     public StoreActor(StoreActorSetup setup, IActorRef gateway, IActorRef watching)
     {
         this.setup = setup;
@@ -180,7 +180,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             }
         }
 
-        // The leader stops counting these entries as under way when it hears that they are applied. So the use must include them first.
+        // The leader stops counting these entries as in flight when it hears that they are applied. So the usage must include them first.
         memory.UsedBytes = state.UsedBytes;
         PublishRevision();
         PublishChangedSpaces();
@@ -210,7 +210,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
         else
         {
-            // Go on after the messages that have arrived in the meantime.
+            // Continue after the messages that have arrived in the meantime.
             Self.Forward(message);
         }
     }

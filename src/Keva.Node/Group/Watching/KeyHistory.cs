@@ -104,7 +104,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     }
 
     /// <summary>
-    /// Returns the changes of all keys with this prefix since the given revision; null if some of these changes may have been forgotten.
+    /// Returns the changes of all keys with this prefix since the given revision; null if some of these changes may have been compacted.
     /// </summary>
     /// <remarks>Also returns null if the keys were in another Raft group for a while, because this history lacks that time.</remarks>
     public IReadOnlyList<KeyChange>? Since(long revision, ReadOnlyMemory<byte> prefix) =>

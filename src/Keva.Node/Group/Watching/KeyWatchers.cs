@@ -93,7 +93,7 @@ internal sealed class KeyWatchers
         RemoveEmpty(concerned);
     }
 
-    /// <summary>Tells all watchers that they have received all changes up to this revision.</summary>
+    /// <summary>Notifies all watchers that they have received all changes up to this revision.</summary>
     public void NotifyProgress(long revision)
     {
         var nothing = new KeyChanges([], revision);
@@ -105,7 +105,7 @@ internal sealed class KeyWatchers
         RemoveEmpty([.. groups.Values]);
     }
 
-    /// <summary>Tells one watcher that it has received all changes up to this revision, unless its watch has ended.</summary>
+    /// <summary>Notifies one watcher that it has received all changes up to this revision, unless its watch has ended.</summary>
     public void NotifyProgress(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher, long revision)
     {
         if (groups.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(prefix.Span, out var group) && group.Watchers.Contains(watcher)

@@ -6,7 +6,7 @@ using Keva.Node.Routing;
 namespace Keva.Node.Placement.Backups;
 
 /// <summary>
-/// Chooses the revision at which a backup shows all groups. The present revision is quick, but a busy group may have forgotten it by the
+/// Chooses the revision at which a backup shows all groups. The current revision is quick, but a busy group may have compacted it by the
 /// time it is asked. A revision that lies ahead needs no history, because each group hears of it in advance.
 /// </summary>
 internal sealed class BackupRevision(GroupStores stores, SpaceDirectory directory, TimeProvider clock)

@@ -6,7 +6,7 @@ namespace Keva.Node.Placement.Backups;
 /// <summary>In the description of a backup: where the cluster wanted the keys with a prefix.</summary>
 /// <param name="Prefix">The beginning of the keys.</param>
 /// <param name="Space">The space that has the keys; empty for group 0, and for spread keys.</param>
-/// <param name="Parts">Onto how many parts the keys were hashed; 0 if they were not spread.</param>
+/// <param name="Parts">The number of parts onto which the keys were hashed; 0 if they were not spread.</param>
 /// <param name="Together">The delimiter that ends a stem; empty if there is none.</param>
 internal sealed record BackupRule(string Prefix, string Space, int Parts, string Together)
 {

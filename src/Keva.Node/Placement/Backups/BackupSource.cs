@@ -67,7 +67,7 @@ internal sealed record BackupGroup(ReadOnlyMemory<byte> Prefix, OpenSnapshotAt O
 /// The cluster's Raft groups, group 0 first, the others in the order of their prefixes. Empty before the node is part of a cluster.
 /// </param>
 /// <param name="layout">The layout as this node knows it; null if the cluster has none.</param>
-/// <param name="holdMover">Holds the mover, or lets it go on (<see cref="MoveHold"/>).</param>
+/// <param name="holdMover">Holds the mover, or lets it continue (<see cref="MoveHold"/>).</param>
 internal sealed class BackupSource(
     IKeyValueService service, Func<IReadOnlyList<BackupGroup>> groups, Func<Layout?> layout, Func<bool, Task> holdMover)
 {

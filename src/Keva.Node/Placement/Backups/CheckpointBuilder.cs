@@ -40,11 +40,11 @@ internal sealed class CheckpointBuilder : IDisposable
         return DoneAsync(completed => incoming.Add(kept, completed));
     }
 
-    /// <summary>Replaces the present checkpoint.</summary>
+    /// <summary>Replaces the current checkpoint.</summary>
     /// <param name="applied">The last log entry that the new state includes.</param>
     /// <param name="revision">The revision of the state.</param>
     /// <param name="configuration">The configuration at that entry.</param>
-    /// <exception cref="StorageException">The disk cannot be written. The present checkpoint is still there.</exception>
+    /// <exception cref="StorageException">The disk cannot be written. The current checkpoint is still there.</exception>
     public Task InstallAsync(EntryId applied, long revision, ClusterConfiguration configuration) =>
         DoneAsync(completed => incoming.Install(new CheckpointMetadata(applied, revision, hash.At(revision), configuration), completed));
 

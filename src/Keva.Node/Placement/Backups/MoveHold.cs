@@ -8,7 +8,7 @@ namespace Keva.Node.Placement.Backups;
 /// <param name="cluster">Group 0.</param>
 internal sealed class MoveHold(IKeyValueStore cluster)
 {
-    // If the node dies, the move goes on after this time.
+    // If the node dies, the move continues after this time.
     private const long Milliseconds = 2 * 60 * 1000;
 
     /// <summary>A failure does no harm: the backup notices if keys have moved, and a hold expires.</summary>

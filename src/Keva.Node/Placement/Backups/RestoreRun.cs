@@ -31,12 +31,12 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
     private static readonly KevaFailure LayoutChanged = new(
         KevaError.ChangeUnderWay, "The layout of the cluster changed during the restore, or cannot be read. Restore the backup again.");
 
-    /// <summary>Why an unfinished restore cannot go on with this backup; null if it can. The keys of two backups must not mix.</summary>
+    /// <summary>Why an unfinished restore cannot continue with this backup; null if it can. The keys of two backups must not mix.</summary>
     public static KevaFailure? ValidateResume(Layout closed, BackupDescription backup) => closed.Obstacle == DescribeRestore(backup)
         ? null
         : new KevaFailure(KevaError.ChangeUnderWay, $"{closed.Obstacle} For another backup, start another empty cluster.");
 
-    /// <param name="layout">The present layout. It is settled, or has the slice of an unfinished restore.</param>
+    /// <param name="layout">The current layout. It is settled, or has the slice of an unfinished restore.</param>
     /// <param name="backup">The backup, read up to the end of its description.</param>
     /// <param name="description">The description of the backup.</param>
     /// <param name="cancellation">Cancelled if the client is gone.</param>
@@ -150,7 +150,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
     private Task<WriteOutcome> SendAsync(string group, Transaction transaction) =>
         Polling.UntilAsync(() => transact(group, transaction), outcome => !IsTransient(outcome.Error), TimeLimit, clock);
 
-    /// <summary>Collects a page of records for each group, while the group's previous page is under way.</summary>
+    /// <summary>Collects a page of records for each group, while the group's previous page is in flight.</summary>
     private sealed class Pages(RestoreRun run, Layout closed, long closedAt)
     {
         private readonly Dictionary<string, Page> pages =

@@ -18,7 +18,7 @@ internal sealed class LayoutOperations(
 {
     private const string Leases = "akka-lease/";
 
-    // Beside their own prefixes, etcdctl reads the first key as its health check, and Kubernetes notes its compactions in the second.
+    // Beside their own prefixes, etcdctl reads the first key as its health check, and Kubernetes records its compactions in the second.
     private static readonly KeptPrefix[] EtcdKeys = [new("health", KeepReason.Etcd), new("compact_rev_key", KeepReason.Etcd)];
 
     private static readonly KevaFailure HasEtcdClients = new(
@@ -98,7 +98,7 @@ internal sealed class LayoutOperations(
             : (await ApplyAsync(table, new WantedLayout(wanted, replicas) { SetsParts = false }, isDryRun: false)).Failure;
     }
 
-    /// <summary>Checks that the cluster has room for the rules, and stores them unless this is a dry run.</summary>
+    /// <summary>Checks that the cluster has capacity for the rules, and stores them unless this is a dry run.</summary>
     /// <param name="table">The table from which the rules were made. If its rules have changed since, nothing is done.</param>
     public async Task<(SpreadPlanModel? Plan, KevaFailure? Failure)> ApplyAsync(SpaceTable table, WantedLayout request, bool isDryRun)
     {

@@ -8,7 +8,7 @@ using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Moves;
 
-/// <summary>Estimates sizes for a plan. It takes an even sample of each group's keys, and looks where each sampled key goes.</summary>
+/// <summary>Estimates sizes for a plan. It takes an even sample of each group's keys, and checks where each sampled key goes.</summary>
 internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, ClusterView view)
 {
     // Below this number of keys, an uneven spread does not matter.
@@ -96,7 +96,7 @@ internal sealed class MoveEstimate(GroupStores stores, SpaceTable table, Cluster
         }
     }
 
-    // A group that does not answer counts as empty. A move that takes keys back must be possible on a bad day, too.
+    // A group that does not answer counts as empty. A move that takes keys back must be possible even during an outage.
     private async Task<SampledKey[]> SampleAsync(HomeRange range)
     {
         var request = new KeyRange { Within = range, WithCount = true, SkipsUnavailable = true, IsEstimate = true };

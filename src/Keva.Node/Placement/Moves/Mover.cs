@@ -9,7 +9,7 @@ namespace Keva.Node.Placement.Moves;
 
 /// <summary>
 /// Moves keys to their wanted homes, one slice at a time, while this node leads group 0. The mover keeps nothing that must survive it:
-/// whoever leads group 0 reopens a slice that is not its own, and every step is refused once the layout's number has changed.
+/// the leader of group 0 reopens a slice that is not its own, and every step is refused once the layout's number has changed.
 /// </summary>
 /// <param name="pageBytes">The size of the records in one command. A slice has about four such pages.</param>
 /// <param name="isHealthy">Whether a group is known to take writes.</param>
@@ -66,8 +66,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         }
     }
 
-    // No slice divides a stem or the answers of a key, so a slice can be too large for any timeout. After a failure, the mover therefore
-    // goes on as long as the groups answer.
+    // No slice divides a stem or the idempotency records of a key, so a slice can be too large for any timeout. After a failure, the mover
+    // therefore continues as long as the groups answer.
     private TimeSpan? Deadline => closedAt is not null && timeout > FirstTimeout ? answeredAt + timeout : closedAt + timeout;
 
     /// <summary>Call this regularly, and after each answer.</summary>
@@ -215,7 +215,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
 
     private void Switch(Layout closed, long keys) => Replace(closed, closed.Switched(keys), () =>
     {
-        // The mover rests half of the time, so that clients keep most of the cluster's power.
+        // The mover pauses half of the time, so that clients keep most of the cluster's throughput.
         cooldownUntil = now + (now - closedAt!.Value);
         closedAt = null;
         answering = closed.Slice!.To;

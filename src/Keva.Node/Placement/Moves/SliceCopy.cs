@@ -4,7 +4,9 @@ using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Moves;
 
-/// <summary>Closes an announced slice in its old groups, and copies its records and kept answers to the new groups, page by page.</summary>
+/// <summary>
+/// Closes an announced slice in its old groups, and copies its records and idempotency records to the new groups, page by page.
+/// </summary>
 /// <param name="closed">The layout with the slice.</param>
 /// <param name="done">Called with the number of keys when every new group has acknowledged all its records.</param>
 internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageBytes, Action<long> done, Action<WriteOutcome?> failed)

@@ -13,7 +13,7 @@ internal sealed class LeavingMarkExpiry
 
     private Dictionary<LeavingMark, TimeSpan> firstSeen = [];
 
-    /// <summary>Call this regularly on every node. Returns a mark that nobody has renewed for long; null if there is none.</summary>
+    /// <summary>Call this regularly on every node. Returns a mark that nobody has renewed for a long time; null if there is none.</summary>
     public LeavingMark? FindExpired(SpaceTable table, TimeSpan now)
     {
         firstSeen = table.Marks.ToDictionary(mark => mark, mark => firstSeen.GetValueOrDefault(mark, now));

@@ -18,7 +18,7 @@ namespace Keva.Node.Placement.Removals;
 /// <param name="views">Group 0.</param>
 internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder views) : IPlacementGuard
 {
-    /// <summary>The problem that the leader reports if the removal was judged with an outdated table.</summary>
+    /// <summary>The problem that the leader reports if the removal was validated against an outdated table.</summary>
     public const string StaleTable = "the spaces or parts of the member have just changed; repeat the request";
 
     private static readonly CommandKind LayoutKind = CommandVersions.TransactionOf(CommandVersions.Layouts);
@@ -46,13 +46,13 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
 
     public bool Admits(RaftDriver leader, ReadOnlyMemory<byte> command)
     {
-        // Every write passes here, so look at the kind before anything is decoded.
+        // Every write passes here, so check the kind before anything is decoded.
         var mayFound = CommandCodec.TryReadEnvelope(command, out var envelope)
             && (envelope.Kind == CommandKind.SpaceTransaction || envelope.Kind == LayoutKind);
         return !mayFound || AreStaying(leader, [.. StepsOf(command).SelectMany(FoundersOf)]);
     }
 
-    /// <summary>Whether the table supports the judgement of the node that has asked for the removal.</summary>
+    /// <summary>Whether the table supports the decision of the node that has asked for the removal.</summary>
     public static bool MayRemove(SpaceTable table, ClusterConfiguration cluster, NodeId member)
     {
         bool IsRecorded(Space space) => PossibleVoters.AreRecorded(space, cluster.CommandVersion);
@@ -69,7 +69,7 @@ internal sealed class PlacementGuard(SpaceDirectory directory, ClusterViewHolder
             return true;
         }
 
-        // The node has judged the spaces after it wrote the mark. A rebuilt space has the index 0, and revisions of its own.
+        // The node has checked the spaces after it wrote the mark. A rebuilt space has the index 0, and revisions of its own.
         var isNewer = held.Any(space => space.Start.Index > 0 && space.Start.Revision > mark.Revision);
         return !isNewer && held.Where(IsRecorded).SelectMany(PossibleVoters.SetsOf).All(KeepsMajority);
 

@@ -21,7 +21,7 @@ internal abstract record RemovalStep
     /// <summary>The member is not leaving any more.</summary>
     public sealed record Cancelled : RemovalStep;
 
-    /// <summary>Writes to the main Raft group, and goes on with a view that is newer than the write.</summary>
+    /// <summary>Writes to the main Raft group, and continues with a view that is newer than the write.</summary>
     public sealed record Write(Transaction Change) : RemovalStep;
 
     /// <summary>Removes the member from the Raft configuration.</summary>
@@ -31,8 +31,8 @@ internal abstract record RemovalStep
 /// <summary>
 /// Decides whether and when a member may be removed, so that no Raft group loses its majority through the removal. A running member first
 /// gives its replicas of spaces to other nodes. In a cluster with spaces, each removal marks its member in the main Raft group, and then
-/// judges the spaces as if all marked members were gone. So of two removals at the same time, the later one takes the other into account.
-/// The leader checks the result against its log (<see cref="PlacementGuard"/>).
+/// evaluates the spaces as if all marked members were gone. So of two removals at the same time, the later one takes the other into
+/// account. The leader checks the result against its log (<see cref="PlacementGuard"/>).
 /// </summary>
 /// <param name="request">What the operator wants.</param>
 /// <param name="startedAt">When the request arrived, in monotonic time.</param>
@@ -41,7 +41,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
     // Even with the slowest built-in profile of settings, gossip reports a failed node within this time.
     private static readonly TimeSpan MaxSuspicion = TimeSpan.FromSeconds(15);
 
-    // This is enough for an election in a space, and for the news of it.
+    // This is enough for an election in a space, and for its result to reach this node.
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly TimeSpan startedAt = startedAt;
@@ -90,7 +90,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
 
     /// <summary>
     /// The write that takes back this removal's mark, so that a refusal leaves nothing behind. Null if there is no mark, or if the removal
-    /// goes on: then its outcome is unknown, or the operator repeats the request while the replicas move.
+    /// continues: then its outcome is unknown, or the operator repeats the request while the replicas move.
     /// </summary>
     public Transaction? UndoAfter(KevaFailure failure, SpaceTable table)
     {

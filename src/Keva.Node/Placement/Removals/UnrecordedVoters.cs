@@ -20,7 +20,7 @@ internal static class UnrecordedVoters
         var mayReturn = known is not null && !health.IsRestoring
             && (health.IsOutdated || (!known.IsSettled && (health.Planned is null || !health.IsOn(member.Id))));
 
-        // A leader may still follow an order that the table has undone. So only a current report shows that a running node gets no vote.
+        // A leader may still follow a target that the table has undone. So only a current report shows that a running node gets no vote.
         var mayGetVote = health.IsOutdated || health.HasMajority is null
             || (health.HasMajority == true && health.Replicas.Members.Any(one => one.Id == member.Id && !one.IsVoter));
         return health.HasUnknownVoters || mayReturn || (mayGetVote && member.Status != MemberStatus.Failed);

@@ -46,7 +46,7 @@ internal sealed record BackupInventory(BackupDescription Description, IReadOnlyD
     /// <summary>Whether the backup is a better source for group 0 than the node's replica.</summary>
     public bool ReplacesMain(SurvivingNode node)
     {
-        // A recovery begins a new log of group 0, so only the present id makes the positions comparable.
+        // A recovery begins a new log of group 0, so only the current id makes the positions comparable.
         if (Description.ClusterId != node.ClusterId)
         {
             return IsPreferred && IsForeignTo(node);

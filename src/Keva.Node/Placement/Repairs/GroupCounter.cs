@@ -31,7 +31,7 @@ internal readonly record struct GroupCounter(uint Last, long RecordRevision)
     }
 
     /// <summary>
-    /// The number after which a recovered or restored cluster goes on. A survivor that joins later may have replicas of groups that this
+    /// The number after which a recovered or restored cluster continues. A survivor that joins later may have replicas of groups that this
     /// cluster does not know, and would take such a replica for one of a new group with the same number.
     /// </summary>
     public static uint AfterLoss(uint last, DateTimeOffset now)

@@ -47,7 +47,7 @@ internal sealed class InspectionActor : ReceiveActor
         }
         catch (ClusterRecoveryException)
         {
-            // A leader may have appeared, and replaced the log meanwhile. The next question inspects the replica again.
+            // A leader may have appeared, and replaced the log meanwhile. The next request inspects the replica again.
             return new ReplicaInspected(space.Group, EntryId.Zero, Content: null);
         }
     }

@@ -16,7 +16,7 @@ internal sealed record ReplicaReport(MemberView Node, SpaceStatus Status);
 
 /// <summary>
 /// What is left of a space, and whether a new Raft group may replace the space's group. That is allowed only if the old group can never
-/// commit anything again, and if every replica that is left has been looked at.
+/// commit anything again, and if every replica that is left has been inspected.
 /// </summary>
 internal sealed class LostSpace
 {

@@ -61,7 +61,7 @@ internal abstract record RepairStep
     /// <param name="Force">Whether the backup replaces a replica. The node sets that replica aside.</param>
     public sealed record Restore(string Group, bool Force) : RepairStep;
 
-    /// <summary>A step that only the operator can take. The plan is made anew afterwards.</summary>
+    /// <summary>A step that only the operator can take. Keva makes a new plan afterwards.</summary>
     public abstract record Manual : RepairStep;
 
     /// <param name="Seed">The node to join; null if the node is a member.</param>

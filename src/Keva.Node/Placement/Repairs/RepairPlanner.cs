@@ -6,9 +6,9 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Placement.Repairs;
 
 /// <summary>
-/// Decides how to repair a cluster after a loss. The plan depends only on what is left now, so a repair that was interrupted goes on with a
-/// new plan. Group 0 serves first. Then all survivors join. Only then are lost groups replaced, because a survivor that joins later cannot
-/// give its replica to a replaced group.
+/// Decides how to repair a cluster after a loss. The plan depends only on what is left now, so a repair that was interrupted continues with
+/// a new plan. Group 0 serves first. Then all survivors join. Only then are lost groups replaced, because a survivor that joins later
+/// cannot give its replica to a replaced group.
 /// </summary>
 internal sealed class RepairPlanner
 {

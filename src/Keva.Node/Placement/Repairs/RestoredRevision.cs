@@ -24,7 +24,7 @@ internal static class RestoredRevision
     private const long StepWithinSkew = 100_000;
 
     /// <param name="revision">The last known revision.</param>
-    /// <param name="now">The present time.</param>
+    /// <param name="now">The current time.</param>
     /// <param name="knownAt">The time of the backup that has this revision; null if the revision is from a replica.</param>
     public static long After(long revision, DateTimeOffset now, DateTimeOffset? knownAt = null)
     {

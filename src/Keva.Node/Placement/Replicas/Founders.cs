@@ -16,13 +16,13 @@ internal sealed class Founders(IKeyValueStore cluster, SpaceDirectory directory,
         $"A space needs {replicas} running members; in a smaller cluster, all members must run. "
         + "Nothing was done: see keva cluster status.");
 
-    /// <summary>Waits a moment if too few members serve, or if a new leader has not judged all members yet.</summary>
+    /// <summary>Waits a moment if too few members serve, or if a new leader has not evaluated all members yet.</summary>
     public Task WaitAsync(int replicas) => Polling.UntilAsync(
         () => IsHealthKnown() && SpacePlacement.ChooseForMove(cluster.View, directory.Table, replicas, isPart: false) is not null,
         MaxViewLag,
         clock);
 
-    /// <summary>Waits a moment if a new leader has not judged all members yet.</summary>
+    /// <summary>Waits a moment if a new leader has not evaluated all members yet.</summary>
     public Task WaitForHealthAsync() => Polling.UntilAsync(IsHealthKnown, MaxViewLag, clock);
 
     private bool IsHealthKnown() => cluster.View.Health.Members.All(member => member.Standing != MemberStanding.Unknown);

@@ -56,7 +56,7 @@ internal sealed class HostedSpace(SpaceChanged change, IActorRef remote, Cluster
     /// <summary>The result of the last inspection of <see cref="Replica"/>; null if there was none.</summary>
     public ReplicaInspected? Inspected { get; set; }
 
-    /// <summary>Whether an inspection of <see cref="Replica"/> is under way.</summary>
+    /// <summary>Whether an inspection of <see cref="Replica"/> is in progress.</summary>
     public bool IsInspecting { get; set; }
 
     /// <summary>Whether the status must come from another member.</summary>

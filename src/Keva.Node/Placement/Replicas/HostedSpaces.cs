@@ -15,7 +15,7 @@ namespace Keva.Node.Placement.Replicas;
 /// <param name="context">The context of the <see cref="SpacesActor"/>, which becomes the parent of the replicas.</param>
 internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setup, SpaceHealthMonitor health, ForwardingActors forwarding)
 {
-    /// <summary>At every this many looks, the node asks the members of the other spaces for their status.</summary>
+    /// <summary>Once in this many ticks, the node asks the members of the other spaces for their status.</summary>
     private const int TicksPerSurvey = 4;
 
     private static readonly SpaceStatus NotLoaded =

@@ -8,8 +8,8 @@ using Keva.Store.Commands;
 namespace Keva.Node.Placement.Replicas;
 
 /// <summary>
-/// The sets of voters that a space has or may get, as the table of spaces records them. Each order adds a set. Only the space's leader
-/// removes sets, once no leader can follow their orders any more (<see cref="SpaceReconciler"/>). In <see cref="Space.EarlierTargets"/>,
+/// The sets of voters that a space has or may get, as the table of spaces records them. Each target adds a set. Only the space's leader
+/// removes sets, once no leader can follow their targets any more (<see cref="SpaceReconciler"/>). In <see cref="Space.EarlierTargets"/>,
 /// a set is one byte for its size, and then its node ids as uint64, little endian.
 /// </summary>
 internal static class PossibleVoters
@@ -37,7 +37,7 @@ internal static class PossibleVoters
 
     public static bool Include(Space space, NodeId node) => SetsOf(space).Any(voters => voters.Contains(node));
 
-    /// <summary>The <see cref="Space.EarlierTargets"/> after a new order has replaced the present one.</summary>
+    /// <summary>The <see cref="Space.EarlierTargets"/> after a new target has replaced the current one.</summary>
     public static byte[]? AfterNewTarget(Space space, int commandVersion)
     {
         if (!AreRecorded(space, commandVersion))

@@ -21,10 +21,10 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
-    // A replica answers this read only when it has applied all that its group has committed.
+    // A replica answers this read only when it has applied everything that its group has committed.
     private static readonly ClientRead Probe = new(SystemKeys.Spaces, ReadConsistency.Linearizable);
 
-    /// <summary>Waits until all replicas of these groups serve, and all members have the present table of spaces.</summary>
+    /// <summary>Waits until all replicas of these groups serve, and all members have the current table of spaces.</summary>
     public async Task WaitAsync(params IEnumerable<string> groups)
     {
         var began = clock.GetTimestamp();
@@ -55,7 +55,7 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
 
     private async Task<bool> HasTableAsync(NodeId node)
     {
-        // Only releases with this ability answer requests for group 0.
+        // Only releases with this capability answer requests for group 0.
         var isSilent = views.Current.FindMember(node)?.Capabilities?.HasFlag(NodeAbilities.WatchCount) == false;
         if (isSilent || !actors.TryGet<SpacesActor>(out var spaces))
         {

@@ -5,7 +5,7 @@ using Keva.Store;
 
 namespace Keva.Node.Placement.Replicas;
 
-/// <summary>Says whether a member has room for another replica. A member that reports no limit has room for everything.</summary>
+/// <summary>Says whether a member has capacity for another replica. A member that reports no limit counts as unlimited.</summary>
 internal static class ReplicaCapacity
 {
     /// <summary>A move that only improves the placement must leave its target below the share at which the target warns.</summary>

@@ -34,7 +34,7 @@ internal static class SpaceChanges
         return order with { If = order.If.AddRange(newcomers.Select(id => Condition.RevisionIs(SystemKeys.LeavingMember(id.Value), 0))) };
     }
 
-    /// <summary>Records that the space's Raft group now has the wanted members, and that no leader will follow an earlier order.</summary>
+    /// <summary>Records that the space's Raft group now has the wanted members, and that no leader will follow an earlier target.</summary>
     /// <param name="space">The space.</param>
     /// <param name="recordsVoters">Whether the record keeps the <see cref="PossibleVoters"/> from now on, if it does not yet.</param>
     public static Transaction Settle(Space space, bool recordsVoters = false) => Replace(space, space with
@@ -77,7 +77,7 @@ internal static class SpaceChanges
     /// <param name="first">The configuration of the new group.</param>
     /// <param name="revision">The new group's revisions are higher than this.</param>
     /// <param name="isOrigin">Whether the data comes from the member's replica of the old group, and not from a backup.</param>
-    /// <param name="reopen">Gives up a slice under way, because the new group may lack its copies.</param>
+    /// <param name="reopen">Gives up a slice that is being moved, because the new group may lack its copies.</param>
     public static Transaction Refill(
         Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin, params TransactionStep[] reopen)
     {

@@ -12,9 +12,9 @@ using Keva.Store;
 namespace Keva.Node.Placement.Replicas;
 
 /// <summary>
-/// Judges the health of every space, also of those without a replica on this node. A space's own report may be seconds old, and its group
-/// does not know who has left the cluster. So a replica counts only if the report and the main Raft group agree that its node is healthy.
-/// Any thread may use this class.
+/// Evaluates the health of every space, also of those without a replica on this node. A space's own report may be seconds old, and its
+/// group does not know who has left the cluster. So a replica counts only if the report and the main Raft group agree that its node is
+/// healthy. Any thread may use this class.
 /// </summary>
 /// <param name="directory">The spaces, and their replicas on this node.</param>
 /// <param name="now">Monotonic time.</param>
@@ -77,7 +77,7 @@ internal sealed class SpaceHealthMonitor(SpaceDirectory directory, Func<TimeSpan
         refill is { Node: 0 } ? ClusterConfiguration.Empty : SpaceMembers.Known(space);
 
     // Without a leader, a replica reports the voters in its own log. If that log lags behind, they are the voters of an earlier time. The
-    // table cannot tell in mid-move: it may have given several orders since it last recorded the voters.
+    // table cannot tell in mid-move: it may have set several targets since it last recorded the voters.
     private static bool ConfirmsVoters(Space space, ClusterHealth heard) => space.IsSettled
         && heard.Members.Where(one => one.IsVoter).Select(one => one.Id).ToHashSet().SetEquals(SpaceMembers.Known(space).Voters);
 

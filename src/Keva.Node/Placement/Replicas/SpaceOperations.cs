@@ -57,7 +57,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     /// Creates the space if it does not exist, and waits until its replicas serve. Returns null on success; otherwise the error.
     /// </summary>
     /// <param name="force">Whether to create the space even if it ends watches, or takes keys from etcd's clients.</param>
-    /// <param name="movesKeys">Whether existing keys move into the space. The move goes on after this method has returned.</param>
+    /// <param name="movesKeys">Whether existing keys move into the space. The move continues after this method has returned.</param>
     public async Task<KevaFailure?> CreateAsync(byte[] prefix, bool force, bool movesKeys, int replicas)
     {
         // Another node may just have created, emptied or deleted a space.

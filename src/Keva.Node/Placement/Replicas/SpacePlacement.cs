@@ -39,7 +39,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
         ByLoad(Candidates(view, spaces).Where(member => ReplicaCapacity.Fits(view, spaces, null, member.Id)), spaces, ofParts: false),
         Space.DefaultReplicas);
 
-    /// <summary>Like <see cref="Choose"/>, for a group that gets existing keys. Full nodes count: the move may give them room.</summary>
+    /// <summary>Like <see cref="Choose"/>, for a group that gets existing keys. Full nodes count: the move may free their memory.</summary>
     public static ClusterConfiguration? ChooseForMove(ClusterView view, SpaceTable spaces, int replicas, bool isPart) =>
         ChooseAmong(view, ByLoad(Candidates(view, spaces), spaces, isPart), replicas);
 
@@ -88,7 +88,7 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     }
 
     /// <summary>
-    /// The next change that makes the placement better; null if there is none, or if an earlier change is still under way.
+    /// The next change that makes the placement better; null if there is none, or if an earlier change is still in progress.
     /// </summary>
     public (Space Space, ClusterConfiguration Wanted)? Next(ClusterView view, SpaceTable spaces, TimeSpan now)
     {

@@ -23,7 +23,7 @@ namespace Keva.Node.Placement.Replicas;
 /// </summary>
 /// <remarks>
 /// Two reads make the <see cref="PossibleVoters"/> true. Before a leader first changes the members in its term, it reads the space's record
-/// linearizably. Before it settles an order, it confirms that it still leads. So every later leader knows that order, and follows no
+/// linearizably. Before it settles a target, it confirms that it still leads. So every later leader knows that target, and follows no
 /// earlier one.
 /// </remarks>
 /// <param name="setup">What all replicas have in common.</param>
@@ -188,8 +188,8 @@ internal sealed class SpaceReconciler(
         new ClientWrite(change, WriteRouting.Forward), new ReplyRef(((IInternalActorRef)gateway).Provider, static _ => { }));
 
     /// <summary>
-    /// The mover may have died before it told this group how the slice has ended. The slice would then stay closed. And a group that was
-    /// rebuilt during a recovery may have missed changes of its keys.
+    /// The mover may have died before it reported to this group how the slice has ended. The slice would then stay closed. And a group that
+    /// was rebuilt during a recovery may have missed changes of its keys.
     /// </summary>
     private void OpenSlice(SpaceTable own)
     {

@@ -63,7 +63,7 @@ internal abstract record SpaceAction
 /// </summary>
 internal static class SpaceReconfiguration
 {
-    /// <summary>The next thing to do; null if there is nothing to do, or if an earlier change is still under way.</summary>
+    /// <summary>The next thing to do; null if there is nothing to do, or if an earlier change is still in progress.</summary>
     public static SpaceAction? Next(SpaceLeaderState state)
     {
         if (!state.IsCommitted || state.Configuration.IsJoint)

@@ -61,7 +61,7 @@ internal sealed record SpaceReplicaSetup(
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
     public DateTimeOffset? LastWriteBeforeStart { get; init; }
 
-    /// <summary>Is told about each replica that starts; may be null.</summary>
+    /// <summary>Is notified of each replica that starts; may be null.</summary>
     public INodeObserver? Observer { get; init; }
 
     /// <inheritdoc cref="GroupSetup.Now"/>

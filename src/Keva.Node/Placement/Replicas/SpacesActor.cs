@@ -136,7 +136,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         }
     }
 
-    // A node that starts replays old changes, which are no news.
+    // A node that starts replays old changes, which it must not report again.
     private void ReportReplacements(SpaceTable next)
     {
         foreach (var sentence in setup.Views.WasReady ? SpaceEvents.Replacements(table, next) : [])

@@ -11,12 +11,12 @@ namespace Keva.Node.Routing.Forwarding;
 internal sealed record ForwardingSetup(
     NodeId Self, GatewayOptions Gateway, TimeSpan ElectionTimeout, TransportSettings Transport, IInboundPeers Inbound, TimeProvider Clock)
 {
-    // The room for the other fields of the message that carries an answer.
+    // The bytes reserved for the other fields of the message that carries an answer.
     private const int FrameAllowance = 1024;
 
     public int MaxAnswerBytes => Transport.MaxFrameBytes - FrameAllowance;
 
-    /// <summary>Once this much waits for room in a peer's connection, that peer gets no further requests and no long answers.</summary>
+    /// <summary>Once this much is queued for a peer's connection, that peer gets no further requests and no long answers.</summary>
     public long MaxBacklogBytes => Transport.SendBufferBytes / 4;
 
     /// <summary>The monotonic time.</summary>

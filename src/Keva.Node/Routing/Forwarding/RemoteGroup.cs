@@ -19,7 +19,7 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
     /// <summary>The members, in the order in which to ask them.</summary>
     public IReadOnlyList<NodeId> Members => members;
 
-    /// <summary>The leader's term; null if the leader runs a release that does not tell its term.</summary>
+    /// <summary>The leader's term; null if the leader runs a release that does not report its term.</summary>
     public Term? Term { get; private set; }
 
     /// <summary>When the members were last asked who leads.</summary>
@@ -37,7 +37,7 @@ internal sealed class RemoteGroup(GroupId id, TimeSpan electionTimeout)
         members.AddRange(possible.Except(members));
     }
 
-    /// <summary>Notes what an answer says about its sender. Returns whether a leader was found by it.</summary>
+    /// <summary>Records what an answer says about its sender. Returns whether the answer revealed a leader.</summary>
     public bool OnAnswer(NodeId from, Wire.Answer answer, TimeSpan now)
     {
         var named = new NodeId(answer.HasTerm || answer.Leader != 0 ? answer.Leader : answer.Status?.Judge ?? 0);

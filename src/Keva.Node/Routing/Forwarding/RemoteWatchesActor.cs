@@ -188,7 +188,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         /// <summary>The revision that the client waits for.</summary>
         public long Until { get; set; }
 
-        /// <summary>The request whose answer counts; null while none is under way.</summary>
+        /// <summary>The request whose answer counts; null while none is in flight.</summary>
         public ReadWatch? Request { get; set; }
 
         /// <summary>The actor that waits for the watch to begin; null once the watch has begun.</summary>

@@ -5,7 +5,7 @@ using Keva.Raft;
 
 namespace Keva.Node.Routing.Forwarding;
 
-/// <summary>Tells the <see cref="ResponderActor"/> that this replica takes requests from other nodes, or that it has changed.</summary>
+/// <summary>Notifies the <see cref="ResponderActor"/> that this replica takes requests from other nodes, or that it has changed.</summary>
 /// <param name="Host">Gets the requests for snapshots and for pages of watches.</param>
 /// <param name="IsComplete">Whether the replica had the space's data when it started.</param>
 /// <param name="IsWanted">Whether the table of spaces assigns a replica to this node.</param>

@@ -6,7 +6,7 @@ namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>
 /// Asks a member of a space for the next changes of keys. If there are no new changes, the member waits for one. The answer is a
-/// <see cref="WatchPage"/>. Any member can answer, so a watch can go on at another member at any time.
+/// <see cref="WatchPage"/>. Any member can answer, so a watch can continue at another member at any time.
 /// </summary>
 /// <param name="Watch">The number of the watch. Each watch has only one such request at a time.</param>
 /// <param name="Prefix">The prefix of the watched keys.</param>
@@ -42,7 +42,7 @@ internal readonly record struct WatchPosition(long? Since, int Known)
 }
 
 /// <summary>The next changes of a watch, or the reason why there are none.</summary>
-/// <param name="Error">Why the watch cannot go on; null if it can.</param>
+/// <param name="Error">Why the watch cannot continue; null if it can.</param>
 /// <param name="Changes">The changes, in order. Those of the last revision may continue on the next page.</param>
 /// <param name="Revision">The changes are complete up to this revision.</param>
 internal sealed record WatchPage(KevaFailure? Error, IReadOnlyList<KeyChange> Changes, long Revision)

@@ -19,16 +19,16 @@ internal sealed class GroupStream(WatchSource source, long? progress)
 
     public bool HasChanges => buffered.Count > 0;
 
-    /// <summary>The present subscription; null between two attempts.</summary>
+    /// <summary>The current subscription; null between two attempts.</summary>
     public Subscription? Subscription { get; set; }
 
-    /// <summary>Whether the group has accepted the present subscription.</summary>
+    /// <summary>Whether the group has accepted the current subscription.</summary>
     public bool HasBegun { get; private set; }
 
     /// <summary>Whether the group has ended, and the stream has got all its changes.</summary>
     public bool IsFinished { get; set; }
 
-    /// <summary>The last revision that the present subscription was asked to report.</summary>
+    /// <summary>The last revision that the current subscription was asked to report.</summary>
     public long AwaitedRevision { get; set; }
 
     /// <summary>Why the last subscription has failed; null if it has not.</summary>

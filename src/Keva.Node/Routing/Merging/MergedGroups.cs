@@ -54,7 +54,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
     /// <summary>Whether this node has got or lost a replica of the group since the subscription began.</summary>
     public bool HasRouteChanged(Subscription subscription) => !subscription.Gateway.Equals(GatewayOf(subscription.Stream.Source));
 
-    /// <summary>Makes the group reach the revision, and tell the stream.</summary>
+    /// <summary>Makes the group reach the revision, and notify the stream.</summary>
     public void Await(GroupStream stream, Subscription subscription, long revision)
     {
         if (stream.AwaitedRevision <= stream.Progress)

@@ -6,7 +6,7 @@ using Keva.Node.Watching;
 
 namespace Keva.Node.Routing.Merging;
 
-/// <summary>A client's place in a <see cref="SharedWatch"/>.</summary>
+/// <summary>A client's position in a <see cref="SharedWatch"/>.</summary>
 internal sealed class MergeWatcher(ChannelWriter<KeyChanges> channel, TimeSpan arrivedAt)
 {
     public ChannelWriter<KeyChanges> Channel => channel;

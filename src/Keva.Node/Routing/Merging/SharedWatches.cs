@@ -88,7 +88,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
         }
     }
 
-    /// <summary>Lets all merges with news go on.</summary>
+    /// <summary>Advances all merges that have updates.</summary>
     public void Proceed(TimeSpan now)
     {
         var due = dirty.Distinct().ToArray();

@@ -52,7 +52,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
     /// <summary>Since when the merge waits for a group; null if it does not.</summary>
     public TimeSpan? WaitingSince { get; private set; }
 
-    /// <summary>Why the merge cannot go on; null if it can.</summary>
+    /// <summary>Why the merge cannot continue; null if it can.</summary>
     public KevaFailure? Failure { get; private set; }
 
     public long Bytes => streams.Sum(stream => stream.Bytes);

@@ -34,8 +34,8 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
             : store.WatchAsync(keys, since, cancellation);
 
     /// <summary>
-    /// A compaction concerns the watches of all clients, so it needs the right to the key under which Kubernetes notes its compactions. For
-    /// other tokens, the call succeeds without an effect, as programs for older releases expect.
+    /// A compaction concerns the watches of all clients, so it needs the right to the key under which Kubernetes records its compactions.
+    /// For other tokens, the call succeeds without an effect, as programs for older releases expect.
     /// </summary>
     public Task<RangeOutcome> CompactAsync(long revision) =>
         token.Rights.MayWrite("compact_rev_key"u8) ? store.CompactAsync(revision) : Task.FromResult(new RangeOutcome(null));

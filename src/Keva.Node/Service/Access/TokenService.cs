@@ -201,7 +201,7 @@ internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry,
         return wanted.Anonymous is { } rights ? ValidateAnonymous(rights) : null;
     }
 
-    /// <param name="rights">The new rights; empty for none, null to keep the present ones.</param>
+    /// <param name="rights">The new rights; empty for none, null to keep the current ones.</param>
     /// <param name="setter">The name of the token that sets the rights; null if the rights are set with the first token.</param>
     private TransactionStep AnonymousStepFor(string[]? rights, string? setter = null)
     {

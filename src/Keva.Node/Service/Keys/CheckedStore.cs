@@ -39,7 +39,8 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             return store.TransactAsync(transaction, routing);
         }
 
-        // A client that may only read must not end the way back to an older release. A read can be repeated, so it needs no kept answer.
+        // A client that may only read must not end the way back to an older release. A read can be repeated, so it needs no idempotency
+        // record.
         return transaction.IsConditionalRead
             ? store.TransactAsync(transaction with { BypassesLog = true, IdempotencyKey = default }, routing)
             : UpgradeAndTransactAsync(version, transaction, routing);

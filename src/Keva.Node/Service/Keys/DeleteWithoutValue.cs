@@ -7,8 +7,9 @@ namespace Keva.Node.Service.Keys;
 
 /// <summary>
 /// Deletes a key for a client that does not get the deleted value. If the deletion has an idempotency key, the store would keep that value
-/// in its answer for ten minutes, and so the deletion would make no room. The store keeps no values for a transaction of several steps
-/// (<see cref="KeptAnswers"/>). So the deletion gets a second step that does nothing. Every release applies that transaction alike.
+/// in the idempotency record for ten minutes, and so the deletion would free no memory. The store keeps no values for a transaction of
+/// several steps (<see cref="KeptAnswers"/>). So the deletion gets a second step that does nothing. Every release applies that transaction
+/// alike.
 /// </summary>
 internal static class DeleteWithoutValue
 {

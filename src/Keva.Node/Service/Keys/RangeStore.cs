@@ -52,7 +52,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
             return KeyWatch.Refused(Compacted with { Revision = lowest });
         }
 
-        // Look at the spaces only now. A space that is created later ends the watch.
+        // Check the spaces only now. A space that is created later ends the watch.
         var watch = await cluster.WatchAsync(keys.CommonPrefix, since, cancellation);
         if (!spaces().Overlaps(keys))
         {

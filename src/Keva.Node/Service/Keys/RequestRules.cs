@@ -22,7 +22,7 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
     // In the log, each condition and each step takes at most this many bytes beside its key and its value.
     private const int BytesPerPart = 33;
 
-    // A conditional write names its key three times. The rest is room for the overhead of the most parts that HTTP allows.
+    // A conditional write names its key three times. The rest covers the overhead of the maximum number of parts that HTTP allows.
     private readonly long maxRequestBytes = maxValueBytes + (3L * maxKeyBytes) + (48 * 1024);
 
     public KevaFailure? CheckSet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
@@ -104,7 +104,9 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
     private static KevaFailure? Check(ReadConsistency consistency) =>
         consistency is >= ReadConsistency.Linearizable and <= ReadConsistency.Stale ? null : Invalid("There is no such consistency.");
 
-    /// <summary>Clients may change sessions, lock queues, tokens and kept answers. All other records of the store are its own.</summary>
+    /// <summary>
+    /// Clients may change sessions, lock queues, tokens and idempotency records. All other records of the store are its own.
+    /// </summary>
     private static bool IsValidOnSystemKey(in TransactionStep step)
     {
         var key = step.Key.Span;

@@ -1,15 +1,15 @@
 namespace Keva.Node.Service.Locks;
 
 /// <summary>
-/// Keeps track of the requests for locks on this node. All requests of one session for the same lock share one place in the lock's queue.
-/// That place is removed only when the last of these requests gives up. If there is no leader at that time, this class removes the place
-/// later. If the place stayed in the queue, the session would get the lock without knowing it.
+/// Keeps track of the requests for locks on this node. All requests of one session for the same lock share one entry in the lock's queue.
+/// That entry is removed only when the last of these requests gives up. If there is no leader at that time, this class removes the entry
+/// later. If the entry stayed in the queue, the session would get the lock without knowing it.
 /// </summary>
 /// <param name="clock">Measures the pauses between attempts.</param>
 internal sealed class LockRequests(TimeProvider clock)
 {
     /// <summary>
-    /// How long this node keeps trying to remove a place from a queue. After that, the place remains until its session ends.
+    /// How long this node keeps trying to remove an entry from a queue. After that, the entry remains until its session ends.
     /// </summary>
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromMinutes(10);
 
@@ -50,8 +50,8 @@ internal sealed class LockRequests(TimeProvider clock)
     }
 
     /// <summary>
-    /// Called when the request gets a place in the queue. If an earlier request gave up but could not remove this place, the new request
-    /// takes the place over.
+    /// Called when the request gets an entry in the queue. If an earlier request gave up but could not remove this entry, the new request
+    /// takes the entry over.
     /// </summary>
     internal void OnJoined(LockRequest request)
     {
@@ -88,11 +88,11 @@ internal sealed class LockRequests(TimeProvider clock)
     }
 
     /// <summary>
-    /// Keeps trying to remove the request's place from the queue, for up to <see cref="CleanupTimeout"/>. Stops early if a newer request of
-    /// the session takes over the place.
+    /// Keeps trying to remove the request's entry from the queue, for up to <see cref="CleanupTimeout"/>. Stops early if a newer request of
+    /// the session takes over the entry.
     /// </summary>
-    /// <param name="request">The request that had the place.</param>
-    /// <param name="leave">Removes the place. Returns false if that failed.</param>
+    /// <param name="request">The request that had the entry.</param>
+    /// <param name="leave">Removes the entry. Returns false if that failed.</param>
     internal async Task LeaveLaterAsync(LockRequest request, Func<Task<bool>> leave)
     {
         var waiter = (request.Session, request.Name);
@@ -152,10 +152,10 @@ internal sealed class LockRequest(LockRequests requests, UInt128 session, string
 
     public string Name => name;
 
-    /// <summary>Records that the request has a place in the queue. The place may be left over from an earlier request.</summary>
+    /// <summary>Records that the request has an entry in the queue. The entry may be left over from an earlier request.</summary>
     public void Join() => requests.OnJoined(this);
 
-    /// <returns>True if no other request of the session needs the place in the queue.</returns>
+    /// <returns>True if no other request of the session needs the entry in the queue.</returns>
     public bool GiveUp()
     {
         hasGivenUp = true;

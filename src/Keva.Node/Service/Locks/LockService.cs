@@ -88,8 +88,8 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
                 return isCutShort ? Stopping : outcome;
             }
 
-            // The session's place in the queue is gone. Another request of the session may have removed it through another node, so join
-            // the queue again. If the place is gone because the session has ended, joining fails.
+            // The session's entry in the queue is gone. Another request of the session may have removed it through another node, so join
+            // the queue again. If the entry is gone because the session has ended, joining fails.
             if (cancellation.IsCancellationRequested)
             {
                 return new LockOutcome { Error = Taken };
@@ -113,7 +113,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     private static bool AreSame(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span);
 
     // Waits until the session is first in the queue. This node's copy of the queue is enough, even if it is stale: the first session in a
-    // queue stays first until it leaves. Returns false if the wait ends before the session's turn comes, or if the session's place in the
+    // queue stays first until it leaves. Returns false if the wait ends before the session's turn comes, or if the session's entry in the
     // queue is gone.
     private async Task<bool> BecomesFirstAsync(
         ReadOnlyMemory<byte> queue, KeyValueRecord entry, long revision, TimeSpan wait, CancellationToken cancellation)
@@ -148,7 +148,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         return false;
     }
 
-    /// <summary>Waits for a change of the queue. Returns false if the place is gone, or if the watch has ended.</summary>
+    /// <summary>Waits for a change of the queue. Returns false if the entry is gone, or if the watch has ended.</summary>
     private static async Task<bool> StaysAsync(KeyValueRecord entry, KeyWatch watch, CancellationToken cancellation)
     {
         var stays = await watch.Changes.WaitToReadAsync(cancellation);
@@ -163,15 +163,15 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     private static bool HasGone(KeyValueRecord entry, KeyChanges changes) =>
         changes.Changes.Any(change => change.Kind != KeyChangeKind.Set && AreSame(change.Record.Key, entry.Key));
 
-    /// <returns>Null if the place was already gone.</returns>
+    /// <returns>Null if the entry was already gone.</returns>
     private async Task<LockOutcome?> GiveUpAsync(
         ReadOnlyMemory<byte> queue, KeyValueRecord entry, LockRequest request, bool staysQueued)
     {
         var leaves = request.GiveUp() && !staysQueued;
 
         // The session may have just become first in the queue. In that case it holds the lock, and another request of the session may
-        // already know that, so the transaction keeps the place. Otherwise the transaction may delete this request's place. The session may
-        // also have a newer place in the queue, which must stay.
+        // already know that, so the transaction keeps the entry. Otherwise the transaction may delete this request's entry. The session may
+        // also have a newer entry in the queue, which must stay.
         var step = leaves ? TransactionStep.Delete(entry.Key) : TransactionStep.Get(entry.Key);
         var leaving = new Transaction(
             [Condition.IsFirst(entry.Key)], [TransactionStep.Get(entry.Key)], [step, TransactionStep.First(queue)]);

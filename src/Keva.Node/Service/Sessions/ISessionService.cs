@@ -22,7 +22,7 @@ public readonly struct SessionOutcome
     /// <summary>The error; null if the session exists.</summary>
     public KevaFailure? Error { get; init; }
 
-    /// <summary>The id of the session. Whoever knows the id can end the session.</summary>
+    /// <summary>The id of the session. Any client with the id can end the session.</summary>
     public UInt128 Session { get; init; }
 
     public TimeSpan TimeToLive { get; init; }

@@ -100,7 +100,7 @@ public sealed class ClusterRecovery
             TransactionStep.Set(SystemKeys.FormerClusters, FormerClusters.Encode(former)),
         ];
 
-        // Later orders may be lost, so only the spaces' leaders know the possible voters.
+        // Later targets may be lost, so only the spaces' leaders know the possible voters.
         steps.AddRange(State.Spaces.All.Select(space =>
             TransactionStep.Set(SystemKeys.Space(space.Prefix.Span), (space with { EarlierTargets = null }).Encode())));
         steps.AddRange(State.Spaces.Leaving.Select(member => TransactionStep.Delete(SystemKeys.LeavingMember(member))));

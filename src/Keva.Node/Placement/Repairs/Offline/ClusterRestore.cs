@@ -18,7 +18,7 @@ namespace Keva.Node.Offline;
 /// <param name="Name">The name with which the node will be started.</param>
 /// <param name="Node">A new node id.</param>
 /// <param name="Cluster">A new cluster id.</param>
-/// <param name="Time">The present time.</param>
+/// <param name="Time">The current time.</param>
 public sealed record RestoredNode(string Name, NodeId Node, ClusterId Cluster, DateTimeOffset Time);
 
 /// <summary>

@@ -113,7 +113,7 @@ public sealed class StoppedNode : IDisposable
     /// on this node. The backup reflects all entries in the logs, committed or not.
     /// </summary>
     /// <param name="target">Gets the backup, in the format of <see cref="BackupFormat"/>.</param>
-    /// <param name="time">The present time.</param>
+    /// <param name="time">The current time.</param>
     /// <param name="cancellation">Cancels the backup. In that case, the output is incomplete.</param>
     public async Task BackUpAsync(Stream target, DateTimeOffset time, CancellationToken cancellation)
     {
@@ -159,7 +159,7 @@ public sealed class StoppedNode : IDisposable
     /// only once for each opened directory.
     /// </summary>
     /// <param name="cluster">The new cluster's id, one that no cluster ever had.</param>
-    /// <param name="time">The present time.</param>
+    /// <param name="time">The current time.</param>
     /// <exception cref="IOException">The recovery failed. The message says why. The recovery can be repeated.</exception>
     public async Task RecoverAsync(ClusterId cluster, DateTimeOffset time)
     {

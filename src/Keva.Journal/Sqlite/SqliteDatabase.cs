@@ -22,9 +22,6 @@ internal sealed class SqliteDatabase : IDisposable
         walPath = path + "-wal";
     }
 
-    /// <summary>The file's name, for error messages.</summary>
-    public string Name => Path.GetFileName(path);
-
     /// <summary>Opens a file, or creates it if it does not exist.</summary>
     public static SqliteDatabase OpenOrCreate(string path) => Open(path, raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_CREATE);
 
@@ -88,7 +85,7 @@ internal sealed class SqliteDatabase : IDisposable
     }
 
     /// <summary>
-    /// Copies the write-ahead log into the main file and synchronises the main file. Returns true if the whole log was
+    /// Copies the write-ahead log into the main file and syncs the main file. Returns true if the whole log was
     /// copied, so that the next write starts the log from its beginning.
     /// </summary>
     public bool CheckpointWal(bool truncate)

@@ -15,8 +15,5 @@ internal static class AddressBytes
 
     public static byte[] ToBytes(IPAddress address) => Unmapped(address).GetAddressBytes();
 
-    /// <summary>Returns the same address for both forms of an IPv4 address.</summary>
-    public static IPEndPoint Normalised(IPEndPoint endPoint) => new(Unmapped(endPoint.Address), endPoint.Port);
-
     private static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 }

@@ -36,8 +36,6 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
 
     public long Revision => model.Revision;
 
-    public int Count => model.Count;
-
     /// <summary>The state after the last committed entry. Callers must only read it.</summary>
     public StateMachine State => model;
 

@@ -37,9 +37,6 @@ internal sealed class FakeLockCluster(ManualTime clock) : HttpMessageHandler
 
     public IReadOnlyCollection<string> Keys => ReadState(() => keys.Keys.ToArray());
 
-    /// <summary>Sets a key, as another client would.</summary>
-    public void Set(string key, string value) => ReadState(() => keys[key] = new Key(value, ++revision, null));
-
     public void Delete(string key) => ReadState(() => keys.Remove(key));
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -39,9 +39,6 @@ internal sealed class SettingsBinder
         }
     }
 
-    /// <summary>The paths of all settings that classes have asked for so far, sorted.</summary>
-    public IReadOnlyCollection<string> KnownPaths => known;
-
     public SettingsSection Section(string name) => new(this, name);
 
     /// <summary>Returns the value of a setting. Each setting must have a default in reference.conf.</summary>

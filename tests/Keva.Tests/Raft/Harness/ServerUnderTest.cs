@@ -77,8 +77,6 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     /// <summary>While true, no write becomes durable unless the test calls <see cref="Persist"/>.</summary>
     public bool HoldsWrites { get; set; }
 
-    public IReadOnlyList<JournalWrite> Unpersisted => unpersisted;
-
     public TimeSpan Now { get; private set; }
 
     /// <summary>The log as text, an entry a word: <c>1:a</c> is command a of term 1, <c>2:-</c> an entry without command.</summary>

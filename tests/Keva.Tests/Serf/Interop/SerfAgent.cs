@@ -29,8 +29,6 @@ internal sealed class SerfAgent : IAsyncDisposable
 
     public IPEndPoint Address { get; }
 
-    public bool HasExited => process.HasExited;
-
     public static async Task<SerfAgent> StartAsync(string name, params string[] arguments)
     {
         var agent = new SerfAgent(name, FreePorts.Next(), FreePorts.Next(), arguments);

@@ -47,10 +47,7 @@ internal readonly record struct StoreSize(long Keys, long Bytes, long Revision, 
 /// <param name="Reads">The latencies of GET and HEAD requests for keys.</param>
 /// <param name="Writes">The latencies of PUT, POST and DELETE requests for keys, and of <c>POST /</c>.</param>
 /// <param name="Failed">The number of reads and writes that the node answered with status 429, or with a status of 500 or higher.</param>
-internal sealed record Traffic(TimeSpan Interval, IReadOnlyList<LatencyCount> Reads, IReadOnlyList<LatencyCount> Writes, long Failed)
-{
-    public static readonly Traffic None = new(TimeSpan.Zero, [], [], 0);
-}
+internal sealed record Traffic(TimeSpan Interval, IReadOnlyList<LatencyCount> Reads, IReadOnlyList<LatencyCount> Writes, long Failed);
 
 /// <summary>
 /// The number of requests that took at most <paramref name="UpperBound"/>, but longer than the limit of the previous bucket.

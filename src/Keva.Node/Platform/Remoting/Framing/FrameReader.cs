@@ -118,9 +118,6 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
         return taken;
     }
 
-    /// <summary>Waits until a byte arrives. Returns false if the connection ended.</summary>
-    public ValueTask<bool> WaitForBytesAsync(CancellationToken cancellation) => FillAsync(1, cancellation);
-
     /// <summary>Reads and drops all bytes until the connection ends.</summary>
     public async ValueTask DiscardAsync(CancellationToken cancellation)
     {

@@ -1,4 +1,5 @@
 namespace Keva.Node.Consensus;
 
 /// <summary>The addresses of a member, each as <c>host:port</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberAddresses(string PeerAddress, string HttpAddress);

@@ -13,6 +13,7 @@ namespace Keva.Node.Remoting;
 /// that they never wait behind those large messages. Akka's messages between actor systems use a third connection, so that an application
 /// cannot delay Raft's messages.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PeerLane : byte
 {
     Control = 0,
@@ -23,6 +24,7 @@ public enum PeerLane : byte
 }
 
 /// <summary>Identifies a cluster. It never changes. Zero means that the node belongs to no cluster yet.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClusterId(ulong Value)
 {
     public static readonly ClusterId None = new(0);
@@ -38,6 +40,7 @@ public readonly record struct ClusterId(ulong Value)
 /// each may have seen different nodes so far, and so may choose different founders. If two nodes have different sets of founders, neither
 /// may count the other as a founder.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FounderSet(ulong Value)
 {
     /// <summary>The founders are listed in the node's settings. The operator must give all nodes the same list.</summary>
@@ -67,6 +70,7 @@ public readonly record struct FounderSet(ulong Value)
 /// flag.
 /// </summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum NodeAbilities : ulong
 {
     None = 0,
@@ -113,6 +117,7 @@ public enum NodeAbilities : ulong
 /// <param name="FirstConfiguration">
 /// The Raft configuration with which the cluster was formed; null if the node does not know that configuration.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerHello(
     string ClusterName,
     ClusterId Cluster,

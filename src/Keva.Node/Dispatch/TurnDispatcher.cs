@@ -7,6 +7,7 @@ using Akka.Dispatch.MessageQueues;
 namespace Keva.Node.Dispatch;
 
 /// <summary>Creates the dispatcher. Akka creates this class because <c>akka.actor.default-dispatcher.type</c> names it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TurnDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly TurnDispatcher dispatcher;
@@ -55,6 +56,7 @@ internal sealed class TurnDispatcher : MessageDispatcher
 /// <summary>
 /// Creates the actors' message queues. Akka creates this class because <c>akka.actor.default-dispatcher.mailbox-type</c> names it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TurnMailbox(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
 {

@@ -1,6 +1,7 @@
 namespace Keva.Node.Remoting;
 
 /// <summary>The protocol of a connection to the port that nodes use to talk to each other.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConnectionKind
 {
     /// <summary>Keva's own protocol between nodes: the <see cref="Preface"/>, followed by frames.</summary>
@@ -19,6 +20,7 @@ public enum ConnectionKind
 }
 
 /// <summary>One port serves several protocols. The first byte that a client sends tells which protocol the client speaks.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FirstByte
 {
     private const byte LastGossipType = 13;

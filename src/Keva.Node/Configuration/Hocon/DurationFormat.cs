@@ -5,6 +5,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// <summary>
 /// Reads and writes durations in HOCON's format ("Duration format"): a number and a unit. Without a unit, the number means milliseconds.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DurationFormat
 {
     /// <param name="text">For example <c>500ms</c> or <c>1.5 s</c>.</param>

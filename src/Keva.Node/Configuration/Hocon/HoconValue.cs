@@ -6,6 +6,7 @@ namespace Keva.Node.Configuration.Hocon;
 /// A value after all merging and substitution. Its source position is that of the assignment. For <c>a = ${b}</c>, the position is the line
 /// that assigns <c>a</c>, not the line that assigns <c>b</c>. The same value may appear at several places in the tree.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class HoconValue
 {
     private protected HoconValue(SourcePosition position, long weight)
@@ -27,6 +28,7 @@ public abstract class HoconValue
 }
 
 /// <summary>The types of simple values.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HoconScalarKind
 {
     /// <summary>A quoted or unquoted string, or a text that was joined from several parts.</summary>
@@ -41,6 +43,7 @@ public enum HoconScalarKind
 }
 
 /// <summary>A simple value, which is neither an object nor an array.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconScalar(HoconScalarKind kind, string text, SourcePosition position)
     : HoconValue(position, 1 + text.Length)
 {
@@ -60,6 +63,7 @@ public sealed class HoconScalar(HoconScalarKind kind, string text, SourcePositio
     public override string ToString() => Text;
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconArray : HoconValue
 {
     internal HoconArray(IReadOnlyList<HoconValue> items, SourcePosition position)
@@ -71,6 +75,7 @@ public sealed class HoconArray : HoconValue
 }
 
 /// <summary>An object. Its keys are in the order of their first appearance.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconObject : HoconValue
 {
     private readonly OrderedDictionary<string, HoconValue> fields;

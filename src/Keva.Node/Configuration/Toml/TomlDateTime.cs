@@ -3,12 +3,14 @@ using System.Globalization;
 namespace Keva.Node.Configuration.Toml;
 
 /// <summary>A day in the proleptic Gregorian calendar. Unlike the types of .NET, this type supports the year 0, as RFC 3339 does.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TomlDate(int Year, int Month, int Day)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Year:D4}-{Month:D2}-{Day:D2}");
 }
 
 /// <summary>A time of day. The second may be 60, for leap seconds. Fractions of a nanosecond are dropped.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TomlTime(int Hour, int Minute, int Second, int Nanosecond)
 {
     public override string ToString()
@@ -20,6 +22,7 @@ public readonly record struct TomlTime(int Hour, int Minute, int Second, int Nan
     }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlOffsetDateTime(TomlDate date, TomlTime time, int offsetMinutes, SourcePosition position)
     : TomlValue(position)
 {
@@ -44,6 +47,7 @@ public sealed class TomlOffsetDateTime(TomlDate date, TomlTime time, int offsetM
     }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlLocalDateTime(TomlDate date, TomlTime time, SourcePosition position) : TomlValue(position)
 {
     public TomlDate Date { get; } = date;
@@ -55,6 +59,7 @@ public sealed class TomlLocalDateTime(TomlDate date, TomlTime time, SourcePositi
     public override string ToString() => $"{Date}T{Time}";
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlLocalDate(TomlDate date, SourcePosition position) : TomlValue(position)
 {
     public TomlDate Date { get; } = date;
@@ -64,6 +69,7 @@ public sealed class TomlLocalDate(TomlDate date, SourcePosition position) : Toml
     public override string ToString() => Date.ToString();
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlLocalTime(TomlTime time, SourcePosition position) : TomlValue(position)
 {
     public TomlTime Time { get; } = time;

@@ -7,6 +7,7 @@ namespace Keva.Node.Configuration.Toml;
 /// nesting is limited. So no document can make the program hang or exhaust its stack.
 /// </summary>
 /// <remarks>docs/development/DECISIONS.md explains why no library does this job.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlParser
 {
     /// <summary>The maximum nesting depth of tables and arrays. The specification sets no limit.</summary>

@@ -4,6 +4,7 @@ using System.Globalization;
 namespace Keva.Node.Configuration.Toml;
 
 /// <summary>A value in a TOML document, with its position.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class TomlValue
 {
     private protected TomlValue(SourcePosition position) => Position = position;
@@ -14,6 +15,7 @@ public abstract class TomlValue
     public abstract string KindName { get; }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlString(string value, SourcePosition position) : TomlValue(position)
 {
     public string Value { get; } = value;
@@ -23,6 +25,7 @@ public sealed class TomlString(string value, SourcePosition position) : TomlValu
     public override string ToString() => Value;
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlInteger(long value, SourcePosition position) : TomlValue(position)
 {
     public long Value { get; } = value;
@@ -32,6 +35,7 @@ public sealed class TomlInteger(long value, SourcePosition position) : TomlValue
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlFloat(double value, SourcePosition position) : TomlValue(position)
 {
     public double Value { get; } = value;
@@ -56,6 +60,7 @@ public sealed class TomlFloat(double value, SourcePosition position) : TomlValue
     }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlBoolean(bool value, SourcePosition position) : TomlValue(position)
 {
     public bool Value { get; } = value;
@@ -65,6 +70,7 @@ public sealed class TomlBoolean(bool value, SourcePosition position) : TomlValue
     public override string ToString() => Value ? "true" : "false";
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlArray : TomlValue
 {
     private readonly List<TomlValue> items = [];
@@ -83,9 +89,11 @@ public sealed class TomlArray : TomlValue
 }
 
 /// <summary>A key with its value.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TomlMember(string Key, SourcePosition KeyPosition, TomlValue Value);
 
 /// <summary>A table. Its members are in the order of the file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TomlTable : TomlValue
 {
     private readonly OrderedDictionary<string, TomlMember> members = new(StringComparer.Ordinal);

@@ -3,6 +3,7 @@ using Keva.Store;
 namespace Keva.Node.State;
 
 /// <summary>Statistics of the state machine, readable from any thread. Only the store actor writes them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreStatistics
 {
     private long keys;

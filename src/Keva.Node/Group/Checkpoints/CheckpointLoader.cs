@@ -10,9 +10,11 @@ using Keva.Store.Checkpoints;
 namespace Keva.Node.State;
 
 /// <summary>The state in the checkpoint. If there is no checkpoint, the state is empty and there is no configuration.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? Configuration);
 
 /// <summary>The checkpoint cannot be used. The message says why and what to do.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CheckpointRefused(string Problem);
 
 /// <summary>

@@ -6,12 +6,14 @@ namespace Keva.Node.State;
 /// <summary>
 /// Asks the store to write a checkpoint that covers all entries applied so far. The answer is <see cref="CheckpointBrought"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BringCheckpoint
 {
     public static readonly BringCheckpoint Instance = new();
 }
 
 /// <param name="Problem">Why the checkpoint could not be written; null if it was written.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CheckpointBrought(StorageProblem? Problem);
 
 /// <summary>

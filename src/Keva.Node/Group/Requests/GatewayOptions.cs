@@ -7,6 +7,7 @@ namespace Keva.Node.Gateway;
 /// <param name="LeaderWait">How long a request waits for a leader. After that, the gateway refuses it.</param>
 /// <param name="MaxQueuedBytes">How many bytes of writes may wait at a time. Beyond this, the gateway refuses writes as busy.</param>
 /// <param name="Session">A random number that identifies this gateway in its Raft proposals. Each gateway has its own number.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
 {
     /// <summary>Returns the spaces (key prefixes) whose keys are in other Raft groups. This gateway cannot read those keys.</summary>

@@ -30,6 +30,7 @@ namespace Keva.Node.State;
 /// <param name="Clock">The time of day, for records that expire.</param>
 /// <param name="Statistics">Receives the statistics.</param>
 /// <param name="Observer">Inspects the state, for example in the simulator; may be null.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreActorSetup(
     StateMachine State,
     ulong Session,
@@ -59,6 +60,7 @@ public sealed record StoreActorSetup(
 /// Owns the live state, and applies committed entries to it. Reads, checkpoints, the history and eviction each have their own class, which
 /// runs inside this actor.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreActor : UntypedActor, IWithTimers
 {
     private readonly StoreActorSetup setup;

@@ -14,6 +14,7 @@ namespace Keva.Node.Watching;
 /// Reports changes of keys to watchers, and keeps the latest changes. The actor reports what this node has applied, so it works without a
 /// leader, too.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyWatchActor : UntypedActor, IWithTimers
 {
     /// <summary>How many watchers a node may have at a time.</summary>

@@ -12,6 +12,7 @@ public sealed record KevaCommand(CommandVerb Verb, byte[] Key, byte[]? Value)
 
 /// <summary>The name of <see cref="JsonCommandParser"/> in release 1fd2c0e.</summary>
 [Obsolete("Use JsonCommandParser.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct KevaCommandParser
 {
     public static bool TryParse(

@@ -6,6 +6,7 @@ namespace Keva.Node.Gateway;
 /// <param name="Voters">The number of voters.</param>
 /// <param name="Up">The number of voters that answer.</param>
 [Obsolete("Read the health of the cluster from GET /v1/cluster. It also knows about voters that answer but cannot write.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct QuorumArithmetic(int Voters, int Up)
 {
     /// <summary>The number of votes that a decision needs.</summary>

@@ -19,6 +19,7 @@ namespace Keva.Node.Configuration;
 /// The settings of a node. They have been checked, and never change. The code contains no default values: all of them are in
 /// <c>hocon/reference.conf</c>, so that people find them in one place.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeSettings
 {
     /// <summary>

@@ -23,6 +23,7 @@ namespace Keva.Node.Configuration;
 /// keva.toml, the environment, <c>--set</c>. The loader's only inputs are the <see cref="StartOptions"/> that it is given and the files
 /// that those options name.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SettingsLoader
 {
     /// <summary>

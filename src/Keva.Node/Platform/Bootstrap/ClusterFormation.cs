@@ -8,6 +8,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Membership;
 
 /// <summary>A new cluster and its first Raft configuration.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Configuration);
 
 /// <summary>
@@ -22,6 +23,7 @@ public sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Confi
 /// vote twice in a term, and cannot help to form a second cluster. It joins as a new member, and replaces the old member of the same name.
 /// </para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterFormation
 {
     private readonly PeerHello self;

@@ -3,6 +3,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Membership;
 
 /// <summary><c>membership</c>: how nodes become members, and when they are removed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembershipSettings
 {
     /// <summary>

@@ -9,6 +9,7 @@ namespace Keva.Node.Remoting;
 /// method blocks, except that <see cref="Listen"/> may block to resolve a host name. Callbacks run on threads that the implementation
 /// chooses. Callbacks must not block and must not throw.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerNetwork : IAsyncDisposable
 {
     /// <summary>
@@ -23,6 +24,7 @@ public interface IPeerNetwork : IAsyncDisposable
 }
 
 /// <summary>Receives what arrives on connections that other nodes opened.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IInboundPeers
 {
     /// <summary>
@@ -41,6 +43,7 @@ public interface IInboundPeers
 }
 
 /// <summary>One outgoing connection.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerConnection
 {
     /// <summary>
@@ -58,6 +61,7 @@ public interface IPeerConnection
 /// The events of a connection. The first is <see cref="OnConnected"/> or <see cref="OnClosed"/>. After <see cref="OnConnected"/>,
 /// <see cref="OnClosed"/> comes once.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerConnectionEvents
 {
     /// <summary>

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 namespace Keva.Node.Remoting;
 
 /// <summary>Counts the traffic with each peer. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerTraffic
 {
     // The maximum number of peers that get counters. No cluster has this many nodes. Peer names come from other nodes and may be wrong, so
@@ -28,6 +29,7 @@ public sealed class PeerTraffic
 }
 
 /// <summary>The counters of one peer, over all of its connections. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerCounters
 {
     private long sentBytes;

@@ -3,6 +3,7 @@ using Keva.Node.Configuration.Layers;
 namespace Keva.Node.Telemetry;
 
 /// <summary>The format of log lines.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LogFormat
 {
     /// <summary>Lines for people.</summary>
@@ -13,6 +14,7 @@ public enum LogFormat
 }
 
 /// <summary>The settings under <c>logging</c>. They do not apply to an embedded node, because its host does the logging.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LoggingSettings
 {
     /// <summary>The format of log lines.</summary>

@@ -5,6 +5,7 @@ namespace Keva.Node.Telemetry;
 /// <summary>
 /// The settings under <c>telemetry</c>: what the node sends to programs that monitor it. <c>GET /metrics</c> needs no settings.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TelemetrySettings
 {
     /// <summary>

@@ -5,6 +5,7 @@ using Keva.Node.Fronts.Http.Answers;
 namespace Keva.Node.Gateway.Http;
 
 /// <summary>Writes <c>{"error":"one sentence","code":"…"}</c> with the status from <see cref="ErrorMap"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ErrorResponse
 {
     public static ValueTask SendErrorAsync(this HttpExchange exchange, KevaFailure failure) =>

@@ -10,6 +10,7 @@ namespace Keva.Node.Gateway.Http;
 /// <summary>
 /// Converts the part of a URL that names a key into the key's bytes. Decodes percent-encoding exactly once, and rejects invalid input.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KeyDecoder
 {
     /// <summary>

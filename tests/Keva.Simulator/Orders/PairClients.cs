@@ -106,6 +106,11 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
         var found = new Dictionary<string, long>(StringComparer.Ordinal);
         while (await caller.CallAsync(services => services.Keys.ListAsync(range), new() { Error = NoAnswer }) is { Error: null } page)
         {
+            // A list of all keys includes group 0. If that group lags behind the list, it can still write below the list's revision.
+            Require(
+                !range.Prefix.IsEmpty || cluster.Rules.Store.Revision >= page.StoreRevision,
+                "one order: all groups have reached a list's revision",
+                $"a list is at {page.StoreRevision}, but group 0 at {cluster.Rules.Store.Revision}");
             page.Keys.ToList().ForEach(key => found.Add(ClientValue.KeyText(key.Key.Span), key.ModRevision));
             if (page.Next is not { } next)
             {

@@ -148,6 +148,11 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
             return;
         }
 
+        Require(
+            server.DurableHardState.Term >= core.Term,
+            "a vote counts once it is durable",
+            $"{server.Name} leads term {core.Term} but has {server.DurableHardState} on disk");
+
         bool HasVoted(NodeId voter) => voter == server.Id || voteOf.GetValueOrDefault((voter, core.Term)) == server.Id;
         Require(
             IsMajority(server, HasVoted),

@@ -107,6 +107,10 @@ internal sealed class SpaceRules
     {
         isDroppedInOrder = isOrdered;
         Require(HasEnded, "a space ends in its own log first", $"group 0 has dropped group {space.Group}, which has not ended");
+        Require(
+            isOrdered || model.Revision + model.CountExpiredAt(long.MaxValue, limit: 1) <= revision,
+            "revisions continue above those of a deleted space",
+            $"group {space.Group} is at {model.Revision}, and group 0 leaves no revision below {revision} for keys that still expire");
         revisionOfDrop = revision;
         CheckRevisions();
     }

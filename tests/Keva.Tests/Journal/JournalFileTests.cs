@@ -29,6 +29,7 @@ public sealed class JournalFileTests
         Assert.NotEqual(LongAgo, File.GetLastWriteTimeUtc(log));
     }
 
+    // Earlier versions can lose data when the WAL restarts.
     [Fact]
     public void The_SQLite_version_is_at_least_3_51_3()
     {

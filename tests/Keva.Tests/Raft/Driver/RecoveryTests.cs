@@ -93,11 +93,11 @@ public sealed class RecoveryTests
         server.HoldsWrites = true;
         server.Restart();
         server.Receive(2, new Keva.Raft.Messages.HeartbeatRequest(new Term(1), new LogIndex(3), 1, Keva.Raft.Messages.StateHashMark.None));
-        var sentAtOnce = server.Sent.Count;
+        var (sentAtOnce, durableTerm) = (server.Sent.Count, server.Disk.HardState.Term);
         server.Persist();
 
         Assert.Equal(new LogIndex(3), server.Disk.Start.Index);
-        Assert.True(sentAtOnce == 0 || server.Disk.HardState.Term == new Term(1));
+        Assert.True(sentAtOnce == 0 || durableTerm == new Term(1));
         Assert.NotEmpty(server.Sent);
     }
 

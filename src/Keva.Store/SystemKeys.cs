@@ -12,23 +12,23 @@ namespace Keva.Store;
 /// ff 's' | session : 16 bytes                                a session; the value is its time to live, int64, in milliseconds
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's entry in a lock queue; no value
 /// ff 'a' | idempotency key                                   an idempotency record, as <see cref="KeptAnswers"/> describes
-/// ff 'c'                                                     the oldest revision that etcd's clients may read:
-/// <see cref="Ranges.CompactionFloor"/> ff 'e' | name                                              an emptied group that has ended: no key
-/// changed after this revision, int64 ff 'g' | …                                                 only among a checkpoint's changes: which
-/// keys changed before the oldest one ff 'h' | …                                                 only in checkpoints: a
-/// <see cref="Checkpoints.ChangeRecord"/> ff 'i'                                                     only among changes of keys: a
-/// <see cref="Layouts.SliceEvent"/> ff 'l'                                                     the group's name and its layout
-/// (<see cref="Layouts.LayoutCodec"/>) ff 'm' | node : uint64                                     a member that is about to leave
-/// (<c>LeavingMark</c>) ff 'k' | name                                              a token, as the gateway writes it; an empty name means
-/// tokens are required ff 'n'                                                     only among changes of keys: stands in a history that
-/// would be empty ff 'o' | prefix                                            a <see cref="SpaceRefill"/>: where the data of a space comes
-/// from ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used,
-/// uint32 ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
-/// ff 'r' 'c'                                                 the ids that the cluster had before its recoveries, as text ff 't'
-/// the last term, int64, in which the store renewed all sessions ff 'u'                                                     only the memory
-/// limits the number of sessions; no value ff 'v'                                                     the command version that a user has
-/// just asked for, uint16 ff 'w' | node : uint64                                     a backup on that node keeps the next slice from
-/// beginning; no value
+/// ff 'c'                                                     the <see cref="Ranges.CompactionFloor"/> of etcd's clients
+/// ff 'e' | name                                              an emptied group that has ended: no key changed after this revision, int64
+/// ff 'g' | …                                                 only among a checkpoint's changes: which keys changed before the oldest one
+/// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
+/// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
+/// ff 'l'                                                     the group's name and its layout (<see cref="Layouts.LayoutCodec"/>)
+/// ff 'm' | node : uint64                                     a member that is about to leave (<c>LeavingMark</c>)
+/// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
+/// ff 'n'                                                     only among changes of keys: stands in a history that would be empty
+/// ff 'o' | prefix                                            a <see cref="SpaceRefill"/>: where the data of a space comes from
+/// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
+/// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
+/// ff 'r' 'c'                                                 the ids that the cluster had before its recoveries, as text
+/// ff 't'                                                     the last term, int64, in which the store renewed all sessions
+/// ff 'u'                                                     only the memory limits the number of sessions; no value
+/// ff 'v'                                                     the command version that a user has just asked for, uint16
+/// ff 'w' | node : uint64                                     a backup on that node keeps the next slice from beginning; no value
 /// </code>
 /// Numbers in keys are big endian, so that the order of the keys is the order of the numbers.
 /// </remarks>

@@ -79,8 +79,11 @@ internal sealed class SqliteJournalHarness(bool asPlugin = false) : JournalHarne
         SqliteJournal? opened = null;
         var props = KevaJournalActor.PropsOver(events => opened = new SqliteJournal(storage, path, events, Options));
         return new PluginJournal(
-            ActorSystem.Create("keva"), new JournalPlugin(path, props), listener, () =>
-                opened?.Statistics ?? default, () => opened?.Dispose());
+            ActorSystem.Create("keva"),
+            new JournalPlugin(path, props),
+            listener,
+            () => opened?.Statistics ?? default,
+            () => opened?.Dispose());
     }
 
     private static void CopyFiles(string from, string to)

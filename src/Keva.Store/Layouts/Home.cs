@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 
 namespace Keva.Store.Layouts;
@@ -40,17 +38,8 @@ internal sealed record Home(string Group, int Parts, string Together, int StemSt
         && !name[PartPrefix.Length..].ContainsAnyExceptInRange((byte)'0', (byte)'9');
 
     /// <summary>The name of the group that has the key. This function is part of the format of the log, and must never change.</summary>
-    public string OwnerOf(ReadOnlySpan<byte> key)
-    {
-        if (!IsSpread)
-        {
-            return Group;
-        }
-
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(key[..(StemLengthOf(key) ?? key.Length)], hash);
-        return PartNames[JumpHash(BinaryPrimitives.ReadUInt64LittleEndian(hash), Parts)];
-    }
+    public string OwnerOf(ReadOnlySpan<byte> key) =>
+        IsSpread ? PartNames[ConsistentHash.PartOf(key[..(StemLengthOf(key) ?? key.Length)], Parts)] : Group;
 
     /// <summary>Whether the group had all keys that it has in this home. If parts are added, keys move only into the new parts.</summary>
     public bool AddsNoKeys(string group, Home before) =>
@@ -67,18 +56,5 @@ internal sealed record Home(string Group, int Parts, string Together, int StemSt
         Span<byte> delimiter = stackalloc byte[MaxTogetherBytes];
         delimiter = delimiter[..Encoding.UTF8.GetBytes(Together, delimiter)];
         return key[StemStart..].IndexOf(delimiter) is >= 0 and var at ? StemStart + at + delimiter.Length : null;
-    }
-
-    // Jump consistent hash (Lamping and Veach, 2014): if a bucket is added, keys move only into that bucket.
-    private static int JumpHash(ulong hash, int buckets)
-    {
-        var bucket = 0L;
-        for (var next = 0L; next < buckets; next = (long)((bucket + 1) * ((double)(1L << 31) / ((hash >> 33) + 1))))
-        {
-            bucket = next;
-            hash = unchecked((hash * 2862933555777941757) + 1);
-        }
-
-        return (int)bucket;
     }
 }

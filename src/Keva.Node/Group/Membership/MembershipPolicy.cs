@@ -30,20 +30,14 @@ internal sealed record AutopilotState(
 }
 
 /// <summary>
-/// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. A learner that has caught up
-/// and has enough capacity becomes a voter (dissertation §4.2.1), as long as there are fewer voters than the settings ask for. If a member
-/// has a new address, the leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, a
-/// member that failed long ago is removed.
+/// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. If a member has a new
+/// address, the leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, the leader
+/// removes a member that failed long ago.
 /// </summary>
 internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {
-    // Under load, the log grows while entries are in flight, so a learner never has the whole log. A learner therefore counts as caught up
-    // if it has all entries that the leader had this long ago. A number of entries would say nothing, because their sizes differ.
-    private static readonly TimeSpan CatchUpWindow = TimeSpan.FromSeconds(1);
-
     private readonly SortedDictionary<NodeId, TimeSpan> failedSince = [];
-    private (LogIndex Last, TimeSpan At)? previousSample;
-    private (LogIndex Last, TimeSpan At)? latestSample;
+    private readonly LearnerPromotion promotion = new(settings.Voters);
 
     /// <summary>
     /// This node is no longer the leader. Forgets all observations, because they will be out of date when the node leads again.
@@ -51,16 +45,15 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
     public void Reset()
     {
         failedSince.Clear();
-        previousSample = null;
-        latestSample = null;
+        promotion.Reset();
     }
 
     /// <summary>The next change; null if no change is needed.</summary>
     public ConfigurationChange? Next(AutopilotState state)
     {
         TrackFailures(state);
-        SampleLastIndex(state);
-        return Admit(state) ?? UpdateAddresses(state) ?? PromoteLearners(state) ?? RemoveDeadMembers(state);
+        promotion.SampleLastIndex(state);
+        return Admit(state) ?? UpdateAddresses(state) ?? promotion.Next(state) ?? RemoveDeadMembers(state);
     }
 
     /// <summary>
@@ -114,28 +107,6 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
         return moved.IsEmpty ? null : new ConfigurationChange(moved, [], []);
     }
 
-    private ConfigurationChange? PromoteLearners(AutopilotState state)
-    {
-        var vacancies = settings.Voters - state.Configuration.Voters.Length;
-        var ready = state.Configuration.Learners
-            .Where(learner => state.IsConnected(learner) && state.HasCapacity(learner)
-                && state.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
-                && follower.MatchIndex >= (previousSample ?? latestSample)?.Last)
-            .ToList();
-        var chosen = new List<NodeId>();
-        while (chosen.Count < vacancies && ready.Except(chosen).OrderBy(VotersInZoneOf).FirstOrDefault() is { IsNone: false } next)
-        {
-            chosen.Add(next);
-        }
-
-        return chosen.Count == 0 ? null : new ConfigurationChange([], [.. chosen], []);
-
-        int VotersInZoneOf(NodeId node) =>
-            ZoneOf(node) is { Length: > 0 } zone ? state.Configuration.Voters.Concat(chosen).Count(voter => ZoneOf(voter) == zone) : 0;
-
-        string? ZoneOf(NodeId node) => state.Peers.FirstOrDefault(peer => peer.Node == node)?.Zone;
-    }
-
     private ConfigurationChange? RemoveDeadMembers(AutopilotState state)
     {
         if (settings.DeadServerCleanup == TimeSpan.Zero)
@@ -165,15 +136,6 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 
         var rest = state.Configuration.Voters.Where(voter => voter != removed).ToArray();
         return rest.Length >= 3 && rest.Count(voter => voter == self || state.IsConnected(voter)) > rest.Length / 2;
-    }
-
-    private void SampleLastIndex(AutopilotState state)
-    {
-        if (latestSample is not { } last || state.Now - last.At >= CatchUpWindow)
-        {
-            previousSample = latestSample;
-            latestSample = (state.LastIndex, state.Now);
-        }
     }
 
     private void TrackFailures(AutopilotState state)

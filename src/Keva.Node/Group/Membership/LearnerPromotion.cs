@@ -1,0 +1,50 @@
+using Keva.Raft;
+using Keva.Raft.Membership;
+
+namespace Keva.Node.Group.Membership;
+
+/// <summary>
+/// Promotes learners that have caught up and have capacity for the data (dissertation §4.2.1), until the group has enough voters.
+/// </summary>
+internal sealed class LearnerPromotion(int wantedVoters)
+{
+    // Under load, the log grows while entries are in flight, so a learner never has the whole log. A learner therefore counts as caught up
+    // if it has all entries that the leader had this long ago. A number of entries would say nothing, because their sizes differ.
+    private static readonly TimeSpan CatchUpWindow = TimeSpan.FromSeconds(1);
+
+    private (LogIndex Last, TimeSpan At)? previousSample;
+    private (LogIndex Last, TimeSpan At)? latestSample;
+
+    public void Reset() => previousSample = latestSample = null;
+
+    public void SampleLastIndex(AutopilotState state)
+    {
+        if (latestSample is not { } last || state.Now - last.At >= CatchUpWindow)
+        {
+            previousSample = latestSample;
+            latestSample = (state.LastIndex, state.Now);
+        }
+    }
+
+    public ConfigurationChange? Next(AutopilotState state)
+    {
+        var vacancies = wantedVoters - state.Configuration.Voters.Length;
+        var ready = state.Configuration.Learners
+            .Where(learner => state.IsConnected(learner) && state.HasCapacity(learner)
+                && state.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
+                && follower.MatchIndex >= (previousSample ?? latestSample)?.Last)
+            .ToList();
+        var chosen = new List<NodeId>();
+        while (chosen.Count < vacancies && ready.Except(chosen).OrderBy(VotersInZoneOf).FirstOrDefault() is { IsNone: false } next)
+        {
+            chosen.Add(next);
+        }
+
+        return chosen.Count == 0 ? null : new ConfigurationChange([], [.. chosen], []);
+
+        int VotersInZoneOf(NodeId node) =>
+            ZoneOf(node) is { Length: > 0 } zone ? state.Configuration.Voters.Concat(chosen).Count(voter => ZoneOf(voter) == zone) : 0;
+
+        string? ZoneOf(NodeId node) => state.Peers.FirstOrDefault(peer => peer.Node == node)?.Zone;
+    }
+}

@@ -103,7 +103,7 @@ public sealed class ResourceModelTests : IDisposable
     }
 
     [Fact]
-    public async Task Two_app_hosts_get_different_ports_and_directories_and_a_later_one_gets_the_first_directory_again()
+    public async Task Concurrent_app_hosts_share_no_port_or_directory_and_a_freed_directory_is_reused()
     {
         var (first, second, third) = (CreateBuilder(), CreateBuilder(), CreateBuilder());
         var (one, other) = (first.AddKeva("keva").Resource, second.AddKeva("keva").Resource);

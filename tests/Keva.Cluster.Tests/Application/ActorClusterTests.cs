@@ -41,7 +41,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task All_members_learn_of_a_new_member_despite_a_broken_link_between_them()
+    public async Task A_broken_link_does_not_hide_a_new_member_from_any_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, canBeCut: true);
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);

@@ -17,7 +17,7 @@ public sealed class ApplicationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task Three_applications_are_a_cluster_with_a_store_and_a_singleton_that_moves_when_its_node_dies()
+    public async Task Three_applications_share_a_store_and_their_singleton_moves_when_its_node_dies()
     {
         await using var cluster = await ApplicationCluster.StartAsync(output, settings: []);
         Assert.True((await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess);

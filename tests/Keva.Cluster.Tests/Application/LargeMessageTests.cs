@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests.Application;
 public sealed class LargeMessageTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Messages_of_20_MB_between_the_actors_of_applications_cost_no_leader()
+    public async Task Application_messages_of_20_MB_cause_no_election()
     {
         const int Parcels = 3;
         await using var cluster = await ApplicationCluster.StartAsync(

@@ -15,7 +15,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public async Task Backups_in_mid_move_have_each_key_once_and_fill_another_cluster_with_equal_revisions_and_deadlines()
+    public async Task A_backup_taken_during_a_move_restores_each_key_once_with_its_revisions_and_deadline()
     {
         var file = directory.Sub("moving.backup");
         List<string> expected;
@@ -51,7 +51,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task After_a_recovery_parts_return_from_the_survivor_from_a_backup_or_empty()
+    public async Task Lost_parts_are_rebuilt_empty_unless_a_survivor_or_a_backup_has_their_keys()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var (node, whole, partial) = (cluster.Nodes[0], directory.Sub("whole.backup"), directory.Sub("partial.backup"));

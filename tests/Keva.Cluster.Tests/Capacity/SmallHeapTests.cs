@@ -17,7 +17,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     private static readonly Dictionary<string, string> SmallHeap = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "18000000" };
 
     [Fact]
-    public Task Full_nodes_survive_kill_9_overwrites_a_snapshot_and_the_deletion_of_everything() => FillAndEmptyAsync(valueBytes: 4096);
+    public Task Full_nodes_stay_within_their_heap_through_crashes_and_mass_deletion() => FillAndEmptyAsync(valueBytes: 4096);
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]

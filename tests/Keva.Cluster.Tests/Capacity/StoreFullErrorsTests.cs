@@ -14,7 +14,7 @@ public sealed class StoreFullErrorsTests(ITestOutputHelper output)
     private const int ValueBytes = 4096;
 
     [Fact]
-    public async Task The_fullest_voter_limits_the_cluster_which_keeps_serving_and_resumes_after_a_delete()
+    public async Task The_cluster_refuses_new_data_while_any_voter_is_full()
     {
         await using var cluster = new ClusterUnderTest(output, settings: [.. ElectionTimeouts.Quick, .. FullStoreSteps.ShortLog]);
         var (large, away, small) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class ClusterCommandTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Members_are_shown_as_Petabridge_Cmd_shows_them_with_a_leader_and_without()
+    public async Task Members_are_listed_in_the_Petabridge_Cmd_format_with_or_without_a_leader()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();

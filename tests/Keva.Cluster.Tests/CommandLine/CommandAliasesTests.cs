@@ -27,7 +27,7 @@ public sealed class CommandAliasesTests
     [InlineData("a:3800 actor hierarchy", "actor hierarchy --address a:3800")]
     [InlineData("cluster down -a akka.tcp://keva@b:3700", "cluster down akka.tcp://keva@b:3700")]
     [InlineData("cluster leave -a b:3700 --yes", "cluster remove b:3700 --yes")]
-    public void A_form_of_another_tool_becomes_a_valid_command(string typed, string meant)
+    public void The_syntax_of_another_tool_is_translated_to_a_valid_command(string typed, string meant)
     {
         var program = KevaCommands.Create();
 
@@ -55,7 +55,7 @@ public sealed class CommandAliasesTests
     [InlineData("kv set a b --create --if-revision x", "--if-revision")]
     [InlineData("kv incr a x", "the amount must be a whole number, not 'x'")]
     [InlineData("cluster leave -a", "there is no command or option '-a'")]
-    public void A_mistake_is_named_with_its_correction(string typed, string problem) => Assert.Contains(
+    public void A_usage_error_suggests_the_correct_command(string typed, string problem) => Assert.Contains(
         problem, CommandRunner.Validate(CommandRunner.Parse(KevaCommands.Create(), typed.Split(' '))), StringComparison.Ordinal);
 
     [Theory]

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class CommandPropagationTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task All_nodes_show_a_change_of_groups_and_all_replicas_serve_as_soon_as_the_command_has_ended()
+    public async Task A_command_that_changes_groups_returns_only_when_all_replicas_serve()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var node = cluster.Nodes[0];

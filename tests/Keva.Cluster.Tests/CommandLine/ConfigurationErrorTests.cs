@@ -192,7 +192,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     [InlineData("store.evict-prefixes", "cache/,tmp/*")]
     [InlineData("raft.election-timeout", "2m")]
     [InlineData("akka.cluster.downing-provider-class", "Own")]
-    public async Task Config_check_warns_once_of_a_setting_that_each_node_would_warn_of(string setting, string value)
+    public async Task Config_check_prints_a_warning_only_once_for_all_nodes(string setting, string value)
     {
         var file = Repository.PathOf("keva.toml");
 

@@ -47,7 +47,7 @@ public sealed class ForeignServerTests
     }
 
     [Fact]
-    public async Task Other_machines_are_asked_through_the_proxy_and_an_error_names_it()
+    public async Task Remote_requests_use_the_proxy_and_errors_name_the_proxy()
     {
         await using var proxy = new StubHttpServer("from the proxy", headers: Node);
         Assert.Equal("from the proxy", (await RunBehindAsync(proxy, "kv", "get", "a", "--address", "http://keva.invalid")).Output);

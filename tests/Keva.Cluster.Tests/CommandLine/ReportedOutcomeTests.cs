@@ -69,7 +69,7 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_spread_that_unspread_cancels_exits_with_an_error()
+    public async Task The_spread_command_fails_if_unspread_cancels_its_move()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -104,7 +104,7 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_warns_if_a_node_to_join_is_in_another_cluster_of_the_same_name()
+    public async Task A_node_warns_if_its_seed_belongs_to_another_cluster_of_the_same_name()
     {
         await using var one = await ClusterUnderTest.StartAsync(output, size: 1);
         await using var other = await ClusterUnderTest.StartAsync(output, size: 2);

@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class ShellCommandTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_script_is_carried_out_up_to_the_first_line_that_fails()
+    public async Task A_script_stops_at_its_first_failing_line()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await cluster.Nodes.WaitForActorClusterAsync();

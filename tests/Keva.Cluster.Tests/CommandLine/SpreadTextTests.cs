@@ -54,7 +54,7 @@ public sealed class SpreadTextTests
     [InlineData(0, 0, "[........................] 0 of about 0 keys (0 %)")]
     [InlineData(1000, 2000, "[############............] 1,000 of about 2,000 keys (50 %)")]
     [InlineData(3000, 2000, "[#######################.] 3,000 of about 3,000 keys (99 %)")]
-    public void The_bar_copes_with_a_wrong_estimate(long moved, long estimate, string bar) =>
+    public void The_progress_bar_tolerates_a_wrong_estimate(long moved, long estimate, string bar) =>
         Assert.Equal(bar, SpreadText.BarOf(new MoveModel(moved, estimate, Obstacle: null)));
 
     [Theory]

@@ -56,7 +56,7 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_script_may_begin_with_a_byte_order_mark_and_each_value_has_lines_of_its_own()
+    public async Task The_shell_skips_a_byte_order_mark_and_stops_at_a_line_with_invalid_UTF8()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
 

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class StoppingNodeTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task A_lock_is_acquired_at_the_next_node_however_many_requests_the_first_one_has_answered()
+    public async Task The_lock_command_fails_over_no_matter_when_its_first_node_stops()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

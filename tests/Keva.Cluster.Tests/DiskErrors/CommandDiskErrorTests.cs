@@ -120,7 +120,7 @@ public abstract class CommandDiskErrorTests(ITestOutputHelper output, bool isWho
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
-    public async Task A_survivor_keeps_its_keys_in_a_backup_after_an_error_in_its_adoption()
+    public async Task A_survivor_keeps_a_backup_of_its_keys_if_a_disk_error_interrupts_rejoining()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await FillAsync(cluster);

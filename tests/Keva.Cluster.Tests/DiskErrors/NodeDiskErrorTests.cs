@@ -113,7 +113,7 @@ public abstract class NodeDiskErrorTests(ITestOutputHelper output, bool isWhole)
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
-    public async Task A_node_records_a_revocation_or_warns_that_it_could_not()
+    public async Task A_node_warns_if_it_cannot_record_a_token_revocation()
     {
         var adminFile = originals.Sub("admin.token");
         await using var original = NodeIn(originals.Sub("node"));

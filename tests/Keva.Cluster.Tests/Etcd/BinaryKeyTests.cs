@@ -12,7 +12,7 @@ public sealed class BinaryKeyTests(ITestOutputHelper output)
     private const int Count = 20;
 
     [Fact]
-    public async Task Binary_keys_survive_backup_spreading_export_and_import_and_HTTP_reads_and_deletes_them()
+    public async Task Binary_keys_survive_data_transfers_and_are_accessible_over_HTTP()
     {
         await using var cluster = await StartClusterAsync(output, size: 1);
         var node = cluster.Nodes[0];

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.Etcd;
 public sealed class CompactionTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_new_store_has_a_revision_and_a_compaction_takes_none()
+    public async Task A_new_store_starts_at_revision_1_and_compaction_does_not_raise_the_revision()
     {
         await using var cluster = await StartClusterAsync(output, size: 1);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
@@ -37,7 +37,7 @@ public sealed class CompactionTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Spreading_all_keys_keeps_the_keys_for_compactions_and_health_checks()
+    public async Task Compaction_and_health_keys_stay_accessible_after_all_keys_are_spread()
     {
         await using var cluster = await StartClusterAsync(output, size: 1, [NotUpgraded.Setting]);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);

@@ -83,7 +83,7 @@ public sealed class EtcdAccessTests(ITestOutputHelper output)
     }
 
     [FactIfProgram("etcdctl")]
-    public async Task A_certificate_made_as_the_manual_says_has_the_rights_of_its_token_and_a_forged_one_has_none()
+    public async Task A_client_certificate_grants_the_rights_of_its_token_unless_it_is_forged()
     {
         await using var cluster = new ClusterUnderTest(output, size: 1);
         var node = cluster.Nodes[0];

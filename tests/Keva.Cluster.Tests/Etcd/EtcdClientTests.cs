@@ -92,7 +92,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [Fact]
-    public async Task A_stream_has_filters_chosen_ids_future_starts_and_cancellations()
+    public async Task A_watch_stream_honours_the_options_and_the_cancellation_of_each_watch()
     {
         using var watch = await etcd.WatchAsync("many/a", start: long.MaxValue);
         var deletions = new WatchCreateRequest { Key = Bytes("many/a"), WatchId = 7 };
@@ -112,7 +112,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [Fact]
-    public async Task A_lease_is_renewed_and_expires_and_no_protocol_reaches_the_sessions_of_the_other()
+    public async Task Leases_expire_unless_renewed_and_stay_separate_from_native_sessions()
     {
         var (lasting, brief) = (await etcd.GrantAsync(), await etcd.GrantAsync(seconds: 1));
         var session = (await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json.GetProperty("id");
@@ -150,7 +150,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     [InlineData("/version", "3.5.24")]
     [InlineData("/v3/auth/status", "header")]
     [InlineData("/v3/maintenance/snapshot", "keva backup")]
-    public async Task Probes_and_tools_get_the_answers_that_they_expect(string path, string expected) =>
+    public async Task Probe_routes_and_gRPC_health_checks_answer_successfully(string path, string expected) =>
         Assert.Contains(expected, (await PostAsync(path, "")).Text, StringComparison.Ordinal);
 
     [Fact]
@@ -229,7 +229,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [Fact]
-    public async Task A_repeated_call_keeps_the_place_of_a_waiting_claim_and_removes_it_when_the_client_gives_up()
+    public async Task A_repeated_lock_call_keeps_its_queue_position_until_the_client_cancels()
     {
         var locks = new V3Lockpb.Lock.LockClient(etcd.Calls);
         var lease = await etcd.GrantAsync();
@@ -311,7 +311,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
             .Status);
 
     [Fact]
-    public async Task A_space_needs_force_and_its_keys_are_then_refused_also_in_an_open_watch()
+    public async Task Creating_a_space_requires_force_and_makes_its_keys_unavailable_to_etcd_clients()
     {
         using var open = await etcd.WatchAsync("space/a");
         Assert.Equal("precondition_failed", (await node.Client.SendAsync(HttpMethod.Put, "/v1/spaces/space/")).Code);

@@ -22,7 +22,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
     private long lastValue;
 
     [Fact]
-    public async Task While_leaders_are_killed_the_history_is_linearizable_a_lease_lasts_and_a_watch_misses_nothing()
+    public async Task Leader_crashes_preserve_linearizability_and_lose_no_lease_or_watch_event()
     {
         await using var cluster = await StartClusterAsync(output, size: 3, ElectionTimeouts.Quick);
         using var first = new EtcdConnection(cluster.Nodes[0].EtcdAddress);

@@ -36,7 +36,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Neither_moves_nor_many_large_answers_fail_a_request()
+    public async Task Forwarded_requests_survive_replica_moves_and_bursts_of_large_responses()
     {
         // The answers below fill the send buffer eight times. With a small buffer, even a busy machine copies them in a few seconds.
         string[] settings = [.. LongTimeouts, "transport.max-frame-bytes=6MiB", "transport.send-buffer-bytes=8MiB"];
@@ -61,7 +61,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Cursor_watches_follow_a_new_space_and_a_plain_watch_makes_its_creation_need_force()
+    public async Task Creating_a_space_requires_force_only_for_watches_without_a_cursor()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. LongTimeouts, NotUpgraded.Setting]);
         var (first, last) = (cluster.Nodes[0], cluster.Nodes[^1]);

@@ -14,7 +14,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
     private static readonly string[] Spaces = [.. Enumerable.Range(1, 20).Select(number => $"s{number:d2}/")];
 
     [Fact]
-    public async Task Restarting_and_replacing_all_nodes_and_shrinking_to_one_loses_no_space_and_no_write()
+    public async Task Spaces_lose_no_write_while_nodes_are_restarted_or_replaced_or_removed()
     {
         await using var cluster = await StartAsync();
         await using var load = Load(cluster);
@@ -136,7 +136,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task After_the_loss_of_three_nodes_recover_rebuild_and_restore_bring_every_space_back()
+    public async Task The_recovery_procedure_restores_every_space_after_three_nodes_are_lost()
     {
         await using var cluster = await StartAsync();
         var (nodes, file) = (cluster.Nodes, Path.Combine(cluster.DirectoryPath, "nightly.backup"));

@@ -16,7 +16,7 @@ public sealed class SpaceTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task Any_of_six_nodes_serves_a_space_on_three_of_them_whatever_happens_to_its_members()
+    public async Task Every_node_serves_a_space_while_its_replicas_move_or_fail()
     {
         await using var cluster =
             await ClusterUnderTest.StartAsync(output, size: 6, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);

@@ -13,7 +13,7 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
 {
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_watch_through_a_node_without_a_replica_misses_and_repeats_nothing_while_replicas_are_killed_and_stopped(
+    public async Task A_forwarded_watch_delivers_each_change_once_while_replicas_crash_or_stop(
         string version)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. ElectionTimeouts.Quick, version]);

@@ -18,7 +18,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public async Task A_move_stays_linearizable_through_crashes_of_the_mover_a_part_leader_and_all_nodes()
+    public async Task Requests_stay_linearizable_when_nodes_crash_during_a_move()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
@@ -63,7 +63,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Spread_keys_are_imported_exported_and_verified_and_return_unchanged_while_a_watch_follows_them()
+    public async Task Commands_work_on_spread_keys_and_unspread_leaves_the_keys_unchanged()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: ["store.empty-group-lifetime=2s", NotUpgraded.Setting]);
@@ -99,7 +99,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_waiting_read_follows_its_key_into_a_part_and_a_conditional_read_covers_any_keys()
+    public async Task Waiting_reads_and_conditional_reads_work_on_spread_keys()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = cluster.Nodes[0];
@@ -128,7 +128,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_space_is_made_from_live_keys_and_they_keep_their_revisions(string version)
+    public async Task Keys_keep_their_revisions_when_they_move_into_a_new_space(string version)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [version]);
         var node = cluster.Nodes[0];

@@ -15,7 +15,7 @@ public sealed class CounterTests(ITestOutputHelper output)
     public Task Sixty_four_clients_add_a_thousand_each_while_the_leader_is_killed() => CountAsync(clients: 64, increments: 1000);
 
     [Fact]
-    public async Task Without_an_upgrade_the_first_increment_needs_all_members_and_later_ones_work_everywhere()
+    public async Task Only_the_first_increment_needs_all_members_in_a_cluster_that_was_not_upgraded()
     {
         await using var cluster =
             await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);

@@ -12,7 +12,7 @@ public sealed class ListRequestsTests(ITestOutputHelper output)
     private const int Count = 2500;
 
     [Fact]
-    public async Task Every_node_lists_every_write_that_was_acknowledged_and_the_program_goes_through_all_pages()
+    public async Task Every_node_lists_all_acknowledged_writes_and_the_list_command_reads_all_pages()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=3s"]);
         await BulkLoad.RunAsync([.. cluster.Nodes.Select(node => new Uri(node.Url).Port)], connections: 8, Count, "v"u8.ToArray());

@@ -11,7 +11,7 @@ namespace Keva.Cluster.Tests.Locks;
 public sealed class LockCommandTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task One_program_runs_at_a_time_also_when_the_node_it_asked_is_killed()
+    public async Task A_lock_stays_exclusive_when_the_node_of_its_holder_is_killed()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         using var directory = new TemporaryDirectory();

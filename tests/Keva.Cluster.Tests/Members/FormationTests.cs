@@ -13,7 +13,7 @@ public sealed class FormationTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task Five_nodes_that_start_together_with_one_seed_each_form_one_cluster()
+    public async Task Five_nodes_form_one_cluster_although_each_knows_only_one_seed()
     {
         var seed = Environment.TickCount;
         output.WriteLine($"seed {seed}");

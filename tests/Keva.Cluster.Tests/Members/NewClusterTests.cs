@@ -42,7 +42,7 @@ public sealed class NewClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task One_founder_chooses_a_lower_version_and_the_cluster_keeps_it_until_the_upgrade_that_status_advises()
+    public async Task A_cluster_keeps_the_lowest_command_version_of_its_founders_until_it_is_upgraded()
     {
         await using var cluster = new ClusterUnderTest(output, size: 2, ElectionTimeouts.Quick);
         var (first, second) = (cluster.Nodes[0], cluster.Nodes[1]);

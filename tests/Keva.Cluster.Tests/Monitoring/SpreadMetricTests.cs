@@ -13,7 +13,7 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
     private const int Refusals = 5;
 
     [Fact]
-    public async Task Keys_failures_waits_checkpoints_and_lags_of_parts_are_counted()
+    public async Task The_metrics_of_a_node_include_its_parts()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: ["store.max-bytes=1MiB", "journal.checkpoint-interval=300ms"]);

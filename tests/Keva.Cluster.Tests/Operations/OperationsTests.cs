@@ -23,7 +23,7 @@ public sealed class OperationsTests(ITestOutputHelper output)
     private static readonly string[] ShortLog = ["raft.retained-log-entries=10", "journal.checkpoint-interval=100ms"];
 
     [Fact]
-    public async Task A_rolling_restart_under_load_loses_no_acknowledged_write_and_costs_a_client_one_retry_for_each_node()
+    public async Task A_rolling_restart_loses_no_write_and_costs_a_client_at_most_one_retry_per_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         await using var load = new WriteLoad("rolling", cluster.Nodes, Writers);

@@ -14,7 +14,7 @@ public sealed class CausalOrderTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task No_watch_list_or_backup_shows_the_second_key_alone_of_100000_pairs_that_are_written_during_restarts()
+    public async Task Readers_never_see_a_write_without_its_predecessor_while_nodes_restart()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: ElectionTimeouts.Quick);
         await cluster.Nodes[0].SpreadAsync(parts: 4);

@@ -11,7 +11,7 @@ public sealed class ListThenWatchTests(ITestOutputHelper output)
     private static readonly string[] Prefixes = ["s/", "s/a", "s/a/", "s/inner/", ""];
 
     [Fact]
-    public async Task A_list_gives_a_usable_revision_after_the_main_group_has_forgotten_the_revision_of_the_parts()
+    public async Task A_watch_can_start_from_a_listed_revision_after_the_main_group_trims_its_history()
     {
         await using var cluster = await StartAsync();
         var node = cluster.Nodes[0];

@@ -19,7 +19,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task Watches_of_all_keys_miss_and_repeat_nothing_while_the_keys_are_spread_and_brought_back_and_nodes_are_killed() =>
+    public Task Watches_deliver_each_change_once_while_keys_move_and_nodes_crash() =>
         SpreadAndBringBackAsync(size: 5, keys: 10_000, Releases.Neighbour);
 
     [FactIfCommit(WithoutCursors)]
@@ -70,7 +70,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_part_without_a_majority_stops_only_the_watches_and_lists_that_need_it_and_they_name_it()
+    public async Task A_part_without_a_majority_fails_only_the_watches_and_lists_of_its_keys()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         await cluster.Nodes[0].DoAsync("spread", "user/", "--parts", "1", "--yes");
@@ -119,7 +119,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     [InlineData("s/")]
     [InlineData("s/a")]
     [InlineData("")]
-    public async Task A_watch_from_before_the_founding_of_a_space_has_the_earlier_changes_of_its_keys(string prefix)
+    public async Task A_watch_from_an_old_revision_gets_changes_made_before_the_space_was_created(string prefix)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

@@ -63,7 +63,7 @@ public sealed class ReleaseScriptTests : IDisposable
     }
 
     [FactIfCommit("HEAD")]
-    public async Task A_commit_that_is_no_release_is_built_without_a_tag_even_with_changes()
+    public async Task A_development_build_needs_neither_a_tag_nor_a_clean_working_tree()
     {
         var files = await repository.LinesOfAsync(Release + "commit Later; touch New.cs; scripts/release >&2; ls artifacts/release");
 

@@ -14,7 +14,7 @@ public sealed class PromiseTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Layouts))]
-    public async Task Each_promise_holds_through_each_front_unless_the_table_says_how_it_differs(Layout layout)
+    public async Task Each_promise_holds_for_each_front_except_for_the_listed_differences(Layout layout)
     {
         await using var site = new PromiseCluster(output, layout);
         await site.StartAsync();

@@ -25,7 +25,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
 
     [FactIfCommit(WithoutCounters)]
     [Trait(Tier.Name, Tier.Release)]
-    public Task An_increment_that_a_cluster_refuses_during_an_upgrade_does_not_end_the_way_back() => UpgradeAndGoBackAsync(WithoutCounters);
+    public Task An_increment_refused_during_an_upgrade_does_not_prevent_a_downgrade() => UpgradeAndGoBackAsync(WithoutCounters);
 
     private async Task UpgradeAndGoBackAsync(string release)
     {

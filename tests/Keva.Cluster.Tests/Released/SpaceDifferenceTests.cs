@@ -45,7 +45,7 @@ public sealed class SpaceDifferenceTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public async Task With_spaces_only_revisions_and_requests_that_need_several_groups_or_a_session_differ()
+    public async Task Spaces_have_separate_revisions_and_refuse_sessions_and_writes_across_groups()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         await cluster.CreateSpacesAsync("spaces/a/", "spaces/b/");

@@ -13,7 +13,7 @@ public sealed class StoreLimitUpgradeTests(ITestOutputHelper output)
     private const string Former = "332313e";
 
     [FactIfCommit(Former)]
-    public async Task An_older_member_answers_507_keeps_its_connection_and_has_the_same_state_after_evictions_and_snapshots()
+    public async Task An_older_member_returns_507_for_a_full_store_and_stays_consistent_after_evictions()
     {
         string[] limits = ["store.max-bytes=4MiB", "store.evict-prefixes=bulk/"];
         await using var cluster = new ClusterUnderTest(output, settings: FullStoreSteps.ShortLog);

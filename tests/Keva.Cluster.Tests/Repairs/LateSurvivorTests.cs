@@ -39,7 +39,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_survivor_never_takes_its_replica_of_a_forgotten_space_for_a_replica_of_a_rebuilt_one()
+    public async Task A_survivor_does_not_confuse_its_replica_of_a_forgotten_space_with_a_rebuilt_space()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         await cluster.CreateSpacesAsync("a/");
@@ -88,7 +88,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_replica_that_has_missed_a_move_is_no_survivor_and_the_backup_brings_all_keys_back()
+    public async Task A_replica_that_missed_a_move_must_be_restored_from_a_backup()
     {
         const int Keys = 5_000;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);

@@ -69,12 +69,12 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task Beside_the_previous_release_a_removal_moves_replicas_and_spares_a_node_that_a_space_needs() =>
+    public Task A_removal_protects_spaces_while_a_member_runs_the_previous_release() =>
         RemoveBesideAsync(Releases.Neighbour);
 
     [FactIfCommit(WithoutPossibleVoters)]
     [Trait(Tier.Name, Tier.Release)]
-    public Task A_removal_moves_replicas_beside_a_release_that_records_no_possible_voters() => RemoveBesideAsync(WithoutPossibleVoters);
+    public Task A_removal_moves_replicas_while_a_member_is_too_old_to_record_possible_voters() => RemoveBesideAsync(WithoutPossibleVoters);
 
     private async Task RemoveBesideAsync(string release)
     {

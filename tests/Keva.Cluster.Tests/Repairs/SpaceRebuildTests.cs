@@ -39,7 +39,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_space_is_rebuilt_only_after_its_nodes_are_removed_and_they_cannot_bring_the_old_group_back(string version)
+    public async Task Rebuilding_a_space_requires_removing_its_lost_nodes_and_shuts_out_their_old_group(string version)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, version]);
         var (survivor, lost, other) = await BreakAsync(cluster);
@@ -76,7 +76,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task With_a_dead_space_the_rest_is_listed_and_backed_up_and_a_restore_never_reports_its_keys_missing()
+    public async Task Lists_and_backups_can_skip_a_lost_space_whose_keys_return_503_until_restored()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var (whole, partial) = (directory.Sub("whole.backup"), directory.Sub("partial.backup"));

@@ -39,7 +39,7 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
 
     [FactOnLinux]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task A_follower_with_another_nodes_certificate_on_disk_keeps_serving_and_status_lets_no_node_stop()
+    public async Task Status_advises_against_any_stop_while_a_serving_follower_has_the_wrong_certificate_on_disk()
     {
         await StartAsync();
         await RunAsync("keva cluster transfer host1");

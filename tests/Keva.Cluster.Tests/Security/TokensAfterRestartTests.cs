@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests.Security;
 public sealed class TokensAfterRestartTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_cluster_that_was_recovered_or_restored_gives_requests_without_a_token_the_rights_that_they_had()
+    public async Task Anonymous_rights_survive_a_recovery_or_a_restore()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

@@ -226,7 +226,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [InlineData(HttpStatusCode.NotFound)]
     [InlineData(HttpStatusCode.ServiceUnavailable)]
     [InlineData(HttpStatusCode.OK)]
-    public async Task Without_a_readable_layout_no_batch_is_marked_and_every_write_succeeds(HttpStatusCode status)
+    public async Task Writes_succeed_through_the_given_address_if_the_layout_cannot_be_read(HttpStatusCode status)
     {
         nodes.Before = (seen, _) => Answer(seen.Path == "/v1/spread" ? FakeNodeHandler.Refusal(status, "\"") : null);
         await using var keva = await ConnectAsync();

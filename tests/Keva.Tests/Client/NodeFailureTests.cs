@@ -195,7 +195,7 @@ public sealed class NodeFailureTests
 
     /// <summary>The first node refuses each request, and the second one leaves them without an answer.</summary>
     [Fact]
-    public async Task After_a_refusal_and_a_broken_connection_a_read_throws_the_refusal_and_a_write_NoAnswer()
+    public async Task A_broken_retry_throws_the_earlier_refusal_for_a_read_and_NoAnswer_for_a_write()
     {
         var time = new ManualTime();
         using var nodes = new FakeNodeHandler((request, _) =>

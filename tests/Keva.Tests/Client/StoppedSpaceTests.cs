@@ -8,7 +8,7 @@ public sealed class StoppedSpaceTests
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task Other_keys_are_read_and_written_while_calls_for_a_stopped_space_fill_every_request()
+    public async Task Pending_calls_to_a_stopped_space_do_not_block_calls_for_other_keys()
     {
         var isOver = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var nodes = new FakeNodeHandler(async (request, cancellation) =>

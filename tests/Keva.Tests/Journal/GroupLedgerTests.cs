@@ -41,7 +41,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void A_write_is_durable_when_its_last_event_is()
+    public void A_write_is_durable_once_its_last_event_is_persisted()
     {
         Write(new JournalWrite(Group, 1, Vote(1, 1), Reset: null, Batch(1, 1, 1)));
         Write(Append(2, Batch(2, 1, 1)));

@@ -12,7 +12,7 @@ public sealed class CompactionFloorTests
     [InlineData(CommandVersions.Ranges, 5)]
     [InlineData(CommandVersions.OneOrder, 5)]
     [InlineData(CommandVersions.Compaction, 3)]
-    public void A_compaction_only_raises_the_floor_and_takes_a_revision_only_below_its_version(int version, long revisionAfter)
+    public void A_compaction_never_lowers_the_floor_and_takes_a_revision_only_in_older_versions(int version, long revisionAfter)
     {
         for (var i = 0; i < 3; i++)
         {

@@ -71,7 +71,7 @@ public sealed class StateHashTests
     }
 
     [Fact]
-    public void Any_difference_in_key_value_history_or_revision_changes_the_hash()
+    public void Different_states_have_different_hashes()
     {
         string[][] histories =
         [

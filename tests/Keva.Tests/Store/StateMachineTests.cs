@@ -34,7 +34,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_record_tracks_its_create_revision_mod_revision_and_version()
+    public void A_record_tracks_its_revisions_and_version()
     {
         replica.Set("other", "");
         replica.Set("a", "1");
@@ -60,7 +60,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void A_result_carries_the_origin_kind_and_effect_of_its_command()
+    public void A_result_identifies_its_command_and_reports_the_effect()
     {
         var origin = new ProposalOrigin(12, 34);
         byte[] key = [1];

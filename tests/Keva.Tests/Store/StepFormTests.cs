@@ -58,7 +58,7 @@ public sealed class StepFormTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Each_step_kind_requires_its_command_version_in_either_branch_and_can_be_applied(StepKind kind)
+    public void Each_step_kind_sets_the_command_version_of_its_transaction(StepKind kind)
     {
         var step = new TransactionStep(kind, Key, "1"u8.ToArray());
         var transaction = Transaction.Of(step);
@@ -70,7 +70,7 @@ public sealed class StepFormTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_step_is_read_only_in_the_kind_of_command_that_it_needs(StepKind kind)
+    public void A_step_inside_the_wrong_command_kind_is_malformed(StepKind kind)
     {
         var transaction = Transaction.Of(new TransactionStep(kind, Key, default));
         var payload = transaction.Encode(Origin);
@@ -84,7 +84,7 @@ public sealed class StepFormTests
     }
 
     [Fact]
-    public void A_step_without_a_row_is_refused()
+    public void An_unknown_step_kind_is_refused()
     {
         var payload = Transaction.Of(TransactionStep.Touch(Key, 1)).Encode(Origin);
         var kindAt = Array.LastIndexOf(payload, (byte)StepKind.Touch);

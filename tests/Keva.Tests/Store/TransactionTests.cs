@@ -120,7 +120,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void A_transaction_without_times_sessions_or_an_idempotency_key_keeps_its_first_form_and_applies()
+    public void A_plain_transaction_keeps_its_original_encoding_and_can_be_applied()
     {
         var transaction = new Transaction(
             [Condition.RevisionIs(Bytes("k"), 0), Condition.ValueIs(Bytes("k"), Bytes("v"))],

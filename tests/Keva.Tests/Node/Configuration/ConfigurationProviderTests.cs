@@ -54,7 +54,7 @@ public sealed class ConfigurationProviderTests : IDisposable
     }
 
     [Fact]
-    public void Empty_files_hold_nothing()
+    public void Empty_files_add_no_settings()
     {
         directory.Write("x.toml", "");
         directory.Write("x.conf", "");

@@ -5,7 +5,7 @@ namespace Keva.Tests.Node.Configuration;
 public sealed class PlacementTests
 {
     [Fact]
-    public void A_listed_node_has_its_addresses_from_the_file_alone()
+    public void Address_options_are_refused_for_a_node_listed_in_the_file()
     {
         var file = Repository.PathOf("keva.toml");
         Assert.StartsWith(

@@ -62,7 +62,7 @@ public sealed class ReferenceTests
     }
 
     [Fact]
-    public void Every_default_has_a_comment_that_says_meaning_and_range()
+    public void Every_default_has_a_comment_that_gives_its_meaning_and_range()
     {
         var lines = SettingLines();
         var settings = 0;

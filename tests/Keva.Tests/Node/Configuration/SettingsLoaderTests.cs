@@ -74,7 +74,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void A_wait_time_is_the_election_timeout_of_its_node_alone()
+    public void A_wait_time_sets_the_election_timeout_of_only_its_own_node()
     {
         Assert.Equal(TimeSpan.FromMilliseconds(800), Good(File(ThreeNodes) with { NodeIdentity = "host1" }).Raft.ElectionTimeout);
         Assert.Equal(TimeSpan.FromMilliseconds(500), Good(File(ThreeNodes) with { NodeIdentity = "host2" }).Raft.ElectionTimeout);
@@ -120,7 +120,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void A_node_in_no_file_without_seeds_is_a_cluster_of_one()
+    public void An_unlisted_node_without_seeds_forms_a_single_node_cluster()
     {
         var settings = Good(new StartOptions { NodeIdentity = "solo", KevaAddress = "127.0.0.1:1", UserAddress = "127.0.0.1:2" });
         Assert.Equal("solo", Assert.Single(settings.InitialMembers).Name);

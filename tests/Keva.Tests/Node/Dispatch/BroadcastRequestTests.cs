@@ -10,7 +10,7 @@ public sealed class BroadcastRequestTests : IDisposable
     public void Dispose() => actors.Dispose();
 
     [Fact]
-    public void The_answer_comes_once_when_each_actor_or_its_child_has_answered()
+    public void The_requester_gets_one_reply_after_all_recipients_have_answered()
     {
         var (first, second, outsider) = (Silent(), Silent(), Silent());
         var requester = new Recorder(outsider.Path / "requester");

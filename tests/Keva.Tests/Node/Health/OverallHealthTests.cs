@@ -28,7 +28,7 @@ public sealed partial class OverallHealthTests
     }
 
     [Fact]
-    public void No_node_that_may_stop_takes_the_majority_of_any_group() => Assert.All(RandomClusters(), one =>
+    public void Every_group_keeps_its_majority_after_a_stop_that_is_reported_as_safe() => Assert.All(RandomClusters(), one =>
     {
         var (cluster, running) = one;
         var health = cluster.View.EvaluateAll();

@@ -17,7 +17,7 @@ public sealed class MemoryPlanTests
         Assert.Equal(limit, PlanFor(heap, ownsProcess).Budgets.MaxDataBytes / Mebibyte);
 
     [Fact]
-    public void Only_a_small_node_lowers_its_settings_and_its_queues_still_take_the_largest_write()
+    public void Settings_are_lowered_only_on_a_small_node_and_still_allow_the_largest_write()
     {
         Assert.Empty(PlanFor(16_384, ownsProcess: true).Lowered);
         Assert.NotEmpty(PlanFor(384, ownsProcess: true).Lowered);

@@ -73,7 +73,7 @@ public sealed class KeyRouterTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Requests_that_meet_the_end_of_their_space_go_to_group_0(bool hasRoute)
+    public async Task Requests_go_to_group_0_if_their_space_is_deleted_meanwhile(bool hasRoute)
     {
         var cache = await CreateAsync("cache/");
         var ended = new TaskCompletionSource();
@@ -273,7 +273,7 @@ public sealed class KeyRouterTests
     [Theory]
     [InlineData("leader")]
     [InlineData("leaderboard/ann")]
-    public async Task A_key_can_be_waited_for_although_a_space_begins_with_its_name(string key)
+    public async Task A_key_can_be_watched_even_if_it_is_a_prefix_of_a_space_name(string key)
     {
         await CreateAsync("leaderboard/");
         IKeyValueStore served = new CheckedStore(store, new RequestRules(maxKeyBytes: 100, maxValueBytes: 100));

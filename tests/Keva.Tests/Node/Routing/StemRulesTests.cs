@@ -49,7 +49,7 @@ public sealed class StemRulesTests
         Assert.Contains("keva unspread 'user:'", StemRules.Validate(Settled, Set("user:1", "user:2"))!.Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Keys_on_their_way_into_a_space_wait_for_each_other()
+    public void A_transaction_is_refused_while_only_some_of_its_keys_have_moved()
     {
         var halfWay = Settled with { Homes = Rules.Map.With(KeyInterval.ForPrefix(Bytes("shop/b")), Home.Main) };
 

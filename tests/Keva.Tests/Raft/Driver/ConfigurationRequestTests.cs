@@ -160,7 +160,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_follower_asks_the_leader_to_hand_over_and_the_leader_does()
+    public void A_follower_forwards_a_transfer_request_to_the_leader()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => Assert.True(driver.RequestTransfer(follower.Id)));

@@ -23,7 +23,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void Old_and_new_voters_vote_while_two_configurations_overlap_and_learners_never()
+    public void A_joint_configuration_counts_old_and_new_voters_but_not_learners()
     {
         Assert.True(Joint.IsJoint);
         Assert.True(Joint.IsVoter(Id(1)) && Joint.IsVoter(Id(2)) && Joint.IsVoter(Id(3)));

@@ -65,7 +65,7 @@ public sealed class CommitmentTests
     /// While its disk works, a server applies only locally durable entries, so a checkpoint never runs ahead of the journal.
     /// </summary>
     [Fact]
-    public void A_committed_entry_is_applied_only_once_locally_durable_unless_the_disk_is_full()
+    public void A_server_persists_an_entry_before_applying_it_unless_the_disk_is_full()
     {
         var leader = Clusters.LeaderOfThree();
         leader.HoldsWrites = true;
@@ -131,7 +131,7 @@ public sealed class CommitmentTests
     }
 
     [Fact]
-    public void A_follower_whose_clients_wait_for_an_entry_learns_of_its_commit_at_once()
+    public void A_leader_sends_a_commit_notice_at_once_to_a_follower_with_waiting_clients()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a");

@@ -103,7 +103,7 @@ public sealed class ElectionTests
     /// Figure 3.1, candidates: "Increment currentTerm; vote for self; reset election timer; send RequestVote RPCs to all other servers".
     /// </summary>
     [Fact]
-    public void A_candidate_enters_a_new_term_votes_for_itself_and_requests_votes()
+    public void A_candidate_votes_for_itself_and_requests_votes_in_a_new_term()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 3:b")).Campaign();
 

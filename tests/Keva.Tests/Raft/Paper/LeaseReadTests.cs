@@ -87,7 +87,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_follower_asks_its_leader_for_a_lease_read_as_for_any_other()
+    public void A_follower_requests_a_read_index_even_for_a_lease_read()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Read(lease: true);

@@ -160,7 +160,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_leader_confirms_a_followers_read_as_it_does_its_own()
+    public void A_leader_confirms_the_read_of_a_follower_with_a_quorum_of_heartbeats()
     {
         var leader = Clusters.NewLeaderOfThree(new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2, 3, 4, 5) });
         leader.AnswerAppends(2).AnswerAppends(3);

@@ -197,7 +197,7 @@ public sealed class ReplicationTests
     /// logs match".
     /// </summary>
     [Fact]
-    public void A_leader_finds_where_the_logs_match_and_sends_all_from_there()
+    public void A_leader_resends_entries_from_the_last_matching_index()
     {
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(3, "1:a 1:b 2:c 3:d"));
         leader.Forget().Receive(

@@ -258,7 +258,7 @@ public sealed class SnapshotSenderTests
     [InlineData(1000, 1000, "1:a 1:b")]
     [InlineData(300, 1000, "")]
     [InlineData(1000, 300, "")]
-    public void The_log_is_kept_for_a_silent_follower_while_it_is_smaller_than_the_data_and_fits(int data, int memory, string kept)
+    public void The_log_retained_for_a_silent_follower_is_limited_by_data_size_and_memory(int data, int memory, string kept)
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { RetainedLogEntries = 0 });
         leader.Driver.LogShare = new LogShare(RetainedBytes: 0, memory) { DataBytes = data };

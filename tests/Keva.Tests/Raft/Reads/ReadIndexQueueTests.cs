@@ -12,7 +12,7 @@ public sealed class ReadIndexQueueTests
     private readonly ReadIndexQueue queue = new(ServerUnderTest.Node(1));
 
     [Fact]
-    public void A_read_is_confirmed_at_the_commit_index_of_its_rounds_beginning()
+    public void A_read_is_confirmed_at_the_commit_index_from_the_start_of_its_round()
     {
         queue.Add(Own(7));
         Begin(commit: 5);
@@ -44,7 +44,7 @@ public sealed class ReadIndexQueueTests
     }
 
     [Fact]
-    public void An_answer_to_a_later_round_confirms_the_earlier_ones_each_at_its_own_index()
+    public void An_answer_to_a_later_round_confirms_earlier_reads_at_their_original_indexes()
     {
         queue.Add(Own(1));
         Begin(commit: 5);

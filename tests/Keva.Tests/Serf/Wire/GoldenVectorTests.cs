@@ -112,7 +112,7 @@ public sealed class GoldenVectorTests
     }
 
     [Fact]
-    public void A_new_versions_strings_and_byte_arrays_are_understood()
+    public void The_decoder_accepts_the_str8_and_bin8_formats()
     {
         var vector = SerfVector.All["variant-alive-str8-bin8-unsorted"];
 

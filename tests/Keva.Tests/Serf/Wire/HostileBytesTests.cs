@@ -135,7 +135,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void With_a_key_plain_text_and_other_keys_are_refused()
+    public void Datagrams_are_refused_unless_they_are_encrypted_with_a_known_key()
     {
         var keyring = Keyring.Of(Key);
 

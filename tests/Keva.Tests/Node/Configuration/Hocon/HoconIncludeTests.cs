@@ -86,7 +86,7 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Fact]
-    public void A_broken_file_is_refused_with_its_own_place()
+    public void An_error_in_an_included_file_names_that_file_and_line()
     {
         directory.Write("sub/b.conf", "x = 1\ny = }");
         Refused("include \"sub/b.conf\"", "sub/b.conf:2: the key 'y' has no value");

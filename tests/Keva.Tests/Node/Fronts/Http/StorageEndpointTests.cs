@@ -239,7 +239,7 @@ public sealed class StorageEndpointTests
     [InlineData("PUT", "If-Match: *\r\nIf-None-Match: \"1\"", true, 200, 3)]
     [InlineData("PUT", "If-Match: *\r\nIf-None-Match: \"2\"", true, 412, 2)]
     [InlineData("PUT", "If-Match: *\r\nIf-None-Match: *", true, 412, 2)]
-    public async Task A_condition_decides_whether_a_write_is_done(string method, string header, bool exists, int status, long revision)
+    public async Task A_write_obeys_its_precondition(string method, string header, bool exists, int status, long revision)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();

@@ -25,7 +25,7 @@ public sealed class EvictionFloorTests
         Assert.Equal([485_000, 485_000], Floors(Replica(500_000, TenMinutes), Replica(500_000, TenMinutes)));
 
     [Fact]
-    public void Far_above_the_limit_a_floor_also_asks_for_half_of_what_exceeds_the_limit() =>
+    public void Far_above_the_limit_the_eviction_floor_drops_by_half_of_the_excess() =>
         Assert.Equal([535_000, 535_000], Floors(Replica(600_000, TenMinutes), Replica(600_000, TenMinutes)));
 
     [Fact]

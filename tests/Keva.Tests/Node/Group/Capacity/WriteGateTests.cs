@@ -125,7 +125,7 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     [Fact]
-    public void The_store_is_full_only_if_a_search_after_its_last_growth_has_found_nothing_to_evict()
+    public void A_write_is_refused_as_StoreFull_only_after_a_fresh_eviction_scan_finds_nothing()
     {
         Preload(Limit - 8000);
         foundNothingAt = new LogIndex(store.State.AppliedIndex);
@@ -151,7 +151,7 @@ public sealed class WriteGateTests : IGatedLog
     }
 
     [Fact]
-    public void While_the_checkpoint_lags_far_behind_writes_are_busy_and_deletions_pass()
+    public void A_lagging_checkpoint_blocks_sets_but_not_deletions()
     {
         memory.ReportLog(waiting: 0, beingWritten: MaxLogBytes, isFailing: false);
 

@@ -46,7 +46,7 @@ public sealed class KeyWatchActorTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_replica_that_has_yet_to_get_its_keys_serves_only_a_watcher_that_follows_all_groups(bool followsAll)
+    public void A_replica_awaiting_its_keys_accepts_only_watches_of_all_groups(bool followsAll)
     {
         var channel = Channel.CreateUnbounded<KeyChanges>();
 
@@ -83,7 +83,7 @@ public sealed class KeyWatchActorTests
     }
 
     [Fact]
-    public void A_watch_of_keys_that_get_a_space_ends_at_the_revision_with_which_the_space_begins()
+    public void Creating_a_space_ends_the_watches_of_its_keys_at_the_creation_revision()
     {
         var (inSpace, other) = (Channel.CreateUnbounded<KeyChanges>(), Channel.CreateUnbounded<KeyChanges>());
         Tell(new WatchKeys("s/1"u8.ToArray(), Since: null, inSpace.Writer));

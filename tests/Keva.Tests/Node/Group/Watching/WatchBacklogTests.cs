@@ -45,7 +45,7 @@ public sealed class WatchBacklogTests
     }
 
     [Fact]
-    public void A_change_that_is_larger_than_the_limit_reaches_all_watchers_that_have_read_everything_before()
+    public void An_oversized_change_reaches_all_watchers_that_have_caught_up()
     {
         using var one = backlog.Open(maxBatches: 10);
         using var other = backlog.Open(maxBatches: 10);

@@ -37,7 +37,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task All_chunks_come_from_the_member_that_has_opened_the_snapshot_and_in_the_end_it_is_closed()
+    public async Task A_snapshot_is_read_from_one_member_and_closed_on_disposal()
     {
         var opened = new FakeSnapshot(Keys, chunk: 2, revision: 7);
         Connect((2, Serving(opened)), (3, Serving(new FakeSnapshot([], chunk: 1, revision: 9))));
@@ -90,7 +90,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_may_take_long_to_bring_its_checkpoint_up_to_date()
+    public async Task Opening_a_snapshot_waits_for_a_slow_member()
     {
         var opening = new TaskCompletionSource<BackupOpening>();
         Connect((2, Member(_ => opening.Task)));
@@ -105,7 +105,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_snapshot_stays_open_while_its_node_lives_and_closes_after_a_while_of_silence()
+    public async Task A_snapshot_stays_open_until_the_requesting_node_goes_silent()
     {
         var opened = new FakeSnapshot(Keys, chunk: 2, revision: 7);
         Connect((2, Serving(opened)));

@@ -16,7 +16,7 @@ public sealed class MoveTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Records_stay_equal_through_any_plans_although_requests_are_late_and_movers_are_deposed(int seed)
+    public void Moves_preserve_all_records_despite_late_requests_and_deposed_movers(int seed)
     {
         var random = new Random(seed);
         for (var number = 0; number < 200; number++)

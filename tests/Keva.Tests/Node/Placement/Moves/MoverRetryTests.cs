@@ -126,7 +126,7 @@ public sealed class MoverRetryTests
     [InlineData(KevaError.Busy)]
     [InlineData(KevaError.DiskFull)]
     [InlineData(KevaError.StoreFull)]
-    public void A_mover_that_is_refused_at_any_step_waits_before_it_asks_again_and_finishes_later(KevaError error)
+    public void A_mover_backs_off_after_a_refusal_and_still_completes_the_move(KevaError error)
     {
         const int Steps = 12;
         for (var step = 0; step < Steps; step++)

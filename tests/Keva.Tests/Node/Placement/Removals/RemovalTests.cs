@@ -61,7 +61,7 @@ public sealed class RemovalTests
     [Theory]
     [InlineData(5, true)]
     [InlineData(3, false)]
-    public void Where_the_table_records_the_possible_voters_a_silent_space_blocks_only_its_own_nodes(int node, bool isRemoved)
+    public void A_silent_space_blocks_the_removal_of_only_its_possible_voters(int node, bool isRemoved)
     {
         var cluster = new ClusterHealthModel(5) { CommandVersion = CommandVersions.PossibleVoters }.With("a/", 1, 2, 3);
         cluster.Unheard.Add("a/");
@@ -154,7 +154,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A_space_without_a_leader_keeps_no_other_node_if_the_table_confirms_its_voters() =>
+    public void A_leaderless_space_with_known_voters_does_not_block_the_removal_of_other_nodes() =>
         Assert.IsType<RemovalStep.Remove>(Run(new ClusterHealthModel(7).With("a/", 1, 2, 3).Without(1, 2, 7), Down(7)));
 
     [Fact]

@@ -115,7 +115,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void A_node_that_was_removed_becomes_the_voter_at_the_address_that_it_had_last()
+    public void Recovery_makes_a_removed_node_the_only_voter_at_its_last_address()
     {
         var recovery = Plan(LogOf(term: 4, Three, Entry(1, 4, ClusterConfiguration.OfVoters([Host2, Host3]))));
 

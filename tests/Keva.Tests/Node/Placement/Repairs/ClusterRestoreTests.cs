@@ -46,7 +46,7 @@ public sealed class ClusterRestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Keys_of_spaces_can_be_left_out_if_there_are_any()
+    public async Task A_restore_omits_excluded_prefixes_and_refuses_a_prefix_that_matches_no_key()
     {
         var backup = SampleBackup.Of(SampleBackup.State());
         var refusal = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(backup, without: ["dr", "nothing/"]));

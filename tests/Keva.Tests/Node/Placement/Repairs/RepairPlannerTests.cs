@@ -28,7 +28,7 @@ public sealed class RepairPlannerTests
     [InlineData("former", false, false)]
     [InlineData("other", false, false)]
     [InlineData("other", true, true)]
-    public void A_backup_replaces_the_main_group_only_if_it_has_the_present_id_or_is_preferred(string id, bool isPreferred, bool replaces)
+    public void Only_a_preferred_or_same_cluster_backup_replaces_the_main_group(string id, bool isPreferred, bool replaces)
     {
         var plan = new RepairPlanner([Survivor(leads: false)]).Plan(BackupOf(id, isPreferred));
 

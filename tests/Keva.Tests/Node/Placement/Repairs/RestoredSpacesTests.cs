@@ -24,7 +24,7 @@ public sealed class RestoredSpacesTests : IDisposable
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(100)]
-    public async Task Each_key_goes_into_its_space_with_its_revisions_wherever_the_parts_of_the_backup_end(int recordsInPart)
+    public async Task Keys_are_restored_to_their_spaces_for_any_backup_chunk_size(int recordsInPart)
     {
         var backup = BackupOf(recordsInPart, Listed("b/"), Listed("c/"), Listed("d/"), Listed("e/"), Listed("g/"));
 

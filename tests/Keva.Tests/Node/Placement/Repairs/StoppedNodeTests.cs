@@ -59,7 +59,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_recovered_node_keeps_all_that_it_had_and_is_alone_in_a_cluster_with_another_id()
+    public async Task A_recovered_node_becomes_the_only_voter_of_a_new_cluster()
     {
         MakeMember();
         await RecoverAsync(New);
@@ -76,7 +76,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task New_revisions_are_higher_than_all_of_the_old_cluster()
+    public async Task A_recovered_cluster_starts_above_the_revisions_of_the_old_cluster()
     {
         MakeMember();
 
@@ -92,7 +92,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task The_replicas_of_spaces_are_shown_and_in_a_backup_and_stay_on_the_disk()
+    public async Task Replicas_of_spaces_are_included_in_a_backup_and_survive_recovery()
     {
         MakeMember();
         var replica = ReadJournal(Space);

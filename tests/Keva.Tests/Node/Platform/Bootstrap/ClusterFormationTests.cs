@@ -70,7 +70,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void A_founder_joins_the_existing_cluster_of_a_peer_that_joined_after_formation()
+    public void A_founder_joins_the_cluster_that_its_peer_already_belongs_to()
     {
         var formation = new ClusterFormation(New("host1", 1), Listed);
         var cluster = new ClusterId(7);

@@ -31,7 +31,7 @@ public sealed class BundleTests
     }
 
     [Fact]
-    public void No_message_joins_a_bundle_that_is_serialized_or_that_has_refused_an_earlier_message()
+    public void A_bundle_accepts_no_more_messages_once_it_is_serialized_or_full()
     {
         var (serialized, full) = (BundleOf(Messages), BundleOf(Messages));
         PeerMessageSerializer.WriteBundle(serialized);

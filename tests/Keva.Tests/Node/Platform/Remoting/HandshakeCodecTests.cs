@@ -28,7 +28,7 @@ public sealed class HandshakeCodecTests
     [InlineData(null, true)]
     [InlineData(12, true)]
     [InlineData(13, false)]
-    public void A_handshake_may_want_only_a_command_version_that_its_node_can_read(int? wanted, bool isValid)
+    public void A_handshake_is_refused_if_it_requests_a_command_version_that_its_sender_lacks(int? wanted, bool isValid)
     {
         var sent = Samples.Unformed with { CommandVersion = 12, WantedCommandVersion = wanted };
 
@@ -84,7 +84,7 @@ public sealed class HandshakeCodecTests
     }
 
     [Fact]
-    public void A_long_refusal_is_cut_between_two_characters()
+    public void Truncating_a_long_refusal_never_splits_a_surrogate_pair()
     {
         var reason = "a" + string.Concat(Enumerable.Repeat("🗝", 600)); // the cut falls inside a surrogate pair
 

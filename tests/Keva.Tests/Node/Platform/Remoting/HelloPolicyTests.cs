@@ -72,7 +72,7 @@ public sealed class HelloPolicyTests
     }
 
     [Fact]
-    public void A_second_node_of_a_members_name_is_refused_while_the_first_answers()
+    public void A_node_with_the_name_of_a_connected_member_is_refused()
     {
         var second = Host2 with { Node = new NodeId(3), PeerAddress = "elsewhere:3701" };
 

@@ -24,7 +24,7 @@ public sealed class PeerMessageCodecTests
     }
 
     [Fact]
-    public void Every_message_of_the_core_has_a_sample_and_so_a_form_on_the_wire()
+    public void Every_Raft_message_type_has_a_sample()
     {
         var all = typeof(RaftMessage).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(RaftMessage)));
 

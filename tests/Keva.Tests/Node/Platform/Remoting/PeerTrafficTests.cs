@@ -8,7 +8,7 @@ namespace Keva.Tests.Node.Platform.Remoting;
 public sealed class PeerTrafficTests
 {
     [Fact]
-    public async Task Both_ends_of_a_connection_count_the_same_bytes_each_under_the_others_name()
+    public async Task Sender_and_receiver_count_the_same_bytes_under_the_name_of_their_peer()
     {
         var inbound = new RecordingPeers(Samples.Formed);
         await using var server = new TestNetwork();

@@ -168,7 +168,7 @@ public sealed class CertificateStoreTests : IDisposable
     }
 
     [Fact]
-    public void A_key_that_does_not_fit_changes_nothing()
+    public void A_mismatched_key_is_reported_and_the_current_certificate_stays_in_use()
     {
         var before = store.Current;
         folder.Issue("host2");

@@ -50,7 +50,7 @@ public sealed class DiskGaugeTests
     }
 
     [Fact]
-    public void A_directory_that_does_not_exist_has_no_usage_and_no_speed()
+    public void Measuring_a_missing_directory_returns_null()
     {
         var nowhere = Path.Combine(Path.GetTempPath(), $"keva-nowhere-{Guid.NewGuid():N}");
         Assert.Null(DiskUsage.Query(nowhere, nowhere, nowhere));

@@ -67,7 +67,7 @@ public sealed partial class MetricDocumentTests : IDisposable
     }
 
     [Fact]
-    public async Task The_dashboard_is_JSON_whose_panels_have_a_title_a_meaning_and_a_query_and_do_not_overlap()
+    public async Task Dashboard_panels_are_fully_described_and_do_not_overlap()
     {
         using var dashboard = JsonDocument.Parse(await File.ReadAllTextAsync(Repository.PathOf("docs", "grafana", "keva.json")));
         var taken = new HashSet<(int X, int Y)>();
@@ -94,7 +94,7 @@ public sealed partial class MetricDocumentTests : IDisposable
     }
 
     [Fact]
-    public async Task Every_alert_has_a_reason_a_summary_and_something_to_do()
+    public async Task Every_alert_is_explained_and_suggests_an_action()
     {
         var lines = await File.ReadAllLinesAsync(Repository.PathOf("docs", "prometheus", "alerts.yml"));
         var alerts = 0;

@@ -71,7 +71,7 @@ public sealed class TracingTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_has_a_span_until_it_has_the_entries_on_disk()
+    public void A_replication_span_ends_when_the_peer_has_persisted_the_entries()
     {
         var writes = new TracedWrites();
         var spans = new PeerSpans(writes);

@@ -13,7 +13,7 @@ public sealed class WarningRegistryTests
     public WarningRegistryTests() => board = new WarningRegistry(lines);
 
     [Fact]
-    public void A_warning_keeps_its_start_time_shows_its_latest_text_and_is_logged_once()
+    public void A_lasting_warning_updates_its_text_but_is_logged_only_once()
     {
         for (var second = 0; second < 100; second++)
         {

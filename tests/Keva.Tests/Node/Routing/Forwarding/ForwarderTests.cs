@@ -36,7 +36,7 @@ public sealed class ForwarderTests
     private WriteOutcome LastWrite => (WriteOutcome)answers[^1];
 
     [Fact]
-    public void A_write_goes_only_to_the_leader_for_its_term_so_a_follower_that_hangs_delays_nothing()
+    public void A_write_goes_straight_to_the_leader_despite_a_hung_follower()
     {
         hung.Add(2);
 
@@ -88,7 +88,7 @@ public sealed class ForwarderTests
     }
 
     [Fact]
-    public void If_a_leader_of_the_previous_release_refuses_a_write_a_follower_gets_it_without_a_term()
+    public void A_write_refused_by_a_leader_of_the_previous_release_is_retried_at_a_follower()
     {
         leadership = (3, null);
         refusals[3] = new KevaFailure(KevaError.Joining, "its replica moves away");

@@ -38,7 +38,7 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
-    public void A_client_hears_of_each_change_once_and_in_order_whatever_happens_to_the_members()
+    public void A_client_gets_each_change_once_and_in_order_despite_member_failures()
     {
         var random = new Random(1);
         var heard = new List<(string, long)>();

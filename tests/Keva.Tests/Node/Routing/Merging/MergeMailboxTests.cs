@@ -12,7 +12,7 @@ public sealed class MergeMailboxTests
     [InlineData(10)]
     [InlineData(1_000)]
     [InlineData(60_000)]
-    public void All_groups_together_send_at_most_one_batch_beyond_the_limit_until_the_actor_has_taken_them(int keyBytes)
+    public void The_mailbox_accepts_at_most_one_batch_beyond_its_byte_limit(int keyBytes)
     {
         const int Limit = 10_000;
         var sent = new List<SubscriptionEvent>();

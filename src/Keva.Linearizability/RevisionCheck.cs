@@ -46,10 +46,10 @@ public static class RevisionCheck
 
             if (highest?.Position > placed.Position)
             {
-                var what = placed.MadeRevision
+                var problem = placed.MadeRevision
                     ? $"A write has revision {placed.Revision}, but the store was at {highest.Revision} before it began."
                     : $"An answer has revision {placed.Revision}, but the store was at {highest.Revision} before the request.";
-                return Describe(what, placed.Operation, [highest.Operation, placed.Operation]);
+                return Describe(problem, placed.Operation, [highest.Operation, placed.Operation]);
             }
         }
 
@@ -69,12 +69,12 @@ public static class RevisionCheck
         if (operation is { Kind: OperationKind.Read, Value: not null, ModRevision: { } modRevision }
             && (last?.Revision != modRevision || !HasValue(last) || last.Operation.Value != operation.Value))
         {
-            var what = order.WriteAt(modRevision) is null
+            var problem = order.WriteAt(modRevision) is null
                 ? $"A read at revision {placed.Revision} saw a value of revision {modRevision}, "
                     + "but no write of that value has that revision."
                 : $"A read at revision {placed.Revision} saw the value of revision {modRevision}, "
                     + "but the last write before it left something else.";
-            return Describe(what, operation, ConflictOf(order.WriteAt(modRevision), last, operation));
+            return Describe(problem, operation, ConflictOf(order.WriteAt(modRevision), last, operation));
         }
 
         if (operation.ExpectedRevision is > 0 and var wanted
@@ -206,9 +206,9 @@ public static class RevisionCheck
 
     private static Operation[] ConflictOf(PlacedOperation? one, Operation operation) => ConflictOf(one, null, operation);
 
-    private static Violation Describe(string what, Operation offender, IReadOnlyList<Operation> conflict)
+    private static Violation Describe(string problem, Operation offender, IReadOnlyList<Operation> conflict)
     {
-        var text = new StringBuilder(what).Append('\n');
+        var text = new StringBuilder(problem).Append('\n');
         HistoryText.AppendLines(text, conflict, conflict.Min(operation => operation.Invoked));
         var key = conflict.All(operation => string.Equals(operation.Key, offender.Key, StringComparison.Ordinal)) ? offender.Key : null;
         return new Violation(key, [], offender, conflict, text.ToString());

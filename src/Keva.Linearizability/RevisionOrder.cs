@@ -67,16 +67,16 @@ internal sealed class RevisionOrder
     /// <summary>Returns the last write on the same key before this operation; null if there is none.</summary>
     public PlacedOperation? WriteBefore(PlacedOperation placed)
     {
-        var ofKey = writesByKey.GetValueOrDefault(placed.Operation.Key, []);
+        var keyWrites = writesByKey.GetValueOrDefault(placed.Operation.Key, []);
         var low = 0;
-        var high = ofKey.Length;
+        var high = keyWrites.Length;
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = ofKey[middle].Position < placed.Position ? (middle + 1, high) : (low, middle);
+            (low, high) = keyWrites[middle].Position < placed.Position ? (middle + 1, high) : (low, middle);
         }
 
-        return low == 0 ? null : ofKey[low - 1];
+        return low == 0 ? null : keyWrites[low - 1];
     }
 
     private void PlaceObservedWrite(Operation read, List<Operation> unplaced, List<PlacedOperation> placed)

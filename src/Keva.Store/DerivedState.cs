@@ -96,7 +96,7 @@ internal sealed class DerivedState
         }
         else if (SystemKeys.IsSpace(key))
         {
-            Spaces = change > 0 ? Spaces.With(Space.Decode(record)) : Spaces.Without(SystemKeys.PrefixOfSpace(key));
+            Spaces = change > 0 ? Spaces.With(Space.FromRecord(record)) : Spaces.Without(SystemKeys.PrefixOfSpace(key));
         }
         else if (key.SequenceEqual(SystemKeys.Layout.Span))
         {
@@ -115,7 +115,7 @@ internal sealed class DerivedState
         }
         else if (SystemKeys.IsRefill(key))
         {
-            Spaces = change > 0 ? Spaces.With(SpaceRefill.Decode(record)) : Spaces.Without(SpaceRefill.Decode(record));
+            Spaces = change > 0 ? Spaces.With(SpaceRefill.FromRecord(record)) : Spaces.Without(SpaceRefill.FromRecord(record));
         }
         else if (SystemKeys.IsLeavingMember(key, out var node))
         {

@@ -17,7 +17,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     private const int MaxLockValueBytes = 1024;
 
     // In an idempotency record, a step takes at most this many bytes besides its key and its value, and so does the record's header.
-    private const int BytesOfKeptStep = 48;
+    private const int SavedStepBytes = 48;
 
     // No step adds more than this many bytes for each byte that it has in the log.
     private const int MaxBytesPerLogByte = 16;
@@ -122,7 +122,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     {
         var data = 0L;
         var bookkeeping = 0L;
-        var answer = (long)BytesOfKeptStep;
+        var answer = (long)SavedStepBytes;
         foreach (var step in steps)
         {
             var record = step.Kind switch
@@ -135,7 +135,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
             data += growth.Data;
             bookkeeping += growth.Bookkeeping;
             var answersValue = step.Form.Answer != StepAnswer.Revision && !record.IsNone;
-            answer += BytesOfKeptStep + step.Key.Length + (answersValue ? record.Value.Length : 0);
+            answer += SavedStepBytes + step.Key.Length + (answersValue ? record.Value.Length : 0);
         }
 
         if (!transaction.IdempotencyKey.IsEmpty)

@@ -36,7 +36,7 @@ internal static class ElectionCalls
             lease = (await LeaseCalls.GrantAsync(call, new GrantRequest { TTL = DefaultLeaseSeconds })).ID;
         }
 
-        var queue = new ClaimQueue(call.Services, request.Name.Memory);
+        var queue = new EtcdLockQueue(call.Services, request.Name.Memory);
         var (error, claim) = await queue.JoinAsync(lease, request.Value.Memory, call.Ended);
         ThrowIf(error);
 
@@ -68,7 +68,7 @@ internal static class ElectionCalls
 
     public static async Task<LeaderAnswer> LeaderAsync(EtcdCall call, ElectionName request)
     {
-        var (revision, leader) = await ReadLeaderAsync(call, new ClaimQueue(call.Services, request.Name.Memory));
+        var (revision, leader) = await ReadLeaderAsync(call, new EtcdLockQueue(call.Services, request.Name.Memory));
         ThrowIf(leader.IsNone, NoLeader);
         return new LeaderAnswer { Header = call.HeaderAt(revision), Kv = AnswerMapper.EntryOf(leader) };
     }
@@ -77,7 +77,7 @@ internal static class ElectionCalls
     public static async Task ObserveAsync(EtcdCall call, CallStream<ElectionName, LeaderAnswer> stream)
     {
         var request = await stream.Requests.FirstOrDefaultAsync(stream.Ended) ?? new ElectionName();
-        var queue = new ClaimQueue(call.Services, request.Name.Memory);
+        var queue = new EtcdLockQueue(call.Services, request.Name.Memory);
         var reported = 0L;
         while (true)
         {
@@ -114,12 +114,12 @@ internal static class ElectionCalls
     }
 
     /// <summary>After <c>Unavailable</c>, the client repeats its call at another node. So the claim then keeps its queue entry.</summary>
-    private static async Task<long> WaitAsync(EtcdCall call, ClaimQueue queue, QueuedClaim claim)
+    private static async Task<long> WaitAsync(EtcdCall call, EtcdLockQueue queue, QueuedClaim claim)
     {
         try
         {
             var (error, _, revision) = await queue.WaitAsync(claim, call.Ended);
-            ThrowIf(error == ClaimQueue.Gone, Expired);
+            ThrowIf(error == EtcdLockQueue.Gone, Expired);
             ThrowIf(error);
             return revision;
         }
@@ -130,7 +130,7 @@ internal static class ElectionCalls
         }
     }
 
-    private static async Task<(long Revision, KeyValueRecord Claim)> ReadLeaderAsync(EtcdCall call, ClaimQueue queue)
+    private static async Task<(long Revision, KeyValueRecord Claim)> ReadLeaderAsync(EtcdCall call, EtcdLockQueue queue)
     {
         var (header, result) = await call.RunAsync(queue.ReadOldest);
         return (header.Revision, result.Steps[0].Records is [var claim] ? claim : default);
@@ -145,5 +145,5 @@ internal static class ElectionCalls
 
     // Revision 0 would match a missing key.
     private static ValueTask<(Header Header, RangeResult Result)> RunForAsync(EtcdCall call, Claim claim, RangeStep step) =>
-        call.RunAsync(new RangeTransaction([ClaimQueue.StillExists(claim.Key.Memory, claim.Rev > 0 ? claim.Rev : -1)], [step], []));
+        call.RunAsync(new RangeTransaction([EtcdLockQueue.StillExists(claim.Key.Memory, claim.Rev > 0 ? claim.Rev : -1)], [step], []));
 }

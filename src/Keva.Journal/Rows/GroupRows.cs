@@ -9,7 +9,7 @@ internal sealed class GroupRows
     // journal, there is only one run.
     private readonly List<(long Sequence, long Row)> runs = [];
     private long deleteThrough;
-    private bool isOver;
+    private bool deletesAllEvents;
 
     public long LastSequence { get; private set; }
 
@@ -20,11 +20,11 @@ internal sealed class GroupRows
     public long EndRow { get; private set; }
 
     /// <summary>Whether all events of the group were deleted, so that nothing of it is left.</summary>
-    public bool HasEnded => isOver && FirstRow == EndRow;
+    public bool HasEnded => deletesAllEvents && FirstRow == EndRow;
 
     public void Add(long sequence, long row)
     {
-        isOver = false;
+        deletesAllEvents = false;
         if (runs.Count == 0)
         {
             FirstRow = EndRow = row;
@@ -42,7 +42,7 @@ internal sealed class GroupRows
     public void DeleteThrough(long sequence)
     {
         deleteThrough = Math.Max(deleteThrough, sequence);
-        isOver = runs.Count > 0 && sequence >= LastSequence;
+        deletesAllEvents = runs.Count > 0 && sequence >= LastSequence;
         var last = runs.FindLastIndex(run => run.Sequence <= sequence);
         if (last >= 0)
         {
@@ -51,11 +51,11 @@ internal sealed class GroupRows
         }
     }
 
-    /// <summary>Returns the next range of rows to delete. <paramref name="rowNumbers"/> limits the length of the range.</summary>
-    public RowDeletion NextDeletion(GroupId group, long rowNumbers)
+    /// <summary>Returns the next range of rows to delete. <paramref name="maxRows"/> limits the length of the range.</summary>
+    public RowDeletion NextDeletion(GroupId group, long maxRows)
     {
-        var end = Math.Min(FirstRow + rowNumbers, EndRow);
-        return new RowDeletion(group, FirstRow, end) { EndsGroup = isOver && end == EndRow };
+        var end = Math.Min(FirstRow + maxRows, EndRow);
+        return new RowDeletion(group, FirstRow, end) { EndsGroup = deletesAllEvents && end == EndRow };
     }
 
     /// <summary>The group's rows below this one were deleted.</summary>

@@ -47,8 +47,8 @@ internal sealed class IdempotentWrites(TimeProvider clock)
     /// <summary>
     /// The group that got the write with this idempotency record; null if this node did not send it, or has forgotten it.
     /// </summary>
-    public uint? GroupOf(ReadOnlySpan<byte> answerKey) =>
-        HashOf(answerKey) is var hash && latest?[hash % Slots] is { } slot && slot >> 32 == hash ? (uint)slot : null;
+    public uint? GroupOf(ReadOnlySpan<byte> recordKey) =>
+        HashOf(recordKey) is var hash && latest?[hash % Slots] is { } slot && slot >> 32 == hash ? (uint)slot : null;
 
     /// <summary>
     /// Remembers for a while which group gets a write. A hash collision only lets an idempotency record live until it expires.

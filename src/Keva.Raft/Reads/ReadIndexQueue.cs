@@ -38,8 +38,8 @@ internal sealed class ReadIndexQueue(NodeId self)
     /// after the client's read had arrived, and at that time the follower knew of no term later than this leader's. If the follower and the
     /// leader together form a quorum, no other leader can have been elected before the read arrived. So a round would prove nothing more.
     /// </summary>
-    public bool IsConfirmedByRequest(NodeId asker, ClusterConfiguration configuration) =>
-        Majority.ReachedBy(configuration, id => id == self || id == asker ? 1 : 0) > 0;
+    public bool IsConfirmedByRequest(NodeId requester, ClusterConfiguration configuration) =>
+        Majority.ReachedBy(configuration, id => id == self || id == requester ? 1 : 0) > 0;
 
     /// <summary>
     /// Begins a round for all waiting reads. If there are none, the round only extends the lease. The caller must send

@@ -100,10 +100,10 @@ public sealed record Space(
         return bytes;
     }
 
-    internal static Space Decode(KeyValueRecord record) =>
-        Decode(SystemKeys.PrefixOfSpace(record.KeySpan), record.Value.Span, record.ModRevision);
+    internal static Space FromRecord(KeyValueRecord record) =>
+        FromRecord(SystemKeys.PrefixOfSpace(record.KeySpan), record.Value.Span, record.ModRevision);
 
-    internal static Space Decode(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> value, long recordRevision)
+    internal static Space FromRecord(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> value, long recordRevision)
     {
         var bytes = value.ToArray();
         StoreInvariant.Check(bytes.Length >= ConfigurationAt, "the record of a space can be read");

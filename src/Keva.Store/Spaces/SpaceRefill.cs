@@ -20,11 +20,11 @@ internal sealed record SpaceRefill(uint Group, ulong Node, Space? Origin)
     /// <summary>The revision of the refill's record, for conditional changes of that record.</summary>
     public long RecordRevision { get; private init; }
 
-    public static SpaceRefill Decode(KeyValueRecord record)
+    public static SpaceRefill FromRecord(KeyValueRecord record)
     {
         var bytes = record.Value.Span;
         StoreInvariant.Check(bytes.Length >= OriginAt, "the refill of a space can be read");
-        var origin = bytes.Length > OriginAt ? Space.Decode(SystemKeys.PrefixOfSpace(record.KeySpan), bytes[OriginAt..], 0) : null;
+        var origin = bytes.Length > OriginAt ? Space.FromRecord(SystemKeys.PrefixOfSpace(record.KeySpan), bytes[OriginAt..], 0) : null;
         var node = BinaryPrimitives.ReadUInt64LittleEndian(bytes[sizeof(uint)..]);
         return new SpaceRefill(BinaryPrimitives.ReadUInt32LittleEndian(bytes), node, origin) { RecordRevision = record.ModRevision };
     }

@@ -204,7 +204,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         {
             Dialect = side.Clusters[0].Dialect,
             Ports = [.. nodes.Select(node => node.Port)],
-            Prefixes = [.. nodes.Select((_, place) => isAtLeaders && !isSpread ? [side.Prefixes[place]] : side.Prefixes)],
+            Prefixes = [.. nodes.Select((_, index) => isAtLeaders && !isSpread ? [side.Prefixes[index]] : side.Prefixes)],
             Connections = load.Connections,
             Threads = GeneratorProcess.ThreadsFor(load.Connections),
             Seconds = context.Options.Seconds,

@@ -35,7 +35,7 @@ public sealed class BackupUnderLoadTests(ITestOutputHelper output)
 
         using var stop = new CancellationTokenSource();
         var writers = Task.WhenAll(
-            Keys.Chunk(Keys.Length / Writers).Select((keys, place) => WriteAsync(cluster.Nodes[place % size], keys, stop.Token)));
+            Keys.Chunk(Keys.Length / Writers).Select((keys, index) => WriteAsync(cluster.Nodes[index % size], keys, stop.Token)));
         try
         {
             await Eventually.BecomesTrueAsync(() => acknowledged.Count >= 2 * Keys.Length, "the writers replace values");

@@ -16,14 +16,14 @@ public sealed class ExampleTests(ITestOutputHelper output)
     public async Task The_token_examples_work_after_the_bootstrap_token_is_created()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
-        var place = new ExampleRunner(cluster);
+        var runner = new ExampleRunner(cluster);
         var lines = Examples.Locking.SelectMany(Examples.Of)
             .OrderByDescending(line => line.Contains("--bootstrap", StringComparison.Ordinal))
             .ToList();
-        Assert.Equal(0, (await place.RunAsync(lines[0])).ExitCode);
+        Assert.Equal(0, (await runner.RunAsync(lines[0])).ExitCode);
         foreach (var line in lines.Skip(1))
         {
-            await Examples.AssertPrintsJsonAsync(place, $"KEVA_TOKEN=$(cat admin.token) {line} --format json");
+            await Examples.AssertPrintsJsonAsync(runner, $"KEVA_TOKEN=$(cat admin.token) {line} --format json");
         }
     }
 
@@ -33,16 +33,16 @@ public sealed class ExampleTests(ITestOutputHelper output)
         // Gossip keys can be changed only if gossip is already encrypted.
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, settings: ["gossip.encrypt-key=AAECAwQFBgcICQoLDA0ODw=="], name: "orders");
-        var place = new ExampleRunner(cluster);
+        var runner = new ExampleRunner(cluster);
         await Eventually.BecomesTrueAsync(
-            async () => (await place.RunAsync("keva rtt host2 host3")).ExitCode == 0,
+            async () => (await runner.RunAsync("keva rtt host2 host3")).ExitCode == 0,
             "the distances are known",
             pause: Eventually.ProgramPollInterval);
 
         var withJson = new HashSet<Command>();
         foreach (var (command, line) in Examples.All.Where(example => Examples.Kind(example) is null))
         {
-            var result = await place.RunAsync(line);
+            var result = await runner.RunAsync(line);
             Assert.True(result.ExitCode == 0, $"$ {line}\nexits with {result.ExitCode}: {result.Errors}");
             Assert.True(result.Errors.Length == 0, $"$ {line}\n{result.Errors}");
             if (HelpText.OptionsOf(command).Any(option => option.Name == "--format")
@@ -50,7 +50,7 @@ public sealed class ExampleTests(ITestOutputHelper output)
                 && !line.Contains("keva kv delete", StringComparison.Ordinal)
                 && withJson.Add(command))
             {
-                await Examples.AssertPrintsJsonAsync(place, line + " --format json");
+                await Examples.AssertPrintsJsonAsync(runner, line + " --format json");
             }
             else if (line.Contains("format json", StringComparison.Ordinal))
             {
@@ -58,7 +58,7 @@ public sealed class ExampleTests(ITestOutputHelper output)
             }
         }
 
-        await place.RunAsync("keva kv set greeting hello");
-        await Examples.AssertPrintsJsonAsync(place, "keva kv delete greeting --format json");
+        await runner.RunAsync("keva kv set greeting hello");
+        await Examples.AssertPrintsJsonAsync(runner, "keva kv delete greeting --format json");
     }
 }

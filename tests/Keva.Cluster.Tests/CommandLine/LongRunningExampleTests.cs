@@ -12,14 +12,14 @@ public sealed class LongRunningExampleTests(ITestOutputHelper output)
     public async Task Long_running_help_examples_start_and_exit_cleanly_on_Ctrl_C()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
-        var place = new ExampleRunner(cluster);
+        var runner = new ExampleRunner(cluster);
         foreach (var (command, line) in Examples.All.Where(example => Examples.Kind(example) == Examples.LongRunning))
         {
-            var words = ShellWords.Split(place.WithOwnAddresses(line, HelpText.PathOf(command))).Words
+            var words = ShellWords.Split(runner.WithOwnAddresses(line, HelpText.PathOf(command))).Words
                 .TakeWhile(word => word != ">")
                 .Skip(1);
             output.WriteLine($"$ {line}");
-            await using var process = KevaProcess.Start(words, place.Environment, place.NewDirectory());
+            await using var process = KevaProcess.Start(words, runner.Environment, runner.NewDirectory());
             var sign = HelpText.PathOf(command) switch
             {
                 "keva cluster tail" => "following",

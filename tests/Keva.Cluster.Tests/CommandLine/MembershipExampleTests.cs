@@ -10,30 +10,30 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
     public async Task The_membership_examples_work_in_sequence()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, name: "orders");
-        var place = new ExampleRunner(cluster);
+        var runner = new ExampleRunner(cluster);
         var victim = cluster["host3"];
         var run = new List<string>();
         string[] repairs = [.. Examples.Of("keva cluster repair")];
-        Assert.Equal(0, (await place.RunAsync("keva backup nightly.backup")).ExitCode);
+        Assert.Equal(0, (await runner.RunAsync("keva backup nightly.backup")).ExitCode);
         await RepairAsync(repairs[0], exitCode: 0);
-        await place.RunAsync("keva cluster transfer host1");
+        await runner.RunAsync("keva cluster transfer host1");
         await AllOfAsync("keva cluster transfer");
-        await Examples.AssertPrintsJsonAsync(place, "keva cluster transfer host1 --format json");
+        await Examples.AssertPrintsJsonAsync(runner, "keva cluster transfer host1 --format json");
 
         await AllOfAsync("keva cluster leave");
         await ComeBackAsync();
-        await Examples.AssertPrintsJsonAsync(place, $"keva cluster leave --address {victim.Url} --yes --format json");
+        await Examples.AssertPrintsJsonAsync(runner, $"keva cluster leave --address {victim.Url} --yes --format json");
         await ComeBackAsync();
         await AllOfAsync("keva cluster remove");
         await ComeBackAsync();
-        await Examples.AssertPrintsJsonAsync(place, "keva cluster remove host3 --yes --format json");
+        await Examples.AssertPrintsJsonAsync(runner, "keva cluster remove host3 --yes --format json");
         await ComeBackAsync();
 
         await victim.KillAsync();
         await cluster["host1"].WaitForStatusAsync("host3", "failed");
         await AllOfAsync("keva cluster down");
         await AllOfAsync("keva cluster down-unreachable");
-        await Examples.AssertPrintsJsonAsync(place, "keva cluster down-unreachable --format json");
+        await Examples.AssertPrintsJsonAsync(runner, "keva cluster down-unreachable --format json");
         await AllOfAsync("keva force-leave");
 
         await Task.WhenAll(cluster["host1"].StopAsync(), cluster["host2"].StopAsync());
@@ -41,7 +41,7 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
         foreach (var example in Examples.Of("keva cluster recover"))
         {
             await Examples.AssertPrintsJsonAsync(
-                place, example + " --format json", exitCode: example.Contains("--yes", StringComparison.Ordinal) ? 0 : 2);
+                runner, example + " --format json", exitCode: example.Contains("--yes", StringComparison.Ordinal) ? 0 : 2);
             run.Add(example);
         }
 
@@ -51,7 +51,7 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
         {
             foreach (var example in Examples.Of(path))
             {
-                var result = await place.RunAsync(example);
+                var result = await runner.RunAsync(example);
                 Assert.True(result.ExitCode == 0, $"$ {example}\nexits with {result.ExitCode}: {result.Errors}");
                 run.Add(example);
             }
@@ -59,7 +59,7 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
 
         async Task RepairAsync(string example, int exitCode)
         {
-            var result = await place.RunAsync(example);
+            var result = await runner.RunAsync(example);
             Assert.True(result.ExitCode == exitCode, $"$ {example}\nexits with {result.ExitCode}: {result.Output}{result.Errors}");
             run.Add(example);
         }

@@ -144,11 +144,11 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         matchTimeoutMilliseconds: 1_000)]
     private static partial Regex NodeStart();
 
-    private static async Task AssertWorksAsync(string line, string? printed, ExampleRunner place)
+    private static async Task AssertWorksAsync(string line, string? printed, ExampleRunner runner)
     {
         if (line.StartsWith("keva cluster tail", StringComparison.Ordinal))
         {
-            await using var process = place.Start(line);
+            await using var process = runner.Start(line);
             await Eventually.BecomesTrueAsync(() => process.Errors.Contains("following", StringComparison.Ordinal), $"'{line}' has begun");
             process.Send(UnixSignal.Interrupt);
             Assert.Equal(0, (await process.WaitForEndAsync()).ExitCode);
@@ -159,11 +159,11 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         if (line.Contains("| jq -e", StringComparison.Ordinal))
         {
             await Eventually.BecomesTrueAsync(
-                async () => (await place.RunAsync(line)).ExitCode == 0, $"'{line}' succeeds", pause: Eventually.ProgramPollInterval);
+                async () => (await runner.RunAsync(line)).ExitCode == 0, $"'{line}' succeeds", pause: Eventually.ProgramPollInterval);
             return;
         }
 
-        var result = await place.RunAsync(line);
+        var result = await runner.RunAsync(line);
         var expected = line.Split(' ') switch
         {
             [_, "cluster", "recover", ..] => 2,
@@ -189,7 +189,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, "backup"));
         Directory.CreateDirectory(Path.Combine(cluster.DirectoryPath, "scripts"));
         File.CreateSymbolicLink(Path.Combine(cluster.DirectoryPath, "scripts", "keva"), KevaProcess.ProgramPath);
-        var place = new ExampleRunner(cluster);
+        var runner = new ExampleRunner(cluster);
         foreach (var block in (await PageCodeBlock.ReadAllAsync(page)).Where(block => !RunElsewhere.ContainsKey(block.Section)))
         {
             if (situations.Keys.SingleOrDefault(begin => block.Commands[0].Line.StartsWith(begin, StringComparison.Ordinal))
@@ -205,12 +205,12 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
                 output.WriteLine($"$ {line}");
                 if (NodeStartedBy(line, cluster) is { } node)
                 {
-                    node.Adopt(place.Start(WithFittingBuild(line)));
+                    node.Adopt(runner.Start(WithFittingBuild(line)));
                     started.Add(node);
                 }
                 else
                 {
-                    await AssertWorksAsync(line, printed, place);
+                    await AssertWorksAsync(line, printed, runner);
                 }
             }
 

@@ -6,7 +6,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 /// <summary><c>keva cluster tail</c> where the clocks of nodes differ.</summary>
 public sealed class TailClockTests
 {
-    private static readonly TimeSpan Inexact = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
 
     [Theory]
     [InlineData(3600, 0)]
@@ -26,7 +26,7 @@ public sealed class TailClockTests
 
         var since = DateTimeOffset.FromUnixTimeMilliseconds(SinceOf(second)!.Value);
         Assert.InRange(
-            since, began + secondAhead - Inexact - (DateTimeOffset.UtcNow - began), began + secondAhead + TimeSpan.FromSeconds(1));
+            since, began + secondAhead - Tolerance - (DateTimeOffset.UtcNow - began), began + secondAhead + TimeSpan.FromSeconds(1));
     }
 
     private static string HeadersAt(DateTimeOffset time) =>

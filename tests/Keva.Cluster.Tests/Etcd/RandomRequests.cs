@@ -100,9 +100,9 @@ internal sealed class RandomRequests(int seed, IReadOnlyList<long> revisions)
     };
 
     // etcd overlooks a key that is changed twice if a deletion has an open end, or if two nested transactions are involved.
-    private IEnumerable<RequestOp> Operations(bool mayNest) => Enumerable.Range(0, random.Next(5)).Select(place => random.Next(8) switch
+    private IEnumerable<RequestOp> Operations(bool mayNest) => Enumerable.Range(0, random.Next(5)).Select(index => random.Next(8) switch
     {
-        < 3 when mayNest && place == 1 => new RequestOp { RequestTxn = Transaction(mayNest: false) },
+        < 3 when mayNest && index == 1 => new RequestOp { RequestTxn = Transaction(mayNest: false) },
         < 3 => new RequestOp { RequestPut = Put() },
         < 4 => new RequestOp { RequestDeleteRange = Delete(Rarely() ? (Bytes("a/"), Bytes("b")) : (Key(), ByteString.Empty)) },
         _ => new RequestOp { RequestRange = Range(mayBePast: false) },

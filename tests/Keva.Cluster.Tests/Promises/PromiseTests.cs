@@ -23,14 +23,14 @@ public sealed class PromiseTests(ITestOutputHelper output)
         var combinations = KeyPromises.All.SelectMany(promise => Front.All.Select(front => (promise, front))).ToArray();
         var arrivals = Array.ConvertAll(combinations, _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         var moved = layout == Layout.Moving ? MoveAfterAsync(site, arrivals) : Task.CompletedTask;
-        surprises.AddRange(await Task.WhenAll(combinations.Select(async (one, place) =>
+        surprises.AddRange(await Task.WhenAll(combinations.Select(async (one, index) =>
         {
             var surprise = await TryAsync(site, layout, one.promise, one.front, () =>
             {
-                arrivals[place].TrySetResult();
+                arrivals[index].TrySetResult();
                 return moved;
             });
-            arrivals[place].TrySetResult();
+            arrivals[index].TrySetResult();
             return surprise;
         })));
         await moved;

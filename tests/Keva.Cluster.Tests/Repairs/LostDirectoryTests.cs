@@ -52,7 +52,7 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
         await nodes[0].WaitForWholeSpacesAsync();
 
         using var stop = new CancellationTokenSource();
-        var writers = Task.WhenAll(Keys.Chunk(Keys.Length / Nodes).Select((keys, place) => WriteAsync(nodes[place], keys, stop.Token)));
+        var writers = Task.WhenAll(Keys.Chunk(Keys.Length / Nodes).Select((keys, index) => WriteAsync(nodes[index], keys, stop.Token)));
         var inBackup = await WaitForRoundAsync();
         await survivors[0].DoAsync("backup", backup);
         await WaitForRoundAsync();

@@ -18,5 +18,5 @@ internal sealed class RequestTemplate(byte[] bytes, int[] keyOffsets, KeySpace k
     /// <summary>How many keys the request contains.</summary>
     public int KeyCount => keyOffsets.Length;
 
-    public void SetKey(int place, int number) => KeySpace.WriteNumber(Bytes.AsSpan(keyOffsets[place], keyLength), number);
+    public void SetKey(int index, int number) => KeySpace.WriteNumber(Bytes.AsSpan(keyOffsets[index], keyLength), number);
 }

@@ -35,7 +35,7 @@ internal static class JobRunner
     {
         var fill = job.Kind == LoadKind.Fill ? new FillCursor(job.Keys) : null;
         var dialects = job.Ports
-            .Select((_, place) => job.Prefixes?[place] ?? [""])
+            .Select((_, index) => job.Prefixes?[index] ?? [""])
             .Select(prefixes => Array.ConvertAll(prefixes, prefix => DialectOf(job.Dialect, new KeySpace(job.ValueBytes, prefix))))
             .ToArray();
         var callers = Enumerable.Range(0, job.Connections)

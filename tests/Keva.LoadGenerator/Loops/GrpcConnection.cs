@@ -21,9 +21,9 @@ internal sealed class GrpcConnection(IEnumerable<Caller> callers) : ILoadConnect
 
     private int Port => calls[0].Caller.Port;
 
-    public void Connect(Epoll epoll, int place)
+    public void Connect(Epoll epoll, int index)
     {
-        socket = new LoadSocket(Port, epoll, place);
+        socket = new LoadSocket(Port, epoll, index);
         socket.Open();
         StartSession();
     }

@@ -20,9 +20,9 @@ internal sealed class HttpConnection(Caller caller) : ILoadConnection
 
     private ReadOnlySpan<byte> Unsent => caller.Request.Bytes.AsSpan(sentBytes);
 
-    public void Connect(Epoll epoll, int place)
+    public void Connect(Epoll epoll, int index)
     {
-        socket = new LoadSocket(caller.Port, epoll, place);
+        socket = new LoadSocket(caller.Port, epoll, index);
         socket.Open();
     }
 

@@ -7,7 +7,7 @@ internal interface ILoadConnection : IDisposable
     bool IsDone { get; }
 
     /// <exception cref="System.Net.Sockets.SocketException">The server does not accept the connection.</exception>
-    void Connect(Epoll epoll, int place);
+    void Connect(Epoll epoll, int index);
 
     /// <summary>Sends the first requests. Requests count if their answers arrive within the window.</summary>
     void Begin(MeasuringWindow window, LoadCounts counts, long now);

@@ -286,7 +286,7 @@ internal sealed class LossRun
             return false;
         }
 
-        client.Keys = [.. keys.Where((_, place) => place % 2 == 0)];
+        client.Keys = [.. keys.Where((_, index) => index % 2 == 0)];
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
         return true;
     }

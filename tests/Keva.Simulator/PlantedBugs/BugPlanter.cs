@@ -33,7 +33,7 @@ internal static class BugPlanter
 
     private static void Plant(string bug, BugEdit edit, SourceMember member, Dictionary<string, SourceEdits> changes)
     {
-        var place = BugSiteFinder.Find(member, edit);
+        var site = BugSiteFinder.Find(member, edit);
         if (!changes.TryGetValue(member.File, out var edits))
         {
             changes.Add(member.File, edits = new SourceEdits());
@@ -44,20 +44,20 @@ internal static class BugPlanter
         switch (edit.Kind)
         {
             case BugSiteKind.Begin:
-                edits.AtBeginning(place, statements);
+                edits.AtBeginning(site, statements);
                 break;
             case BugSiteKind.Before:
-                edits.AroundStatement(place, statements, "");
+                edits.AroundStatement(site, statements, "");
                 break;
             case BugSiteKind.After:
-                edits.AroundStatement(place, "", $" {statements}");
+                edits.AroundStatement(site, "", $" {statements}");
                 break;
             case BugSiteKind.Skip:
-                edits.AroundStatement(place, $"if (!{isAwake}) {{ ", " }");
+                edits.AroundStatement(site, $"if (!{isAwake}) {{ ", " }");
                 break;
             default:
-                var code = edit.Code.Replace(BugFileReader.Original, $"({place})", StringComparison.Ordinal);
-                edits.AroundExpression(place, $"({isAwake} ? ({code}\n) : (", "))");
+                var code = edit.Code.Replace(BugFileReader.Original, $"({site})", StringComparison.Ordinal);
+                edits.AroundExpression(site, $"({isAwake} ? ({code}\n) : (", "))");
                 break;
         }
     }

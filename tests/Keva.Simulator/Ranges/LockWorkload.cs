@@ -22,7 +22,7 @@ internal sealed class LockWorkload(ServiceCaller caller, DelayedCalls calls, Fun
     /// <summary>Serves a call as etcd's port serves <c>Lock</c> and <c>Campaign</c>.</summary>
     public static async Task<bool> ClaimAsync(Services services, long lease, CancellationToken cancellation)
     {
-        var queue = new ClaimQueue(services, Name);
+        var queue = new EtcdLockQueue(services, Name);
         var claim = default(QueuedClaim);
         try
         {

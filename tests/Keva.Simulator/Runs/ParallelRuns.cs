@@ -15,13 +15,13 @@ internal static class ParallelRuns
         {
             while (true)
             {
-                var place = Interlocked.Increment(ref next);
-                if (place >= seeds.Count || Volatile.Read(ref stopAfter) <= 0)
+                var index = Interlocked.Increment(ref next);
+                if (index >= seeds.Count || Volatile.Read(ref stopAfter) <= 0)
                 {
                     return;
                 }
 
-                var result = SeedRun.Run(seeds[place]);
+                var result = SeedRun.Run(seeds[index]);
                 lock (gate)
                 {
                     totals.Add(result);

@@ -19,10 +19,10 @@ internal sealed class ActorClusterGroup
 
     public void Down(NodeRun run)
     {
-        var place = members.FindIndex(member => member.Member.Self == run);
-        if (place >= 0)
+        var index = members.FindIndex(member => member.Member.Self == run);
+        if (index >= 0)
         {
-            members[place] = (members[place].Member, ActorSystemStatus.Down);
+            members[index] = (members[index].Member, ActorSystemStatus.Down);
         }
     }
 

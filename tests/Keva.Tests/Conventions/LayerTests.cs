@@ -48,7 +48,7 @@ public sealed class LayerTests
     {
         var section = File.ReadAllText(Repository.PathOf("docs", "ARCHITECTURE.md")).Split("\n## ")
             .Single(one => one.StartsWith("Where to change what", StringComparison.Ordinal));
-        var paths = section.Split('`').Where((text, place) => place % 2 == 1 && text.Contains('/', StringComparison.Ordinal)).ToArray();
+        var paths = section.Split('`').Where((text, index) => index % 2 == 1 && text.Contains('/', StringComparison.Ordinal)).ToArray();
         string[] roots = [Repository.PathOf("src", "Keva.Node"), Repository.PathOf("src"), Repository.Root];
 
         Assert.NotEmpty(paths);

@@ -46,7 +46,7 @@ public sealed class CacheOutageTests
         Assert.Equal(askedBefore, asked);
 
         isFrozen = false;
-        await ReturnsAsync(cache);
+        await WaitForRecoveryAsync(cache);
     }
 
     /// <summary>This happens with a full disk.</summary>
@@ -151,7 +151,7 @@ public sealed class CacheOutageTests
         var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(100) }, clock);
         await FailsAsync(() => cache.SetAsync("a", [1], new()));
 
-        await ReturnsAsync(cache);
+        await WaitForRecoveryAsync(cache);
 
         var refusal = await Assert.ThrowsAsync<KevaException>(() => cache.SetAsync("a", [1], new()));
         Assert.Contains("the request was not sent", refusal.Message, StringComparison.Ordinal);
@@ -205,7 +205,7 @@ public sealed class CacheOutageTests
         mine.End();
 
         isFrozen = false;
-        await ReturnsAsync(cache);
+        await WaitForRecoveryAsync(cache);
 
         Assert.Single(mine.Spans);
     }
@@ -217,7 +217,7 @@ public sealed class CacheOutageTests
         return FakeNodeHandler.Node(new ByteArrayContent([0, 1]));
     });
 
-    private async Task ReturnsAsync(KevaCache cache)
+    private async Task WaitForRecoveryAsync(KevaCache cache)
     {
         var deadline = Stopwatch.StartNew();
         while (deadline.Elapsed < TimeSpan.FromSeconds(20))

@@ -75,7 +75,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
 
         if (report.Spread?.Move is { } move)
         {
-            yield return ("moving", SpreadText.SentenceOf(move), move.Obstacle is null ? Style.Plain : TerminalTable.Warning);
+            yield return ("moving", SpreadText.Describe(move), move.Obstacle is null ? Style.Plain : TerminalTable.Warning);
         }
 
         var withParts = report.Spaces.Spaces.All(space => SpreadModel.IsPart(space.Prefix)) ? "parts" : "groups";

@@ -22,8 +22,8 @@ internal sealed class RepairText(string? backupPath)
         [
             Columns.Align([["group", "source", "keys", "age", "you lose"], .. plan.Sources.Select(CellsOf)]),
             DescribeForeignBackup(plan),
-            plan.Losses.Count == 0 ? "" : Listed("You also lose:", plan.Losses.Select(SentenceOf)),
-            Listed("Keva will:", plan.Steps.Where(step => step is not RepairStep.Manual).Select(SentenceOf)),
+            plan.Losses.Count == 0 ? "" : FormatList("You also lose:", plan.Losses.Select(Describe)),
+            FormatList("Keva will:", plan.Steps.Where(step => step is not RepairStep.Manual).Select(Describe)),
             plan.Steps.Count == 0 ? "nothing needs a repair" : FormatManualSteps(plan.Steps),
         ];
         return string.Join("\n\n", sections.Where(section => section.Length > 0));
@@ -37,7 +37,7 @@ internal sealed class RepairText(string? backupPath)
         _ => "\nThe cluster has found further groups that need a repair. Run this command again.",
     };
 
-    private static string Listed(string heading, IEnumerable<string> items) =>
+    private static string FormatList(string heading, IEnumerable<string> items) =>
         items.Select(item => $"- {item}").ToArray() is [_, ..] lines ? string.Join('\n', [heading, .. lines]) : "";
 
     private static string DescribeForeignBackup(RepairPlan plan)
@@ -74,10 +74,10 @@ internal sealed class RepairText(string? backupPath)
     private static string DirectoryOf(SurvivingNode node) => ShellWords.Quote(node.Directory ?? "DIRECTORY");
 
     private string FormatManualSteps(IReadOnlyList<RepairStep> steps) => steps.Any(step => step is RepairStep.Manual)
-        ? $"{Listed("You must:", steps.OfType<RepairStep.Manual>().Select(SentenceOf))}\n{RerunAdvice}"
+        ? $"{FormatList("You must:", steps.OfType<RepairStep.Manual>().Select(Describe))}\n{RerunAdvice}"
         : "";
 
-    private string SentenceOf(RepairLoss loss)
+    private string Describe(RepairLoss loss)
     {
         var size = loss.Replica.Keys is { } keys ? string.Create(CultureInfo.InvariantCulture, $" with {keys} keys") : "";
         var copy = $"the replica of {NameOf(loss.Group)} on {loss.Node}{size}";
@@ -90,7 +90,7 @@ internal sealed class RepairText(string? backupPath)
         };
     }
 
-    private string SentenceOf(RepairStep step) => step switch
+    private string Describe(RepairStep step) => step switch
     {
         RepairStep.Recover { Node: var node } =>
             $"make a new cluster of {node.Name}. Never do this if a majority of the old cluster may still run, even out of reach",

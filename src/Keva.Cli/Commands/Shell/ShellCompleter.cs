@@ -19,8 +19,8 @@ internal static class ShellCompleter
 {
     /// <param name="root">The program's commands.</param>
     /// <param name="typed">The line up to the cursor.</param>
-    /// <param name="more">Additional words to suggest at the beginning of the line, such as <c>exit</c>.</param>
-    public static Completions Complete(CompletionNode root, string typed, IEnumerable<string> more)
+    /// <param name="extraWords">Additional words to suggest at the beginning of the line, such as <c>exit</c>.</param>
+    public static Completions Complete(CompletionNode root, string typed, IEnumerable<string> extraWords)
     {
         var parsed = ShellWords.Split(typed);
         var isNewWord = parsed.LastStart == typed.Length;
@@ -40,7 +40,7 @@ internal static class ShellCompleter
         var option = before.Count > 0
             ? node.Options.FirstOrDefault(option => option.TakesValue && option.Names.Contains(before[^1], StringComparer.Ordinal))
             : null;
-        var names = node.Commands.Select(command => command.Name).Concat(node.Values).Concat(before.Count == 0 ? more : []).ToList();
+        var names = node.Commands.Select(command => command.Name).Concat(node.Values).Concat(before.Count == 0 ? extraWords : []).ToList();
         var offered = current.StartsWith('-') || names.Count == 0 ? node.Options.Select(one => one.Name) : names;
         var words = option is not null ? option.Values : offered;
         return new Completions(parsed.LastStart, current, [.. words.Where(word => word.StartsWith(current, StringComparison.Ordinal))]);

@@ -33,7 +33,7 @@ internal static class SpreadText
     public static string[] SizesOf(SpreadNodeModel? node) =>
         node is { Keys: { } keys, Bytes: { } bytes } ? [Number(keys), RoundedSize.Short(bytes)] : ["-", "-"];
 
-    public static string SentenceOf(MoveModel move) =>
+    public static string Describe(MoveModel move) =>
         ProgressOf(move) + (move.Obstacle is { } obstacle ? $"; waiting: {Terminal.OneLine(obstacle)}" : "");
 
     public static string BarOf(MoveModel move)
@@ -52,7 +52,7 @@ internal static class SpreadText
     {
         { Move: null } => "no keys are moving",
         { Nodes: null, Move: { KeysToMove: 0, Obstacle: null } } => "keys are moving; a token with the right 'operate' sees how many",
-        _ => $"moving: {SentenceOf(spread.Move)}",
+        _ => $"moving: {Describe(spread.Move)}",
     };
 
     private static string ProgressOf(MoveModel move) =>

@@ -36,7 +36,7 @@ internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, st
         return new ConfiguredNode(member, waitTime, origin, etcdPort is { } port ? new HostAndPort(address, port) : null);
     }
 
-    private string? ReadText(string key, Func<string, string?> findProblem)
+    private string? ReadText(string key, Func<string, string?> validate)
     {
         if (Require(key) is not { } member)
         {
@@ -44,7 +44,7 @@ internal sealed class NodeTableReader(TomlTable table, Action<SourcePosition, st
         }
 
         var problem = member.Value is TomlString text
-            ? findProblem(text.Value)
+            ? validate(text.Value)
             : $"it must be a string, not {member.Value.KindName}";
         if (problem is null)
         {

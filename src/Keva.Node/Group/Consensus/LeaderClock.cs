@@ -11,8 +11,8 @@ namespace Keva.Node.Group.Consensus;
 internal sealed class LeaderClock(TimeProvider clock)
 {
     private Term term;
-    private DateTimeOffset began;
-    private long beganAt;
+    private DateTimeOffset startTime;
+    private long startTimestamp;
 
     /// <summary>
     /// Returns the proposals with the leader's time stamped on each time-dependent command, ready to be appended to the log in this term.
@@ -41,10 +41,10 @@ internal sealed class LeaderClock(TimeProvider clock)
         if (current != term)
         {
             term = current;
-            began = clock.GetUtcNow();
-            beganAt = clock.GetTimestamp();
+            startTime = clock.GetUtcNow();
+            startTimestamp = clock.GetTimestamp();
         }
 
-        return (began + clock.GetElapsedTime(beganAt)).ToUnixTimeMilliseconds();
+        return (startTime + clock.GetElapsedTime(startTimestamp)).ToUnixTimeMilliseconds();
     }
 }

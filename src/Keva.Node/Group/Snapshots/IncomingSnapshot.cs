@@ -22,7 +22,7 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
     /// Takes the next chunk. Returns its records, which the caller writes to the checkpoint; the header has none. Returns null if this is
     /// not a chunk of this snapshot.
     /// </summary>
-    public CheckpointRecord[]? ReadChunk(long chunkNumber, ReadOnlyMemory<byte> data)
+    public CheckpointRecord[]? AddChunk(long chunkNumber, ReadOnlyMemory<byte> data)
     {
         if (chunkNumber == 0)
         {

@@ -220,7 +220,7 @@ public sealed class SnapshotActor : ReceiveActor
         {
             waitingChunks.Enqueue(message);
         }
-        else if (incoming.ReadChunk(message.ChunkNumber, message.Data) is not { } records)
+        else if (incoming.AddChunk(message.ChunkNumber, message.Data) is not { } records)
         {
             FailReceive($"chunk {message.ChunkNumber} does not belong to this snapshot");
         }

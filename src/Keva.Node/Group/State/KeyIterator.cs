@@ -112,8 +112,8 @@ internal ref struct KeyIterator
             return;
         }
 
-        var behind = name[..(last + 1)].ToArray();
-        behind[last]++;
-        records = From(behind);
+        var successor = name[..(last + 1)].ToArray();
+        successor[last]++;
+        records = From(successor);
     }
 }

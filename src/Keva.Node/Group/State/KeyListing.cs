@@ -77,27 +77,27 @@ public static class KeyListing
         ReadOnlyMemory<byte> last = default;
         ReadOnlyMemory<byte>? next = null;
         var pageBytes = 0L;
-        var walk = new KeyIterator(state, past, range.Prefix.Span, range.After.Span, range.Delimiter.Span, range.Within?.Keys);
+        var iterator = new KeyIterator(state, past, range.Prefix.Span, range.After.Span, range.Delimiter.Span, range.Within?.Keys);
 
         // The node that asks adds up the pages of all parts.
         var maxBytes = MaxPageBytes / Math.Max(1, (range.Within?.Home.Parts ?? 0) / 2);
-        while (walk.MoveNext())
+        while (iterator.MoveNext())
         {
-            pageBytes += walk.Name.Length + (range.WithValues && !walk.IsFolded ? walk.Record.Value.Length : 0);
+            pageBytes += iterator.Name.Length + (range.WithValues && !iterator.IsFolded ? iterator.Record.Value.Length : 0);
             if (keys.Count + prefixes.Count == limit || (pageBytes > maxBytes && !last.IsEmpty))
             {
                 next = last;
                 break;
             }
 
-            last = walk.Name;
-            if (walk.IsFolded)
+            last = iterator.Name;
+            if (iterator.IsFolded)
             {
                 prefixes.Add(last);
             }
             else
             {
-                keys.Add(KeyOf(walk.Record, range.WithValues, clockIsBehindBy));
+                keys.Add(KeyOf(iterator.Record, range.WithValues, clockIsBehindBy));
             }
         }
 

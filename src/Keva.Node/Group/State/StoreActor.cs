@@ -178,7 +178,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             else
             {
                 state.ApplyEmpty(entry.Index.Value, entry.Term.Value);
-                NoteConfiguration(entry);
+                RecordConfiguration(entry);
             }
         }
 
@@ -271,7 +271,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         Schedule(ExpiryTick.Instance, wait);
     }
 
-    private void NoteConfiguration(in LogEntry entry)
+    private void RecordConfiguration(in LogEntry entry)
     {
         if (entry.Kind == EntryKind.Configuration)
         {

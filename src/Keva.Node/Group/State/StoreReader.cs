@@ -53,15 +53,15 @@ internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate 
             records[i] = state.TryGet(message.Keys[i].Span, out var record) ? record : default;
         }
 
-        var behind = ClockLag(message, state.AppliedTerm);
+        var clockLag = ClockLag(message, state.AppliedTerm);
         reader.Tell(new KeysRead(message.BatchId, records, state.Revision)
         {
             Pages = message.Ranges is { } ranges
-                ? [.. ranges.Select(range => KeyListing.ListKeys(state, range, behind, history.Recent))]
+                ? [.. ranges.Select(range => KeyListing.ListKeys(state, range, clockLag, history.Recent))]
                 : null,
             Results = message.Transactions is { } reads ? [.. reads.Select(read => state.Read(read, changesSince))] : null,
             Unknown = message.Revisions is { } revisions ? HistoricalReads.Rewind(message.Keys, revisions, records, history.Recent) : null,
-            ClockIsBehindBy = behind,
+            ClockIsBehindBy = clockLag,
             Spaces = state.Spaces,
         });
     }

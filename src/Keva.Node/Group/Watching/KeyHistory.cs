@@ -153,7 +153,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
                 return null;
             }
 
-            if (KeyWatchers.Matches(prefix.Span, change))
+            if (KeyWatchers.IsMatch(prefix.Span, change))
             {
                 missed.Add(change);
             }

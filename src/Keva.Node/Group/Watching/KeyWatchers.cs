@@ -19,15 +19,15 @@ internal sealed class KeyWatchers
     /// <summary>
     /// Whether the change concerns watchers of this prefix. The empty prefix matches all keys except the store's internal ones.
     /// </summary>
-    public static bool Matches(ReadOnlySpan<byte> prefix, in KeyChange change) => Matches(prefix, change.Record.Key.Span);
+    public static bool IsMatch(ReadOnlySpan<byte> prefix, in KeyChange change) => IsMatch(prefix, change.Record.Key.Span);
 
-    /// <inheritdoc cref="Matches(ReadOnlySpan{byte}, in KeyChange)"/>
-    public static bool Matches(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key) =>
+    /// <inheritdoc cref="IsMatch(ReadOnlySpan{byte}, in KeyChange)"/>
+    public static bool IsMatch(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> key) =>
         key.StartsWith(prefix) && (!prefix.IsEmpty || !SystemKeys.Contains(key));
 
     /// <summary>Whether a change of some key with this beginning may concern watchers of the prefix.</summary>
     public static bool MayAffect(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> beginning) =>
-        beginning.StartsWith(prefix) ? Matches(prefix, beginning) : prefix.StartsWith(beginning);
+        beginning.StartsWith(prefix) ? IsMatch(prefix, beginning) : prefix.StartsWith(beginning);
 
     public void Add(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher)
     {
@@ -72,7 +72,7 @@ internal sealed class KeyWatchers
             var key = change.Record.Key.Span;
             foreach (var length in lengths.Keys)
             {
-                if (length <= key.Length && lookup.TryGetValue(key[..length], out var group) && Matches(key[..length], change))
+                if (length <= key.Length && lookup.TryGetValue(key[..length], out var group) && IsMatch(key[..length], change))
                 {
                     if (group.Pending.Count == 0)
                     {

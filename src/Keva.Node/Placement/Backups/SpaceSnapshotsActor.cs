@@ -85,7 +85,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
             Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval, TickInterval);
         }
 
-        snapshots.Add(++lastNumber, new Snapshot { LastActivity = now(), Asker = Sender });
+        snapshots.Add(++lastNumber, new Snapshot { LastActivity = now(), Requester = Sender });
         _ = OpenAsync(Self, lastNumber, revision, stopping.Token);
     }
 
@@ -126,7 +126,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
             return;
         }
 
-        (snapshot.LastActivity, snapshot.Asker) = (now(), Sender);
+        (snapshot.LastActivity, snapshot.Requester) = (now(), Sender);
         if (snapshot.Opening is not null)
         {
             AnswerAsker(message.Number, snapshot);
@@ -135,21 +135,21 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
     private void AnswerAsker(long number, Snapshot snapshot)
     {
-        if (snapshot.Asker is not { } asker)
+        if (snapshot.Requester is not { } requester)
         {
             return;
         }
 
-        snapshot.Asker = null;
+        snapshot.Requester = null;
         if (snapshot.Opening?.Failure is { } failure)
         {
             // Answer NotReady, so that the asking node tries another member, which may be able to open a snapshot.
-            asker.Tell(SpaceSnapshotState.Failed(failure with { Error = KevaError.NotReady }));
+            requester.Tell(SpaceSnapshotState.Failed(failure with { Error = KevaError.NotReady }));
             Close(number, snapshot);
         }
         else
         {
-            asker.Tell(new SpaceSnapshotState(
+            requester.Tell(new SpaceSnapshotState(
                 null, self, number, snapshot.Opened is { } opened ? CheckpointRecords.ToStore(opened.Metadata, opened.RecordCount) : null));
         }
     }
@@ -166,15 +166,15 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
         snapshot.LastActivity = now();
         var actor = Self;
-        var asker = Sender;
-        opened.Read(message.Chunk, reading => actor.Tell(new ChunkRead(message.Number, asker, reading), ActorRefs.NoSender));
+        var requester = Sender;
+        opened.Read(message.Chunk, reading => actor.Tell(new ChunkRead(message.Number, requester, reading), ActorRefs.NoSender));
     }
 
     private void OnChunkRead(ChunkRead message)
     {
         if (message.Reading.Chunk is not { } chunk)
         {
-            message.Asker.Tell(new SpaceSnapshotChunk(new KevaFailure(KevaError.NotReady, message.Reading.Problem!.Message), null));
+            message.Requester.Tell(new SpaceSnapshotChunk(new KevaFailure(KevaError.NotReady, message.Reading.Problem!.Message), null));
             return;
         }
 
@@ -183,7 +183,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
             snapshot.KnownChunks = Math.Max(snapshot.KnownChunks, chunk.Number + 2);
         }
 
-        message.Asker.Tell(new SpaceSnapshotChunk(null, chunk));
+        message.Requester.Tell(new SpaceSnapshotChunk(null, chunk));
     }
 
     private void OnClose(CloseSpaceSnapshot message)
@@ -229,7 +229,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
         public ICheckpointSnapshot? Opened => Opening?.Snapshot;
 
         /// <summary>The actor that waits for the snapshot to open; null if no actor waits.</summary>
-        public IActorRef? Asker { get; set; }
+        public IActorRef? Requester { get; set; }
 
         public TimeSpan LastActivity { get; set; }
 
@@ -241,7 +241,7 @@ internal sealed class SpaceSnapshotsActor : ReceiveActor, IWithTimers
 
     private sealed record Opened(long Number, BackupOpening Opening);
 
-    private sealed record ChunkRead(long Number, IActorRef Asker, ChunkReading Reading);
+    private sealed record ChunkRead(long Number, IActorRef Requester, ChunkReading Reading);
 
     private sealed record Tick
     {

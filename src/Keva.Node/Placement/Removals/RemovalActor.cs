@@ -24,7 +24,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
 
     private readonly RemovalSetup setup;
     private readonly RemoveMember request;
-    private readonly IActorRef asker;
+    private readonly IActorRef requester;
     private readonly Removal removal;
 
     // The view at the time of the last write. It may not show a removal that came before that write.
@@ -34,11 +34,11 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
     // The refusal to report once the mark is taken back.
     private KevaFailure? refused;
 
-    public RemovalActor(RemovalSetup setup, RemoveMember request, IActorRef asker)
+    public RemovalActor(RemovalSetup setup, RemoveMember request, IActorRef requester)
     {
         this.setup = setup;
         this.request = request;
-        this.asker = asker;
+        this.requester = requester;
         removal = new Removal(request, setup.Now());
         Receive<Tick>(_ => OnTick());
         Receive<WriteOutcome>(OnWritten);
@@ -129,7 +129,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
 
     private void Answer(KevaFailure? failure)
     {
-        asker.Tell(new RemovalEnded(failure) { SpacesAtStake = spacesAtStake });
+        requester.Tell(new RemovalEnded(failure) { SpacesAtStake = spacesAtStake });
         Context.Stop(Self);
     }
 

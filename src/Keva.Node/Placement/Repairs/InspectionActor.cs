@@ -20,7 +20,7 @@ internal sealed class InspectionActor : ReceiveActor
     private readonly IActorRef consensus;
     private RecoveredLog? log;
 
-    public InspectionActor(NodeId node, Space space, IActorRef consensus, ICheckpointStore checkpoints, IActorRef asker)
+    public InspectionActor(NodeId node, Space space, IActorRef consensus, ICheckpointStore checkpoints, IActorRef requester)
     {
         this.consensus = consensus;
         var self = Self;
@@ -30,8 +30,8 @@ internal sealed class InspectionActor : ReceiveActor
             log = copy;
             checkpoints.Load(new CheckpointLoader(message => self.Tell(message, ActorRefs.NoSender)));
         });
-        Receive<CheckpointLoaded>(checkpoint => Answer(asker, Inspect(node, space, checkpoint)));
-        Receive<CheckpointRefused>(_ => Answer(asker, new ReplicaInspected(space.Group, EntryId.Zero, Content: null)));
+        Receive<CheckpointLoaded>(checkpoint => Answer(requester, Inspect(node, space, checkpoint)));
+        Receive<CheckpointRefused>(_ => Answer(requester, new ReplicaInspected(space.Group, EntryId.Zero, Content: null)));
     }
 
     protected override void PreStart() => consensus.Tell(CopyLog.Instance);
@@ -52,9 +52,9 @@ internal sealed class InspectionActor : ReceiveActor
         }
     }
 
-    private void Answer(IActorRef asker, ReplicaInspected answer)
+    private void Answer(IActorRef requester, ReplicaInspected answer)
     {
-        asker.Tell(answer);
+        requester.Tell(answer);
         Context.Stop(Self);
     }
 }

@@ -27,7 +27,7 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
     /// <summary>Waits until all replicas of these groups serve, and all members have the current table of spaces.</summary>
     public async Task WaitAsync(params IEnumerable<string> groups)
     {
-        var began = clock.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         await Task.WhenAll(groups.SelectMany(name =>
             VotersOf(directory.Table.Named(name)).Select(voter => WaitForAsync(voter, () => HasCaughtUpAsync(name, voter)))));
 
@@ -35,7 +35,7 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
         await Task.WhenAll(views.Current.Members.Select(member => WaitForAsync(member.Id, () => HasTableAsync(member.Id))));
 
         Task<bool> WaitForAsync(NodeId node, Func<Task<bool>> check) => Polling.UntilAsync(
-            async () => !MayServe(node) || await check(), isDone => isDone, MaxWait - clock.GetElapsedTime(began), clock);
+            async () => !MayServe(node) || await check(), isDone => isDone, MaxWait - clock.GetElapsedTime(startedAt), clock);
     }
 
     private bool MayServe(NodeId node) =>
@@ -56,8 +56,8 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
     private async Task<bool> HasTableAsync(NodeId node)
     {
         // Only releases with this capability answer requests for group 0.
-        var isSilent = views.Current.FindMember(node)?.Capabilities?.HasFlag(NodeAbilities.WatchCount) == false;
-        if (isSilent || !actors.TryGet<SpacesActor>(out var spaces))
+        var cannotAnswer = views.Current.FindMember(node)?.Capabilities?.HasFlag(NodeAbilities.WatchCount) == false;
+        if (cannotAnswer || !actors.TryGet<SpacesActor>(out var spaces))
         {
             return true;
         }

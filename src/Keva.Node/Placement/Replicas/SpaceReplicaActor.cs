@@ -164,8 +164,8 @@ internal sealed class SpaceReplicaActor : ReceiveActor
             var node = setup.Identity.Self;
             var space = reconciler.Space;
             var consensus = host.Actors!.Consensus;
-            var asker = Sender;
-            Context.ActorOf(ActorProps.Create(() => new InspectionActor(node, space, consensus, checkpoints, asker)));
+            var requester = Sender;
+            Context.ActorOf(ActorProps.Create(() => new InspectionActor(node, space, consensus, checkpoints, requester)));
         }
     }
 

@@ -91,7 +91,7 @@ internal static class MemberTags
     /// Whether a member with these tags may be in the same gossip pool as this node. A member that belongs to no Keva cluster, such as a
     /// Serf agent, is allowed. Otherwise its cluster must have the same name and, if both clusters have an id, the same id.
     /// </summary>
-    public static bool MatchesCluster(string clusterName, ClusterId cluster, IReadOnlyDictionary<string, string> tags) =>
+    public static bool IsInCluster(string clusterName, ClusterId cluster, IReadOnlyDictionary<string, string> tags) =>
         !IsNode(tags)
         || (TryReadCluster(Tag(tags, Cluster), out var name, out var id)
             && string.Equals(name, clusterName, StringComparison.Ordinal)

@@ -49,7 +49,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         this.membership = membership;
         cluster = setup.Cluster;
         serf = new SerfNode(
-            SerfOptionsFactory.Create(setup, tags => MemberTags.MatchesCluster(this.setup.ClusterName, cluster, tags)),
+            SerfOptionsFactory.Create(setup, tags => MemberTags.IsInCluster(this.setup.ClusterName, cluster, tags)),
             setup.Random,
             setup.Keys.Nonces);
         inbox = new GossipInbox(Self);

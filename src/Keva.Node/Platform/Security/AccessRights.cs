@@ -101,24 +101,24 @@ internal sealed class AccessRights
     /// <summary>Whether these rights contain every right of <paramref name="others"/>, compared by their exact text.</summary>
     public bool ContainsAll(AccessRights others) => others.Texts.All(Texts.Contains);
 
-    public bool MayRead(ReadOnlySpan<byte> key) => Matches(readable, key);
+    public bool MayRead(ReadOnlySpan<byte> key) => Includes(readable, key);
 
-    public bool MayWrite(ReadOnlySpan<byte> key) => Matches(writable, key);
+    public bool MayWrite(ReadOnlySpan<byte> key) => Includes(writable, key);
 
-    public bool MayReadAllBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(readable, prefix);
+    public bool MayReadAllBelow(ReadOnlySpan<byte> prefix) => IncludesAllBelow(readable, prefix);
 
-    public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.MatchesAnyBelow(prefix.Span));
+    public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.IncludesAnyBelow(prefix.Span));
 
-    public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(writable, prefix);
+    public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => IncludesAllBelow(writable, prefix);
 
     private static KeyPattern? PatternOf(string right, string kind) =>
         right.StartsWith(kind, StringComparison.Ordinal) ? KeyPattern.Parse(right[kind.Length..]) : null;
 
-    private static bool Matches(List<KeyPattern> patterns, ReadOnlySpan<byte> key)
+    private static bool Includes(List<KeyPattern> patterns, ReadOnlySpan<byte> key)
     {
         foreach (var pattern in patterns)
         {
-            if (pattern.Matches(key))
+            if (pattern.Includes(key))
             {
                 return true;
             }
@@ -127,11 +127,11 @@ internal sealed class AccessRights
         return false;
     }
 
-    private static bool MatchesAllBelow(List<KeyPattern> patterns, ReadOnlySpan<byte> prefix)
+    private static bool IncludesAllBelow(List<KeyPattern> patterns, ReadOnlySpan<byte> prefix)
     {
         foreach (var pattern in patterns)
         {
-            if (pattern.MatchesAllBelow(prefix))
+            if (pattern.IncludesAllBelow(prefix))
             {
                 return true;
             }

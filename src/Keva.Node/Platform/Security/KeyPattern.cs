@@ -32,11 +32,11 @@ internal readonly struct KeyPattern
         };
     }
 
-    public bool Matches(ReadOnlySpan<byte> key) => isPrefix ? key.StartsWith(literal) : key.SequenceEqual(literal);
+    public bool Includes(ReadOnlySpan<byte> key) => isPrefix ? key.StartsWith(literal) : key.SequenceEqual(literal);
 
     /// <summary>Whether the pattern includes all keys that begin with <paramref name="prefix"/>.</summary>
-    public bool MatchesAllBelow(ReadOnlySpan<byte> prefix) => isPrefix && prefix.StartsWith(literal);
+    public bool IncludesAllBelow(ReadOnlySpan<byte> prefix) => isPrefix && prefix.StartsWith(literal);
 
     /// <summary>Whether the pattern includes any key that begins with <paramref name="prefix"/>.</summary>
-    public bool MatchesAnyBelow(ReadOnlySpan<byte> prefix) => MatchesAllBelow(prefix) || literal.AsSpan().StartsWith(prefix);
+    public bool IncludesAnyBelow(ReadOnlySpan<byte> prefix) => IncludesAllBelow(prefix) || literal.AsSpan().StartsWith(prefix);
 }

@@ -6,7 +6,7 @@ namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>A request that the <see cref="Forwarder"/> has not answered yet.</summary>
 /// <param name="onlyMember">The only node that can answer; none if every member can.</param>
-internal sealed class ForwardedRequest(long number, RemoteGroup group, object request, NodeId onlyMember, IActorRef asker)
+internal sealed class ForwardedRequest(long number, RemoteGroup group, object request, NodeId onlyMember, IActorRef requester)
 {
     private List<NodeId>? tried;
 
@@ -18,7 +18,7 @@ internal sealed class ForwardedRequest(long number, RemoteGroup group, object re
 
     public NodeId OnlyMember => onlyMember;
 
-    public IActorRef Asker => asker;
+    public IActorRef Requester => requester;
 
     public RequestKind Kind { get; } = SpaceRequests.KindOf(request);
 

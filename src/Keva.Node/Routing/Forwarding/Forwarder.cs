@@ -67,11 +67,11 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     }
 
     /// <param name="message">A request of <see cref="SpaceRequests"/>, or an <see cref="AskMember"/> with such a request.</param>
-    public void Add(GroupId id, object message, IActorRef asker, TimeSpan now)
+    public void Add(GroupId id, object message, IActorRef requester, TimeSpan now)
     {
         var (only, content) = message is AskMember one ? (one.Member, one.Request) : (NodeId.None, message);
         var group = groups.GetValueOrDefault(id) ?? new RemoteGroup(id, setup.ElectionTimeout) { IsDropped = id != GroupId.Zero };
-        var request = new ForwardedRequest(++lastNumber, group, content, only, asker)
+        var request = new ForwardedRequest(++lastNumber, group, content, only, requester)
         {
             Arrived = now,
             Bytes = content is ClientWrite write ? BytesPerWrite + write.Command.ContentBytes : 0,
@@ -82,7 +82,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         }
         else if (request.IsWrite && queuedBytes > 0 && queuedBytes + request.Bytes > setup.Gateway.MaxQueuedBytes)
         {
-            asker.Tell(request.Kind.Fail(content, Busy));
+            requester.Tell(request.Kind.Fail(content, Busy));
         }
         else
         {
@@ -282,6 +282,6 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     {
         pending.Remove(request.Number);
         queuedBytes -= request.Bytes;
-        request.Asker.Tell(answer);
+        request.Requester.Tell(answer);
     }
 }

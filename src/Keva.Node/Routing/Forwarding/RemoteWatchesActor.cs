@@ -51,7 +51,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     {
         foreach (var watch in watches.Values)
         {
-            watch.Asker?.Tell(new KeysWatched(null, TransactionRefusals.Elsewhere));
+            watch.Requester?.Tell(new KeysWatched(null, TransactionRefusals.Elsewhere));
             watch.Client.TryComplete();
         }
     }
@@ -61,7 +61,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         var watch = new Watch(unchecked(++lastNumber), message.Prefix, message.Watcher)
         {
             Position = new WatchPosition(message.Since, 0),
-            Asker = Sender,
+            Requester = Sender,
             IsOfKey = message.IsSingleKey,
             FollowsAllGroups = message.FollowsAllGroups,
         };
@@ -85,7 +85,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         }
 
         watch.Until = message.Revision;
-        if (watch.Request is { Until: 0 } && watch.Asker is null && watch.Position.Since < watch.Until)
+        if (watch.Request is { Until: 0 } && watch.Requester is null && watch.Position.Since < watch.Until)
         {
             // The member would wait seconds for a change. The new request replaces that one.
             Read(watch);
@@ -99,7 +99,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         var self = Self;
         var until = watch.Position.Since < watch.Until ? watch.Until : 0;
         var timeout = until > 0 ? TimeoutForRevision : Timeout;
-        var request = watch.Request = new ReadWatch(watch.Number, watch.Prefix, watch.Position, watch.Asker is null ? timeout : default)
+        var request = watch.Request = new ReadWatch(watch.Number, watch.Prefix, watch.Position, watch.Requester is null ? timeout : default)
         {
             IsOfKey = watch.IsOfKey,
             FollowsAllGroups = watch.FollowsAllGroups,
@@ -126,7 +126,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         else
         {
             watches.Remove(watch.Client);
-            watch.Asker?.Tell(new KeysWatched(null, page.Error));
+            watch.Requester?.Tell(new KeysWatched(null, page.Error));
             watch.Client.TryComplete();
         }
     }
@@ -134,11 +134,11 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     /// <summary>Gives the changes to the client, and asks for the next ones as soon as the client has taken them.</summary>
     private void Deliver(Watch watch, KeyChanges changes)
     {
-        if (watch.Asker is { } asker)
+        if (watch.Requester is { } requester)
         {
             WatchBacklog.Queue.CountMissed(watch.Client, changes);
-            asker.Tell(new KeysWatched(changes, null));
-            watch.Asker = null;
+            requester.Tell(new KeysWatched(changes, null));
+            watch.Requester = null;
         }
         else if (!watch.Client.TryWrite(changes))
         {
@@ -192,7 +192,7 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
         public ReadWatch? Request { get; set; }
 
         /// <summary>The actor that waits for the watch to begin; null once the watch has begun.</summary>
-        public IActorRef? Asker { get; set; }
+        public IActorRef? Requester { get; set; }
 
         /// <summary>Changes that did not fit into the client's buffer, and must be delivered later.</summary>
         public KeyChanges? Unread { get; set; }

@@ -37,7 +37,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
                 ScheduleFlush();
                 break;
             case Answered message:
-                Answer(message.Asker, message.Answer);
+                Answer(message.Requester, message.Answer);
                 ScheduleFlush();
                 break;
             case Flush:
@@ -76,39 +76,39 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
             return;
         }
 
-        var asker = new Asker(message.From, message.Group, message.Request.Number, SpaceRequests.KindOf(request).Delivery);
+        var requester = new Requester(message.From, message.Group, message.Request.Number, SpaceRequests.KindOf(request).Delivery);
         var replica = replicas.GetValueOrDefault(message.Group) is { HasData: true } served ? served : null;
         if (request is DescribeReplica)
         {
-            Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(asker));
+            Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(requester));
         }
         else if (request is CountWatches or AskKeyUsage || (request is ClientRead && message.Group == GroupId.Zero))
         {
-            Context.Parent.Tell(request, ReplyTo(asker));
+            Context.Parent.Tell(request, ReplyTo(requester));
         }
         else if (request is AskSpaceStatus && replica is not null)
         {
-            Answer(asker, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);
+            Answer(requester, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);
         }
         else if (replica?.ReceiverOf(request) is { } receiver)
         {
-            receiver.Tell(request, ReplyTo(asker));
+            receiver.Tell(request, ReplyTo(requester));
         }
         else
         {
-            Answer(asker, NotServed);
+            Answer(requester, NotServed);
         }
     }
 
-    private ReplyRef ReplyTo(Asker asker)
+    private ReplyRef ReplyTo(Requester requester)
     {
         var self = (IInternalActorRef)Self;
-        return new ReplyRef(self.Provider, answer => self.Tell(new Answered(asker, answer), ActorRefs.NoSender));
+        return new ReplyRef(self.Provider, answer => self.Tell(new Answered(requester, answer), ActorRefs.NoSender));
     }
 
-    private void Answer(Asker asker, object answer)
+    private void Answer(Requester requester, object answer)
     {
-        var backlog = peers.BacklogOf(asker.Node);
+        var backlog = peers.BacklogOf(requester.Node);
         if (backlog >= setup.Transport.SendBufferBytes)
         {
             // The node reads nothing, so its request times out anyway.
@@ -116,7 +116,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         }
 
         var wire = SpaceRequests.ToWire(answer, setup.Clock.GetUtcNow(), setup.MaxAnswerBytes);
-        if (backlog >= setup.MaxBacklogBytes && asker.Delivery == Delivery.Read && wire.CalculateSize() > ShortAnswerBytes)
+        if (backlog >= setup.MaxBacklogBytes && requester.Delivery == Delivery.Read && wire.CalculateSize() > ShortAnswerBytes)
         {
             // The forwarder repeats the read. A read that waits there takes no memory for its values.
             wire = SpaceRequests.ToWire(Overloaded, default);
@@ -124,21 +124,21 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
 
         // An older release drops an answer with an error that it does not know. A full disk has the same HTTP status.
         if (wire.Failure is { Error: (uint)KevaError.StoreFull } full
-            && !LocalCapabilities.SupportsStoreLimit(peers.CapabilitiesOf(asker.Node)))
+            && !LocalCapabilities.SupportsStoreLimit(peers.CapabilitiesOf(requester.Node)))
         {
             full.Error = (uint)KevaError.DiskFull;
             full.ClearUsed();
         }
 
-        var view = replicas.GetValueOrDefault(asker.Group)?.Views.Current;
+        var view = replicas.GetValueOrDefault(requester.Group)?.Views.Current;
         wire.Leader = view?.Leader.Value ?? 0;
         wire.Term = view?.Term.Value ?? 0;
-        peers.Send(asker.Node, asker.Group, new ClientAnswer(asker.Number, wire.ToByteArray()));
+        peers.Send(requester.Node, requester.Group, new ClientAnswer(requester.Number, wire.ToByteArray()));
     }
 
-    private readonly record struct Asker(NodeId Node, GroupId Group, long Number, Delivery Delivery);
+    private readonly record struct Requester(NodeId Node, GroupId Group, long Number, Delivery Delivery);
 
-    private sealed record Answered(Asker Asker, object Answer);
+    private sealed record Answered(Requester Requester, object Answer);
 
     private sealed record Flush
     {

@@ -122,7 +122,7 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 
         waiting.Remove(reader.Request.Watch);
         gateway.Tell(new UnwatchKeys(reader.Request.Prefix, reader), ActorRefs.NoSender);
-        reader.Asker.Tell(page);
+        reader.Requester.Tell(page);
         if (waiting.Count == 0)
         {
             Timers.Cancel(Tick.Instance);
@@ -130,11 +130,11 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>A request that waits for changes. It forwards the changes from the local watch to the actor.</summary>
-    private sealed class PendingRead(IActorRef actor, ReadWatch request, IActorRef asker, TimeSpan deadline) : ChannelWriter<KeyChanges>
+    private sealed class PendingRead(IActorRef actor, ReadWatch request, IActorRef requester, TimeSpan deadline) : ChannelWriter<KeyChanges>
     {
         public ReadWatch Request => request;
 
-        public IActorRef Asker => asker;
+        public IActorRef Requester => requester;
 
         public TimeSpan Deadline => deadline;
 

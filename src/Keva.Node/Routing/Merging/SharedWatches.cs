@@ -49,10 +49,10 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
 
     public void Remove(ChannelWriter<KeyChanges> channel)
     {
-        if (byChannel.Remove(channel, out var place))
+        if (byChannel.Remove(channel, out var entry))
         {
-            place.Watch.Remove(place.Watcher);
-            CloseIfUnused(place.Watch);
+            entry.Watch.Remove(entry.Watcher);
+            CloseIfUnused(entry.Watch);
         }
     }
 

@@ -26,9 +26,9 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
     private readonly long maxRequestBytes = maxValueBytes + (3L * maxKeyBytes) + (48 * 1024);
 
     public KevaFailure? CheckSet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        CheckUserKey(key) ?? (value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null);
+        CheckUserKey(key) ?? (value.Length > maxValueBytes ? KeyValueLimits.ValueTooLarge(maxValueBytes) : null);
 
-    public KevaFailure? CheckDelete(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? KeyRules.Reserved : CheckExistingKey(key);
+    public KevaFailure? CheckDelete(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? KeyValueLimits.Reserved : CheckExistingKey(key);
 
     public KevaFailure? CheckRead(ReadOnlySpan<byte> key, ReadConsistency consistency) => CheckExistingKey(key) ?? Check(consistency);
 
@@ -95,8 +95,8 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         }
 
         return !keys.HasOnlyUserKeys
-            ? KeyRules.Reserved
-            : KeyRules.CheckLength(Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1), maxKeyBytes);
+            ? KeyValueLimits.Reserved
+            : KeyValueLimits.CheckLength(Math.Max(1, Math.Max(keys.Start.Length, keys.End.Length) - 1), maxKeyBytes);
     }
 
     private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
@@ -130,10 +130,10 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         : null;
 
     private KevaFailure? CheckUserKey(ReadOnlySpan<byte> key) =>
-        SystemKeys.Contains(key) ? KeyRules.Reserved : KeyRules.CheckLength(key.Length, maxKeyBytes);
+        SystemKeys.Contains(key) ? KeyValueLimits.Reserved : KeyValueLimits.CheckLength(key.Length, maxKeyBytes);
 
     private KevaFailure? CheckExistingKey(ReadOnlySpan<byte> key) =>
-        key.IsEmpty || key.Length > maxRequestBytes ? KeyRules.CheckLength(key.Length, maxKeyBytes) : null;
+        key.IsEmpty || key.Length > maxRequestBytes ? KeyValueLimits.CheckLength(key.Length, maxKeyBytes) : null;
 
     private KevaFailure? Check(ImmutableArray<Condition> conditions)
     {
@@ -188,7 +188,7 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
             StepKind.ChangeLayout or StepKind.Refuse or StepKind.Compact => Invalid("Only nodes use this kind of step."),
             _ when step.Form.Target == StepTarget.Space => Invalid("Create and delete spaces with 'keva space', or at /v1/spaces."),
             _ when step.Form.OnlyReads => CheckExistingKey(key),
-            _ when SystemKeys.Contains(key) => IsValidOnSystemKey(step) ? null : KeyRules.Reserved,
+            _ when SystemKeys.Contains(key) => IsValidOnSystemKey(step) ? null : KeyValueLimits.Reserved,
             StepKind.Set => CheckSet(key, step.Value.Span),
             StepKind.Increment => CheckSet(key, default)
                 ?? (step.Value.Length == sizeof(long) ? null : Invalid("Create an increment with TransactionStep.Increment.")),

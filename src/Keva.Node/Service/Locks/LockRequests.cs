@@ -96,13 +96,13 @@ internal sealed class LockRequests(TimeProvider clock)
     internal async Task LeaveLaterAsync(LockRequest request, Func<Task<bool>> leave)
     {
         var waiter = (request.Session, request.Name);
-        var began = clock.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         lock (gate)
         {
             abandoned[waiter] = leave;
         }
 
-        while (clock.GetElapsedTime(began) < CleanupTimeout)
+        while (clock.GetElapsedTime(startedAt) < CleanupTimeout)
         {
             await Task.Delay(RetryInterval, clock, Stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

@@ -58,7 +58,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
 
         // Names can contain any bytes. Decoding them as Latin-1 guarantees that different names give different strings.
         var text = Encoding.Latin1.GetString(name.Span);
-        long? began = null;
+        long? startedAt = null;
         while (!requests.Stopping.IsCancellationRequested)
         {
             using var request = requests.Begin(session, text);
@@ -70,8 +70,8 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
             }
 
             request.Join();
-            began ??= clock.GetTimestamp();
-            var left = wait - clock.GetElapsedTime(began.Value);
+            startedAt ??= clock.GetTimestamp();
+            var left = wait - clock.GetElapsedTime(startedAt.Value);
             var entry = joined.Transaction!.Steps[0];
             var first = joined.Transaction.Steps[1];
             if (AreSame(entry.Key, first.Key)

@@ -115,7 +115,7 @@ internal static class HttpTargets
                 """{"hash":"aGFzaA==","allow":["read:app/*","admin"],"created":1,"by":"a"}""", """{"hash":"","allow":[]}""", "{}", "null",
                 """{"hash":"a","allow":["admin",null]}""", """{"hash":null,"allow":null,"by":null}"""))
         {
-            Covers = ["AccessToken.Read"],
+            Covers = ["AccessToken.Read", "KeyPattern.Parse"],
             Tokens = Tokens(
                 "{", "}", "\"hash\":", "\"allow\":", "\"created\":", "[", "]", "null", "1e99", "\"read:*\"", "-9223372036854775808"),
             Limits = new FuzzLimits { BytesPerByte = 256 },

@@ -224,7 +224,7 @@ internal static class StoreTargets
         {
             for (var number = 0; number < pieces.Count; number++)
             {
-                if (snapshot.ReadChunk(number, pieces[number]) is not { } records)
+                if (snapshot.AddChunk(number, pieces[number]) is not { } records)
                 {
                     return FuzzOutcome.Refused(number == 0 ? "header" : "records");
                 }

@@ -32,7 +32,7 @@ public static class KeyDecoder
         [NotNullWhen(false)] out KevaFailure? failure)
     {
         key = null;
-        failure = Check(encoded, "key", out var length) ?? KeyRules.CheckLength(length, maxKeyBytes);
+        failure = Check(encoded, "key", out var length) ?? KeyValueLimits.CheckLength(length, maxKeyBytes);
         return failure is null && TryDecode(encoded, "key", length, takesAnyBytes, out key, out failure);
     }
 
@@ -72,7 +72,7 @@ public static class KeyDecoder
         {
             text = null;
             failure = takesAnyBytes
-                ? KeyRules.Reserved
+                ? KeyValueLimits.Reserved
                 : new KevaFailure(KevaError.BadRequest, $"The {name} is not UTF-8 after percent-decoding.");
             return false;
         }

@@ -44,7 +44,7 @@ public sealed class HttpRoute
     /// <summary>Whether the path ends with a placeholder in braces, such as <c>{name}</c>.</summary>
     internal bool HasParameter => prefix is not null;
 
-    internal bool Matches(ReadOnlySpan<char> path) =>
+    internal bool IsMatch(ReadOnlySpan<char> path) =>
         prefix is not null && path.Length > prefix.Length && path.StartsWith(prefix, StringComparison.Ordinal);
 
     /// <summary>Returns the part of a request's path that fills the placeholder, still percent-encoded.</summary>

@@ -85,7 +85,7 @@ internal sealed class HttpRouter
         }
         else
         {
-            route = Array.Find(prefixRoutes, below => below.Matches(exchange.Target.Path));
+            route = Array.Find(prefixRoutes, below => below.IsMatch(exchange.Target.Path));
             exchange.Route = route?.Path ?? exchange.Route;
         }
 

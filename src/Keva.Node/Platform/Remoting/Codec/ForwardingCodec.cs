@@ -83,7 +83,7 @@ internal static class ForwardingCodec
         checks.Require(
             wire.Reason is >= (uint)ProposalRefusal.NotLeader and <= (uint)ProposalRefusal.StoreFull,
             "it gives a reason that this version does not know");
-        var capacity = HealthCodec.CapacityOf(wire.UsedBytes, wire.MaxBytes, ref checks);
+        var capacity = HealthCodec.DecodeCapacity(wire.UsedBytes, wire.MaxBytes, ref checks);
         checks.Require(capacity is not null || wire.Fullest == 0, "it names a member without a limit");
         if (checks.Problem is not null)
         {

@@ -49,12 +49,12 @@ internal static class HealthCodec
         // The term is zero if the sender has not stored a term yet, as in a replica that no leader has contacted.
         return new ConditionReport(new Term(checks.Number(wire.Term, "the term")), (JournalCondition)wire.Journal, [.. outOfReach])
         {
-            Capacity = CapacityOf(wire.UsedBytes, wire.MaxBytes, ref checks),
+            Capacity = DecodeCapacity(wire.UsedBytes, wire.MaxBytes, ref checks),
             GroupBytes = wire.GroupBytes,
             EvictionFloor = wire.EvictionFloor,
             EvictPrefixes = wire.EvictPrefixes,
             IsClockOff = wire.ClockIsOff,
-            Groups = SizesOf(wire.Groups, wire.GroupSizes, ref checks),
+            Groups = DecodeSizes(wire.Groups, wire.GroupSizes, ref checks),
         };
     }
 
@@ -92,7 +92,7 @@ internal static class HealthCodec
             wire.UsedBytes.Count == wire.LimitedMembers.Count && wire.MaxBytes.Count == wire.LimitedMembers.Count,
             "its lists differ in length");
         checks.Require(wire.UsedBytes.All(IsSize) && wire.MaxBytes.All(IsSize), "a size is out of range");
-        var groups = SizesOf(wire.Groups, wire.GroupSizes, ref checks);
+        var groups = DecodeSizes(wire.Groups, wire.GroupSizes, ref checks);
         if (checks.Problem is not null)
         {
             return null;
@@ -107,7 +107,7 @@ internal static class HealthCodec
     }
 
     /// <summary>Returns null if the sender has no limit.</summary>
-    public static NodeCapacity? CapacityOf(long used, long max, ref FieldChecks checks)
+    public static NodeCapacity? DecodeCapacity(long used, long max, ref FieldChecks checks)
     {
         checks.Require(IsSize(used) && IsSize(max), "a size is out of range");
         checks.Require(max > 0 || used == 0, "it gives a use without a limit");
@@ -116,7 +116,7 @@ internal static class HealthCodec
 
     private static bool IsSize(long bytes) => bytes is >= 0 and <= MaxSize;
 
-    private static ImmutableArray<GroupSize> SizesOf(RepeatedField<uint> groups, RepeatedField<long> sizes, ref FieldChecks checks)
+    private static ImmutableArray<GroupSize> DecodeSizes(RepeatedField<uint> groups, RepeatedField<long> sizes, ref FieldChecks checks)
     {
         checks.Require(groups.Count == sizes.Count, "its lists differ in length");
         checks.Require(sizes.All(IsSize), "a size is out of range");

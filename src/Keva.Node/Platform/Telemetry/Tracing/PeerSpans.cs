@@ -39,7 +39,7 @@ internal sealed class PeerSpans(TracedWrites writes)
         spans?.ForEach(span => span.SetTag("keva.peer", peer.Name));
         if (spans is not null && message is AppendEntriesRequest sent)
         {
-            Await(peer.Node, sent.Previous.Index + sent.Entries.Count, spans);
+            Track(peer.Node, sent.Previous.Index + sent.Entries.Count, spans);
         }
 
         return spans;
@@ -65,7 +65,7 @@ internal sealed class PeerSpans(TracedWrites writes)
     /// <summary>Called when the connection to the peer is lost. Any messages in flight may have been lost with it.</summary>
     public void Lost(NodeId peer) => EndWhere(entry => entry.Peer == peer, span => span.Fail("the connection was lost"));
 
-    private void Await(NodeId peer, LogIndex last, List<Activity> spans)
+    private void Track(NodeId peer, LogIndex last, List<Activity> spans)
     {
         lock (gate)
         {

@@ -8,9 +8,9 @@ namespace Keva.Node.Platform.Telemetry.Warnings;
 internal sealed class ZoneRule : IWarningRule
 {
     // With fewer zones, or fewer voters, one zone always has at least half of the voters.
-    private const int MinToSurviveOne = 3;
+    private const int MinZonesAndVoters = 3;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(30);
 
     private readonly ConditionTimer condition = new();
 
@@ -23,8 +23,8 @@ internal sealed class ZoneRule : IWarningRule
             .GroupBy(member => member.Zone, StringComparer.Ordinal)
             .ToArray();
         var fullest = zones.MaxBy(zone => zone.Count(IsVoter));
-        var isAtRisk = Math.Min(zones.Length, voters) >= MinToSurviveOne && 2 * fullest!.Count(IsVoter) >= voters;
-        return condition.Update(isAtRisk, measurements.Now) < Timeout
+        var isAtRisk = Math.Min(zones.Length, voters) >= MinZonesAndVoters && 2 * fullest!.Count(IsVoter) >= voters;
+        return condition.Update(isAtRisk, measurements.Now) < GracePeriod
             ? null
             : new Finding(
                 $"If the zone '{fullest!.Key}' fails, the keys outside of spaces take no writes: at least half of the voters are there "

@@ -88,6 +88,6 @@ public sealed class EvictionFloorTests
     private static long[] Floors(params ReplicaUsage[] replicas)
     {
         var node = new NodeCapacity(replicas.Sum(replica => replica.UsedBytes), Limit);
-        return [.. replicas.Select((own, place) => EvictionFloor.Compute(own, [.. replicas.Where((_, other) => other != place)], node))];
+        return [.. replicas.Select((own, index) => EvictionFloor.Compute(own, [.. replicas.Where((_, other) => other != index)], node))];
     }
 }

@@ -111,9 +111,9 @@ public sealed class MoverRetryTests
         {
             Assert.True(ticks < 25, "the slice is still closed");
             cluster.Tick();
-            while (cluster.InFlight.FindIndex(request => request.Group.Length == 0) is >= 0 and var place)
+            while (cluster.InFlight.FindIndex(request => request.Group.Length == 0) is >= 0 and var index)
             {
-                cluster.Deliver(place);
+                cluster.Deliver(index);
             }
 
             cluster.Refuse(new KevaFailure(KevaError.Busy, "no room"));

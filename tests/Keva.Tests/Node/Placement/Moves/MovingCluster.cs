@@ -79,10 +79,10 @@ internal sealed class MovingCluster
         mover.Tick(Table, leads: true, now);
     }
 
-    public void Deliver(int place, bool answers = true)
+    public void Deliver(int index, bool answers = true)
     {
-        var (round, group, request) = InFlight[place];
-        InFlight.RemoveAt(place);
+        var (round, group, request) = InFlight[index];
+        InFlight.RemoveAt(index);
         object outcome = request is ClientWrite write && Apply(group, (Transaction)write.Command) is var result
             ? new WriteOutcome(TransactionRefusals.FailureOf(result.Transaction), result.Revision, false, default)
             {

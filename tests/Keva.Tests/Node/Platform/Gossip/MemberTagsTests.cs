@@ -73,7 +73,7 @@ public sealed class MemberTagsTests
     [InlineData("", "", true)]
     public void Nodes_of_other_clusters_are_kept_out_and_agents_are_not(string role, string cluster, bool isIn) =>
         Assert.Equal(
-            isIn, MemberTags.MatchesCluster("keva", Ours, new Dictionary<string, string> { ["role"] = role, ["cluster"] = cluster }));
+            isIn, MemberTags.IsInCluster("keva", Ours, new Dictionary<string, string> { ["role"] = role, ["cluster"] = cluster }));
 
     [Fact]
     public void The_settings_accept_a_host_name_exactly_if_the_gossip_tags_fit_their_size_limit()

@@ -27,7 +27,7 @@ public sealed class BundleTests
 
         Assert.Equal("1111111111111111" + "0201000020040008031009" + "0301000029060008057A020000", Convert.ToHexString(bytes));
         Assert.Equal([258U, 259U], read.Select(one => one.Group.Value));
-        Assert.All(read, (one, place) => Samples.AssertSame(Messages[place], one.Message!));
+        Assert.All(read, (one, index) => Samples.AssertSame(Messages[index], one.Message!));
     }
 
     [Fact]

@@ -151,10 +151,10 @@ public sealed class FramingTests
         Assert.Contains(
             "version 2", (await ReadAsync(Samples.FrameOf(FrameType.Payload, Small, version: 2))).Problem, StringComparison.Ordinal);
 
-        foreach (var place in Enumerable.Range(6, 6))
+        foreach (var index in Enumerable.Range(6, 6))
         {
             var flagged = Samples.FrameOf(FrameType.Payload, Small, version: 1);
-            flagged[place] = 1;
+            flagged[index] = 1;
             System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(flagged.AsSpan(12), Crc32C.Append(0, flagged.AsSpan(0, 12)));
             Assert.Contains("does not know", (await ReadAsync(flagged)).Problem, StringComparison.Ordinal);
         }

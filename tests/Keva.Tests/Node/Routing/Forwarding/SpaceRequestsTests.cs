@@ -44,7 +44,7 @@ public sealed class SpaceRequestsTests
             new KevaFailure(KevaError.Busy, "busy", 5), true, Bytes("1"), 4, 9, ReadConsistency.Stale, TimeSpan.FromMilliseconds(20)),
         new ListOutcome { Keys = [new ListedKey { Key = Bytes("ac"), ValueLength = 5 }], Prefixes = [Bytes("a/")], Next = Bytes("b") },
         new SpaceSnapshotState(null, new NodeId(3), 7, new StoreMetadata(9, 2, 8, 1, 5)),
-        new SpaceSnapshotChunk(null, new CheckpointChunk(2, [Kept("a"), Kept("b")], IsLast: true)),
+        new SpaceSnapshotChunk(null, new CheckpointChunk(2, [Saved("a"), Saved("b")], IsLast: true)),
         new WatchPage(null, [new KeyChange(KeyChangeKind.Set, 4, Record("a")), new KeyChange(KeyChangeKind.Deleted, 5, Record("b"))], 4),
     ];
 
@@ -55,7 +55,7 @@ public sealed class SpaceRequestsTests
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    private static CheckpointRecord Kept(string key) => new(Bytes(key), Bytes("1"), 3, 4, 2);
+    private static CheckpointRecord Saved(string key) => new(Bytes(key), Bytes("1"), 3, 4, 2);
 
     private static KeyValueRecord Record(string key) => KeyValueRecord.Create(new RecordView(Bytes(key), Bytes("1"), 3, 4, 2));
 
@@ -107,7 +107,7 @@ public sealed class SpaceRequestsTests
         Assert.Equal(state with { Content = null }, Exchange(7, state with { Content = null }));
         foreach (var isLast in (bool[])[false, true])
         {
-            var sent = new SpaceSnapshotChunk(null, new CheckpointChunk(2, [Kept("a"), Kept("b")], isLast));
+            var sent = new SpaceSnapshotChunk(null, new CheckpointChunk(2, [Saved("a"), Saved("b")], isLast));
             var chunk = ((SpaceSnapshotChunk)Exchange(8, sent)).Chunk!;
             Assert.Equal((2, isLast), (chunk.Number, chunk.IsLast));
             Assert.Equal(["a 1", "b 1"], chunk.Records.Select(record =>

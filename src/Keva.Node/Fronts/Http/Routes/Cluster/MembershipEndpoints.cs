@@ -23,13 +23,13 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
 
     public IEnumerable<HttpRoute> Routes =>
     [
-        RouteOf("/v1/cluster/leave", ["force", "cancel"], LeaveAsync),
-        RouteOf("/v1/cluster/remove", ["member", "force", "cancel", "drain"], request => RemoveAsync(request, onlyIfFailed: false)),
-        RouteOf("/v1/cluster/down", ["member", "force", "abandon_spaces"], request => RemoveAsync(request, onlyIfFailed: true)),
-        RouteOf("/v1/cluster/transfer", ["member"], async request => new RemovalEnded(await cluster.TransferAsync(request.Member))),
+        CreateRoute("/v1/cluster/leave", ["force", "cancel"], LeaveAsync),
+        CreateRoute("/v1/cluster/remove", ["member", "force", "cancel", "drain"], request => RemoveAsync(request, onlyIfFailed: false)),
+        CreateRoute("/v1/cluster/down", ["member", "force", "abandon_spaces"], request => RemoveAsync(request, onlyIfFailed: true)),
+        CreateRoute("/v1/cluster/transfer", ["member"], async request => new RemovalEnded(await cluster.TransferAsync(request.Member))),
     ];
 
-    private static HttpRoute RouteOf(string path, string[] fields, Func<MemberChangeRequest, Task<RemovalEnded>> execute) =>
+    private static HttpRoute CreateRoute(string path, string[] fields, Func<MemberChangeRequest, Task<RemovalEnded>> execute) =>
         new(path, RouteAccess.Operators, ("POST", exchange => HandleAsync(exchange, fields, execute)));
 
     private static async ValueTask<KevaFailure?> HandleAsync(
@@ -42,7 +42,7 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
             fields.Contains("abandon_spaces") && body.Flag("abandon_spaces"),
             fields.Contains("cancel") && body.Flag("cancel"),
             fields.Contains("drain") && body.Flag("drain"));
-        var ended = body.Failure is { } unread ? new RemovalEnded(unread) : await execute(request);
+        var ended = body.Failure is { } bodyFailure ? new RemovalEnded(bodyFailure) : await execute(request);
         var failure = ended.Failure;
         var spacesAtStake = ended.SpacesAtStake;
 

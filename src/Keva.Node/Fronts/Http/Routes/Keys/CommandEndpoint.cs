@@ -19,7 +19,7 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
         KevaError.BadRequest,
         "The query parameter 'consistency' is for a get; a write is always durable on a majority.");
 
-    private readonly KevaFailure bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
+    private readonly KevaFailure bodyTooLarge = KeyValueLimits.ValueTooLarge(options.MaxValueBytes);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask HandleAsync(HttpExchange exchange)

@@ -151,10 +151,10 @@ public ref struct JsonCommandParser
 
         if (SystemKeys.Contains(key))
         {
-            return KeyRules.Reserved;
+            return KeyValueLimits.Reserved;
         }
 
-        if ((spec.Verb == CommandVerb.List && key.Length == 0 ? null : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } badKey)
+        if ((spec.Verb == CommandVerb.List && key.Length == 0 ? null : KeyValueLimits.CheckLength(key.Length, maxKeyBytes)) is { } badKey)
         {
             return badKey;
         }
@@ -201,7 +201,7 @@ public ref struct JsonCommandParser
             return Refuse($"A {spec.Name} takes 'val' or 'val64', not both.");
         }
 
-        return value.Length > maxValueBytes ? KeyRules.ValueTooLarge(maxValueBytes) : null;
+        return value.Length > maxValueBytes ? KeyValueLimits.ValueTooLarge(maxValueBytes) : null;
     }
 
     private readonly KevaFailure? CheckTimeToLive(CommandSpec spec, out TimeSpan timeToLive)

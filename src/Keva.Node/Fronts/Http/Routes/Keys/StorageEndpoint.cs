@@ -36,7 +36,7 @@ internal sealed class StorageEndpoint(KevaHttpOptions limits, KeyLongPoll longPo
         KevaError.BadRequest, "PATCH changes only the time to live of a key, and needs it as ?ttl=30s.");
 
     private readonly WriteRouting routing = limits.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
-    private readonly KevaFailure valueTooLarge = KeyRules.ValueTooLarge(limits.MaxValueBytes);
+    private readonly KevaFailure valueTooLarge = KeyValueLimits.ValueTooLarge(limits.MaxValueBytes);
 
     public ValueTask HandleAsync(HttpExchange exchange) => exchange.Method switch
     {

@@ -16,7 +16,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
     public const string Path = "/v1/storage/txn";
 
     private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
-    private readonly KevaFailure bodyTooLarge = KeyRules.ValueTooLarge(options.MaxValueBytes);
+    private readonly KevaFailure bodyTooLarge = KeyValueLimits.ValueTooLarge(options.MaxValueBytes);
 
     public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {

@@ -228,7 +228,7 @@ internal sealed class TransactionParser
     private ReadOnlyMemory<byte> ReadKey(JsonProperty property)
     {
         var key = ReadBytes(property);
-        return (SystemKeys.Contains(key) ? KeyRules.Reserved : KeyRules.CheckLength(key.Length, maxKeyBytes)) is { } bad
+        return (SystemKeys.Contains(key) ? KeyValueLimits.Reserved : KeyValueLimits.CheckLength(key.Length, maxKeyBytes)) is { } bad
             ? throw new RefusedException(bad with { Message = $"{path}: {bad.Message}" })
             : key;
     }
@@ -236,7 +236,7 @@ internal sealed class TransactionParser
     private ReadOnlyMemory<byte> ReadValue(JsonProperty property)
     {
         var value = ReadBytes(property);
-        return value.Length <= maxValueBytes ? value : throw new RefusedException(KeyRules.ValueTooLarge(maxValueBytes));
+        return value.Length <= maxValueBytes ? value : throw new RefusedException(KeyValueLimits.ValueTooLarge(maxValueBytes));
     }
 
     private byte[] ReadBytes(JsonProperty property)

@@ -3,7 +3,7 @@ using Keva.Node.Gateway;
 namespace Keva.Node.Service.Keys;
 
 /// <summary>The limits on keys and values, for <c>POST /</c> and for <c>/v1/storage</c>.</summary>
-internal static class KeyRules
+internal static class KeyValueLimits
 {
     public static readonly KevaFailure Reserved = new(
         KevaError.BadRequest, "The key begins with the byte 0xFF, which is not UTF-8, and marks Keva's own records.");

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Node.Base.Text;
 
@@ -14,7 +13,22 @@ internal static class RoundedSize
         bytes < 1 << 10 ? string.Create(CultureInfo.InvariantCulture, $"{bytes} B") : Format(bytes, "0.0", usesGiB: bytes >= 1 << 30);
 
     /// <summary>For disk space: <c>2,048 MiB</c>. Sizes below 1 MiB are exact.</summary>
-    public static string InWholeMiB(long bytes) => bytes < 1 << 20 ? ByteSizeFormat.Render(bytes) : Format(bytes, "#,0", usesGiB: false);
+    public static string InWholeMiB(long bytes) => bytes < 1 << 20 ? Exact(bytes) : Format(bytes, "#,0", usesGiB: false);
+
+    /// <summary>For settings: the shortest exact text, such as <c>2GiB</c>.</summary>
+    public static string Exact(long bytes)
+    {
+        for (var power = 6; power > 0; power--)
+        {
+            var factor = 1L << (10 * power);
+            if (bytes != 0 && bytes % factor == 0)
+            {
+                return string.Create(CultureInfo.InvariantCulture, $"{bytes / factor}{"KMGTPE"[power - 1]}iB");
+            }
+        }
+
+        return string.Create(CultureInfo.InvariantCulture, $"{bytes}B");
+    }
 
     private static string Format(long bytes, string format, bool usesGiB) => bytes switch
     {

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Keva.Node.Base.Text;
 
 namespace Keva.Node.Configuration.Hocon;
 
@@ -39,19 +39,7 @@ public static class ByteSizeFormat
     }
 
     /// <summary>Returns the shortest text with a binary unit (such as KiB) that <see cref="TryParse"/> reads as the same size.</summary>
-    public static string Render(long bytes)
-    {
-        for (var power = 6; power > 0; power--)
-        {
-            var factor = 1L << (10 * power);
-            if (bytes != 0 && bytes % factor == 0)
-            {
-                return string.Create(CultureInfo.InvariantCulture, $"{bytes / factor}{Prefixes[power - 1]}iB");
-            }
-        }
-
-        return string.Create(CultureInfo.InvariantCulture, $"{bytes}B");
-    }
+    public static string Render(long bytes) => RoundedSize.Exact(bytes);
 
     /// <summary>
     /// Returns zero if there is no such unit. The result is a decimal, because that type holds the exact size of every unit up to a

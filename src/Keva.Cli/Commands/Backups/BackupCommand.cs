@@ -155,7 +155,7 @@ internal static class BackupCommand
         var description = await reader.BeginAsync(cancellation);
         while (await reader.ReadAsync(cancellation) is not null)
         {
-            progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Keys} keys, {RoundedSize.Short(reader.Length)}"));
+            progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"{reader.Keys} keys, {SizeText.Short(reader.Length)}"));
         }
 
         return new BackupSummary(description, reader.Keys, reader.Length);

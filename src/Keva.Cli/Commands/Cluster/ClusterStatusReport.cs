@@ -143,7 +143,7 @@ internal sealed class ClusterStatusReport
             is { UsedBytes: { } used, MaxBytes: { } max } fullest
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"{RoundedSize.Format(used)} of {RoundedSize.Format(max)} ({100 * used / max} %) on the fullest member, {fullest.Name}")
+                $"{SizeText.Format(used)} of {SizeText.Format(max)} ({100 * used / max} %) on the fullest member, {fullest.Name}")
             : null;
 
     /// <summary>What the operator should do and should not do, with the most urgent advice first.</summary>

@@ -33,7 +33,7 @@ internal static class SpreadPlanText
         : "These prefixes stay in the main group, where everything works as before:\n" + Columns.Align(
         [
             ["prefix", "keys", "size", "reason"],
-            .. plan.Kept.Select(kept => new[] { NameOf(kept.Prefix), Number(kept.Keys), RoundedSize.Short(kept.Bytes), ReasonOf(kept) }),
+            .. plan.Kept.Select(kept => new[] { NameOf(kept.Prefix), Number(kept.Keys), SizeText.Short(kept.Bytes), ReasonOf(kept) }),
         ]);
 
     public static string ReasonOf(KeptPrefixModel kept) => kept.Reason switch
@@ -54,7 +54,7 @@ internal static class SpreadPlanText
         prefix.Length == 0 ? "The keys outside spaces" : $"The keys that begin with '{Terminal.OneLine(prefix)}'";
 
     private static string AmountOf(SpreadPlanModel plan) =>
-        $"About {Count(plan.KeysToMove, "key")} ({RoundedSize.Short(plan.BytesToMove)}) will move.\n"
+        $"About {Count(plan.KeysToMove, "key")} ({SizeText.Short(plan.BytesToMove)}) will move.\n"
         + "The cluster keeps serving meanwhile, and the keys keep their revisions and deadlines.";
 
     private static string LossesOf(string? together) => string.Join(
@@ -88,9 +88,9 @@ internal static class SpreadPlanText
         .. plan.Nodes.Select(node => new[]
         {
             node.Name,
-            RoundedSize.Short(node.BytesBefore),
-            RoundedSize.Short(node.BytesAfter),
-            node.MaxBytes is { } limit ? RoundedSize.Short(limit) : "-",
+            SizeText.Short(node.BytesBefore),
+            SizeText.Short(node.BytesAfter),
+            node.MaxBytes is { } limit ? SizeText.Short(limit) : "-",
         }),
     ]);
 

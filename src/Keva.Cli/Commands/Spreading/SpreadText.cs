@@ -31,7 +31,7 @@ internal static class SpreadText
 
     /// <summary>The number and the size of the spread keys on a node, as two cells of a table.</summary>
     public static string[] SizesOf(SpreadNodeModel? node) =>
-        node is { Keys: { } keys, Bytes: { } bytes } ? [Number(keys), RoundedSize.Short(bytes)] : ["-", "-"];
+        node is { Keys: { } keys, Bytes: { } bytes } ? [Number(keys), SizeText.Short(bytes)] : ["-", "-"];
 
     public static string Describe(MoveModel move) =>
         ProgressOf(move) + (move.Obstacle is { } obstacle ? $"; waiting: {Terminal.OneLine(obstacle)}" : "");

@@ -39,7 +39,7 @@ public static class ByteSizeFormat
     }
 
     /// <summary>Returns the shortest text with a binary unit (such as KiB) that <see cref="TryParse"/> reads as the same size.</summary>
-    public static string Render(long bytes) => RoundedSize.Exact(bytes);
+    public static string Render(long bytes) => SizeText.Exact(bytes);
 
     /// <summary>
     /// Returns zero if there is no such unit. The result is a decimal, because that type holds the exact size of every unit up to a

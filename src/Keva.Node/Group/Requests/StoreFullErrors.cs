@@ -13,7 +13,7 @@ internal static class StoreFullErrors
 
     public static KevaFailure OnNode(string node, NodeCapacity capacity) => new(
         KevaError.StoreFull,
-        $"The store is full: {node} uses {RoundedSize.Format(capacity.UsedBytes)} of {RoundedSize.Format(capacity.MaxBytes)}. {Advice}",
+        $"The store is full: {node} uses {SizeText.Format(capacity.UsedBytes)} of {SizeText.Format(capacity.MaxBytes)}. {Advice}",
         capacity.MaxBytes)
     {
         Used = capacity.UsedBytes,
@@ -21,7 +21,7 @@ internal static class StoreFullErrors
 
     public static KevaFailure ForRestore(string node, NodeCapacity capacity) => OnNode(node, capacity) with
     {
-        Message = $"The backup's keys need more than the {RoundedSize.Format(Math.Max(0, capacity.FreeBytes))} that {node} has left of its "
-            + $"{RoundedSize.Format(capacity.MaxBytes)}. {Advice}",
+        Message = $"The backup's keys need more than the {SizeText.Format(Math.Max(0, capacity.FreeBytes))} that {node} has left of its "
+            + $"{SizeText.Format(capacity.MaxBytes)}. {Advice}",
     };
 }

@@ -125,7 +125,7 @@ internal sealed class MemoryPlan
     {
         if (value > max)
         {
-            lowered.Add($"{name} to {RoundedSize.Format(max)}");
+            lowered.Add($"{name} to {SizeText.Format(max)}");
         }
 
         return Math.Min(value, max);

@@ -205,8 +205,8 @@ internal sealed class LayoutOperations(
         plan.Nodes.FirstOrDefault(node => node.BytesAfter > node.MaxBytes && node.BytesAfter > node.BytesBefore) is { } full
             ? new KevaFailure(
                 KevaError.StoreFull,
-                $"{full.Name} would hold about {RoundedSize.Format(full.BytesAfter)}, "
-                + $"and its limit is {RoundedSize.Format(full.MaxBytes!.Value)} "
+                $"{full.Name} would hold about {SizeText.Format(full.BytesAfter)}, "
+                + $"and its limit is {SizeText.Format(full.MaxBytes!.Value)} "
                 + "(store.max-bytes). Nothing was done.",
                 full.MaxBytes)
             : null;

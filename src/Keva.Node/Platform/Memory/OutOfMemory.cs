@@ -7,7 +7,7 @@ internal static class OutOfMemory
 {
     /// <summary>Built in advance, because there may be no memory for it when it is needed.</summary>
     public static string Advice { get; } =
-        $"the node has run out of memory: its heap is limited to {RoundedSize.Format(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)}. "
+        $"the node has run out of memory: its heap is limited to {SizeText.Format(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)}. "
         + "No acknowledged write is lost. Raise the memory of the container or the machine (or DOTNET_GCHeapHardLimit), and start the "
         + "node again. If store.max-bytes is set, set it to auto";
 

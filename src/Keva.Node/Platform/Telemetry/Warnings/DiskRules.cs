@@ -99,8 +99,8 @@ internal sealed class LowDiskRule(long minFreeBytes) : IWarningRule
 
         return measurements.Disk is { } disk && disk.FreeBytes < minFreeBytes
             ? new Finding(
-                $"{RoundedSize.InWholeMiB(disk.FreeBytes)} are free on the disk of the working directory; "
-                + $"journal and checkpoint take {RoundedSize.InWholeMiB(disk.JournalBytes + disk.CheckpointBytes)}.",
+                $"{SizeText.InWholeMiB(disk.FreeBytes)} are free on the disk of the working directory; "
+                + $"journal and checkpoint take {SizeText.InWholeMiB(disk.JournalBytes + disk.CheckpointBytes)}.",
                 "Free space, or enlarge the disk: once the disk is full, this node takes no writes. "
                 + "If checkpoints fail, the journal cannot shrink.")
             : null;

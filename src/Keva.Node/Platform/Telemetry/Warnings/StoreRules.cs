@@ -40,8 +40,8 @@ internal sealed class FullStoreRule : IWarningRule
 
     public static string Describe(NodeCapacity capacity) => string.Create(
         CultureInfo.InvariantCulture,
-        $"This node's data takes {RoundedSize.Format(capacity.UsedBytes)}, "
-        + $"which is {100 * capacity.UsedBytes / capacity.MaxBytes} % of its limit of {RoundedSize.Format(capacity.MaxBytes)}.");
+        $"This node's data takes {SizeText.Format(capacity.UsedBytes)}, "
+        + $"which is {100 * capacity.UsedBytes / capacity.MaxBytes} % of its limit of {SizeText.Format(capacity.MaxBytes)}.");
 
     public Finding? Evaluate(NodeMeasurements measurements) => IsFull(measurements)
         ? new Finding(
@@ -65,7 +65,7 @@ internal sealed class SmallLearnerRule : IWarningRule
         return small is [var first, ..]
             ? new Finding(
                 $"The data does not fit into {NameList.Join(small.Select(learner => learner.Name))}: {first.Name} holds "
-                + $"{RoundedSize.Format(first.Capacity.UsedBytes)}, and its limit is {RoundedSize.Format(first.Capacity.MaxBytes)}.",
+                + $"{SizeText.Format(first.Capacity.UsedBytes)}, and its limit is {SizeText.Format(first.Capacity.MaxBytes)}.",
                 "Such a node stays a learner, and may run out of memory. Give it as much memory as the voters have, or remove it.")
             : null;
     }

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Keva.Node.Base.Text;
 
 /// <summary>Formats a number of bytes for people.</summary>
-internal static class RoundedSize
+internal static class SizeText
 {
     /// <summary>For sentences: <c>2048 MiB</c>.</summary>
     public static string Format(long bytes) => Format(bytes, "0.#", usesGiB: bytes >= 10L << 30);

@@ -73,8 +73,10 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
     private static NodeRequest RequestFor(string prefix, string? cursor)
     {
         var since = cursor is null ? "" : "&since=" + RequestText.EscapePart(cursor);
-        return new(
-            "watch", HttpMethod.Get, $"/v1/storage/watch?prefix={RequestText.EscapePart(prefix)}{since}") { FollowsAllGroups = true };
+        return new("watch", HttpMethod.Get, $"/v1/storage/watch?prefix={RequestText.EscapePart(prefix)}{since}")
+        {
+            FollowsAllGroups = true,
+        };
     }
 
     /// <summary>Finds a group's revision in a cursor such as <c>12</c> or <c>12,3:40,5:41</c>. The first revision is of group 0.</summary>

@@ -54,7 +54,7 @@ internal static class FramingTargets
 
         yield return Samples.BytesOf(batch);
         yield return Samples.FrameOf(FrameType.Payload, new byte[BufferBytes + 1], Version);
-        yield return Samples.FrameOf(FrameType.Handshake, new byte[BufferBytes], Version);
+        yield return Samples.FrameOf(FrameType.Greeting, new byte[BufferBytes], Version);
         yield return Samples.FrameOf(FrameType.Refusal, [], Version);
     }
 

@@ -48,7 +48,7 @@ internal static class StoreTargets
         },
         new FuzzTarget("snapshot", ReadSnapshot, SnapshotCorpus)
         {
-            Covers = ["IncomingSnapshot.ReadChunk", "Varint.Read"],
+            Covers = ["IncomingSnapshot.AddChunk", "Varint.Read"],
             Repair = RepairHash,
         },
     ];

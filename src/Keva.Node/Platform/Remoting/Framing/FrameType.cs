@@ -3,7 +3,7 @@ namespace Keva.Node.Platform.Remoting.Framing;
 /// <summary>The type of a frame's body. These numbers are part of the protocol and never change their meaning.</summary>
 internal enum FrameType : byte
 {
-    Handshake = 1,
+    Greeting = 1,
     Refusal = 2,
 
     /// <summary>A payload of Akka.Remote.</summary>

@@ -227,7 +227,7 @@ internal sealed class InboundConnection
             return new HandshakeResult($"it does not talk to this node: {HandshakeCodec.DecodeRefusal(frame.Body.Span)}");
         }
 
-        if (frame.Type != FrameType.Handshake)
+        if (frame.Type != FrameType.Greeting)
         {
             return new HandshakeResult($"it began with a frame of type {(byte)frame.Type} instead of a greeting");
         }
@@ -257,7 +257,7 @@ internal sealed class InboundConnection
             return new HandshakeResult($"too many connections: the limit is {options.MaxConnections}");
         }
 
-        batch.Append(FrameHeader.HandshakeVersion, FrameType.Handshake, HandshakeCodec.Encode(answer, lane));
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, HandshakeCodec.Encode(answer, lane));
         return new HandshakeResult(remote, version, lane, Rejection: null);
     }
 

@@ -92,7 +92,7 @@ internal static class OutboundHandshake
     {
         using var batch = new FrameBatch();
         batch.Append(Preface.Own);
-        batch.Append(FrameHeader.HandshakeVersion, FrameType.Handshake, HandshakeCodec.Encode(handshake, lane));
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, HandshakeCodec.Encode(handshake, lane));
         await channel.SendAsync(batch, cancellation);
     }
 
@@ -122,7 +122,7 @@ internal static class OutboundHandshake
             throw new HandshakeException($"refused by {address}: {HandshakeCodec.DecodeRefusal(frame.Body.Span)}");
         }
 
-        if (frame.Type != FrameType.Handshake)
+        if (frame.Type != FrameType.Greeting)
         {
             throw new HandshakeException($"{address} answered the greeting with a frame of type {(byte)frame.Type}");
         }

@@ -123,7 +123,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     public async Task A_handshake_over_its_own_small_limit_is_refused_with_the_reason()
     {
         var huge = new byte[FrameHeader.Size];
-        new FrameHeader(FrameHeader.HandshakeVersion, FrameType.Handshake, 2001).Write(huge, default);
+        new FrameHeader(FrameHeader.HandshakeVersion, FrameType.Greeting, 2001).Write(huge, default);
 
         await AssertRefusedAsync(huge, "2001 bytes is larger than the limit of 2000");
     }
@@ -132,7 +132,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     public async Task A_malformed_handshake_is_refused_with_the_reason() =>
         await AssertRefusedAsync(
             Samples.FrameOf(
-                FrameType.Handshake,
+                FrameType.Greeting,
                 HandshakeCodec.Encode(Samples.Unformed with { Name = "" }, PeerLane.Control),
                 FrameHeader.HandshakeVersion),
             "the node name is missing");
@@ -158,7 +158,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
                 frame[FrameHeader.Size] ^= 1;
                 break;
             case "greeting again":
-                frame = Samples.FrameOf(FrameType.Handshake, HandshakeCodec.Encode(ForeignHello, PeerLane.Control));
+                frame = Samples.FrameOf(FrameType.Greeting, HandshakeCodec.Encode(ForeignHello, PeerLane.Control));
                 break;
             default:
                 frame = frame[..^1];
@@ -286,7 +286,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         await outsider.SendAsync((byte[])
         [
             .. Samples.PrefaceBytes(new Preface(4, 5)),
-            .. Samples.FrameOf(FrameType.Handshake, HandshakeCodec.Encode(Samples.Formed, PeerLane.Control), FrameHeader.HandshakeVersion),
+            .. Samples.FrameOf(FrameType.Greeting, HandshakeCodec.Encode(Samples.Formed, PeerLane.Control), FrameHeader.HandshakeVersion),
         ]);
 
         Assert.Equal(

@@ -215,7 +215,7 @@ public sealed class LifetimeTests
     [Fact]
     public void A_failed_conditional_transaction_fails_again_when_retried_after_a_reload()
     {
-        var created = Transaction.Guarded(Condition.RevisionIs(Bytes("a"), 1), Set("a")) with { IdempotencyKey = Bytes("x") };
+        var created = Transaction.Guarded(Condition.Exists(Bytes("a")), Set("a")) with { IdempotencyKey = Bytes("x") };
         Assert.False(Do(created).Transaction!.Succeeded);
         Do(Transaction.Of(Set("a")));
         machine = Reload(machine);

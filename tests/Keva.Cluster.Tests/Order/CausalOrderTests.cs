@@ -13,28 +13,6 @@ public sealed class CausalOrderTests(ITestOutputHelper output)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     [Fact]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task Readers_never_see_a_write_without_its_predecessor_while_nodes_restart()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: ElectionTimeouts.Quick);
-        await cluster.Nodes[0].SpreadAsync(parts: 4);
-        await cluster.Nodes[0].WaitForEndOfMoveAsync();
-        await using var watcher = await RawHttpWatcher.FromNowAsync(cluster.Nodes, "pair/");
-        await using var writers = new PairWriters(cluster.Nodes, writers: 64, TimeSpan.Zero);
-        for (var round = 0; writers.Count < 100_000; round++)
-        {
-            var node = cluster.Nodes[round % cluster.Nodes.Length];
-            await writers.WaitForAsync(more: 8_000);
-            await CheckListAndBackupAsync(cluster, node);
-            await node.KillAsync();
-            node.Start();
-            await node.WaitUntilReadyAsync(SpaceSteps.MaxWait);
-        }
-
-        await StopAndCheckWatchAsync(writers, watcher);
-    }
-
-    [Fact]
     public async Task A_cluster_repaired_from_one_survivor_keeps_one_order_and_refuses_old_watch_revisions()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
@@ -86,5 +64,32 @@ public sealed class CausalOrderTests(ITestOutputHelper output)
         File.Delete(path);
         Assert.NotEmpty(saved);
         PairWriters.AssertNoSecondAlone(saved);
+    }
+
+    /// <summary>A backup slows down on a busy machine. Beside other tests at full size, it would miss its deadline.</summary>
+    [Collection(nameof(WholeMachine))]
+    public sealed class AtFullSize(ITestOutputHelper output)
+    {
+        [Fact]
+        [Trait(Tier.Name, Tier.Release)]
+        public async Task Readers_never_see_a_write_without_its_predecessor_while_nodes_restart()
+        {
+            await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: ElectionTimeouts.Quick);
+            await cluster.Nodes[0].SpreadAsync(parts: 4);
+            await cluster.Nodes[0].WaitForEndOfMoveAsync();
+            await using var watcher = await RawHttpWatcher.FromNowAsync(cluster.Nodes, "pair/");
+            await using var writers = new PairWriters(cluster.Nodes, writers: 64, TimeSpan.Zero);
+            for (var round = 0; writers.Count < 100_000; round++)
+            {
+                var node = cluster.Nodes[round % cluster.Nodes.Length];
+                await writers.WaitForAsync(more: 8_000);
+                await CheckListAndBackupAsync(cluster, node);
+                await node.KillAsync();
+                node.Start();
+                await node.WaitUntilReadyAsync(SpaceSteps.MaxWait);
+            }
+
+            await StopAndCheckWatchAsync(writers, watcher);
+        }
     }
 }

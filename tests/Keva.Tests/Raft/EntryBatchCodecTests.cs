@@ -31,7 +31,7 @@ public sealed class EntryBatchCodecTests
     }
 
     [Fact]
-    public void A_count_that_the_bytes_cannot_hold_is_refused_before_anything_is_allocated()
+    public void An_entry_count_too_large_for_the_payload_is_refused()
     {
         var bytes = new EntryBatch([Entry(7, 2, "abc")]).Encoded.ToArray();
         bytes[3] = 0x7f;

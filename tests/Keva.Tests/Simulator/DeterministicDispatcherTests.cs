@@ -253,7 +253,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void Timers_of_the_host_clock_go_by_virtual_time_and_die_with_the_host()
+    public void Host_timers_follow_virtual_time_and_stop_when_the_host_is_aborted()
     {
         var world = new DeterministicDispatcher(1);
         var host = world.AddHost("host");
@@ -305,7 +305,7 @@ public sealed class DeterministicDispatcherTests
     }
 
     [Fact]
-    public void Another_thread_that_reaches_into_a_run_is_refused()
+    public void A_message_from_another_thread_fails_the_run()
     {
         var world = new DeterministicDispatcher(1);
         var system = world.AddHost("host").StartSystem("test");

@@ -24,7 +24,7 @@ public sealed class CheckpointDeltaTests
     }
 
     [Fact]
-    public void A_delta_holds_each_changed_key_once_with_its_last_state_in_the_order_of_keys()
+    public void A_delta_lists_the_latest_state_of_each_changed_key_in_key_order()
     {
         replica.Set("c", "1");
         replica.Set("a", "1");
@@ -100,7 +100,7 @@ public sealed class CheckpointDeltaTests
     }
 
     [Fact]
-    public void The_next_delta_covers_a_returned_delta_with_the_newest_records()
+    public void The_keys_of_a_failed_delta_reappear_in_the_next_delta_with_their_latest_state()
     {
         replica.Set("a", "1");
         replica.Set("b", "1");
@@ -166,7 +166,7 @@ public sealed class CheckpointDeltaTests
     }
 
     [Fact]
-    public void A_delta_taken_after_a_return_still_builds_on_the_deltas_before()
+    public void A_delta_taken_after_a_failure_still_depends_on_earlier_pending_deltas()
     {
         replica.Set("a", "1");
         var first = replica.Machine.TakeDelta();

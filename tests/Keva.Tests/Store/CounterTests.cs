@@ -90,7 +90,7 @@ public sealed class CounterTests
     }
 
     [Fact]
-    public void A_retry_counts_once_and_gets_the_first_answer()
+    public void A_retried_increment_is_applied_once_and_returns_the_first_result()
     {
         var first = (Transaction.Of(Increment("n", 5)) with { IdempotencyKey = Bytes("once") }).Encode(Origin);
         replica.Apply(first);
@@ -113,7 +113,7 @@ public sealed class CounterTests
     }
 
     [Fact]
-    public void A_new_counter_needs_room_for_data_and_an_existing_one_does_not()
+    public void Only_a_new_counter_counts_as_data_growth()
     {
         replica.Set("old", "9");
 

@@ -24,7 +24,7 @@ public sealed class KeyValueMapTests
 
     [Theory]
     [MemberData(nameof(FamiliesAndSeeds))]
-    public void Behaves_as_a_sorted_dictionary_under_random_operations(string family, int seed)
+    public void The_map_matches_a_sorted_dictionary_under_random_operations(string family, int seed)
     {
         var random = new Random(seed);
         var map = new KeyValueMap();

@@ -203,7 +203,7 @@ public sealed class SnapshotChunkCodecTests
     }
 
     [Fact]
-    public void Duplicate_reordered_or_missing_chunks_fail_to_load()
+    public void A_snapshot_fails_to_load_unless_each_chunk_arrives_once_and_in_order()
     {
         var original = Filled(3, 800);
         var header = SnapshotChunkCodec.EncodeHeader(original.Describe());
@@ -215,6 +215,6 @@ public sealed class SnapshotChunkCodecTests
     }
 
     [Fact]
-    public void There_is_no_chunk_without_records() =>
+    public void Taking_an_empty_chunk_throws() =>
         Assert.Throws<InvalidOperationException>(() => new SnapshotChunkWriter(10).Take());
 }

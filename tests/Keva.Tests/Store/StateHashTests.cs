@@ -104,7 +104,7 @@ public sealed class StateHashTests
     }
 
     [Fact]
-    public void A_mark_is_left_at_every_multiple_of_the_interval_and_the_last_sixteen_are_kept()
+    public void The_state_machine_keeps_the_last_sixteen_periodic_hash_marks()
     {
         var random = new Random(8);
         var expected = new List<StateMark>();

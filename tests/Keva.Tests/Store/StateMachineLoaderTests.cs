@@ -143,7 +143,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void The_loader_detects_missing_duplicate_and_extra_records()
+    public void The_loader_detects_a_wrong_record_count_or_key_order()
     {
         var original = Filled(6, 200);
         var records = original.From(default).ToArray();
@@ -175,7 +175,7 @@ public sealed class StateMachineLoaderTests
     }
 
     [Fact]
-    public void A_malformed_record_is_refused_with_its_number_and_ends_the_loading()
+    public void The_loader_stops_at_a_malformed_record_and_reports_the_record_number()
     {
         var original = Filled(8, 200);
         var loader = new StateMachineLoader(original.Describe());

@@ -173,7 +173,7 @@ public sealed class StateMachineTests
     [InlineData("00000000000000000000000000000000" + "0102")]
     [InlineData("00000000000000000000000000000000" + "0103" + "6b")]
     [InlineData("00000000000000000000000000000000" + "0202" + "6b")]
-    public void A_committed_command_that_cannot_be_read_stops_the_state_machine_unchanged(string payload)
+    public void A_malformed_committed_command_throws_and_leaves_the_state_unchanged(string payload)
     {
         replica.Set("a", "1");
         var before = replica.Machine.Describe();
@@ -187,7 +187,7 @@ public sealed class StateMachineTests
     [InlineData("mixed", 2)]
     [InlineData("counters", 3)]
     [InlineData("zeros", 4)]
-    public void Behaves_as_a_dictionary_with_a_counter_under_random_commands(string family, int seed)
+    public void The_state_machine_matches_a_dictionary_model_under_random_commands(string family, int seed)
     {
         var random = new Random(seed);
         var model = new SortedDictionary<byte[], (byte[] Value, long Create, long Mod, long Version)>(ByteOrder.Instance);

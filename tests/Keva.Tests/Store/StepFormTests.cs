@@ -41,7 +41,7 @@ public sealed class StepFormTests
     }
 
     [Fact]
-    public void A_new_step_does_not_join_a_released_version() =>
+    public void New_step_kinds_require_an_unreleased_command_version() =>
         Assert.All(StepForm.All.Where(form => form.Kind > StepKind.DropSpace), form => Assert.True(form.Version > 6));
 
     [Theory]
@@ -98,7 +98,7 @@ public sealed class StepFormTests
 
     // A new row can raise this version. Users must learn of that, because they then cannot go back to an older release.
     [Fact]
-    public void The_page_on_upgrades_names_the_automatic_version() => Assert.Contains(
+    public void The_upgrade_guide_names_the_automatically_enabled_command_version() => Assert.Contains(
         $"command version is {CommandVersions.Automatic}",
         File.ReadAllText(Repository.PathOf("docs", "UPGRADES.md")),
         StringComparison.Ordinal);

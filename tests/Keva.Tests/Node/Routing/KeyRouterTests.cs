@@ -132,7 +132,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task A_retried_write_is_not_applied_again_in_a_space_created_after_it()
+    public async Task A_retried_write_is_not_reapplied_in_a_newly_created_space()
     {
         var job = Transaction.Of(Set("jobs/1")) with { IdempotencyKey = Bytes("client.1") };
         await CreateAsync("a/");
@@ -229,7 +229,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task Keys_of_several_groups_can_be_read_together_and_come_in_the_order_of_the_request()
+    public async Task A_read_across_groups_returns_the_keys_in_request_order()
     {
         await CreateAsync("a/");
         await CreateAsync("b/");
@@ -242,7 +242,7 @@ public sealed class KeyRouterTests
     }
 
     [Fact]
-    public async Task Keys_in_a_space_cannot_belong_to_a_session_and_a_prefix_is_deleted_only_within_one_group()
+    public async Task The_router_refuses_session_keys_in_a_space_and_prefix_deletions_across_groups()
     {
         var cache = await CreateAsync("cache/");
         await SetAsync("cache/x", "c");

@@ -54,7 +54,7 @@ public sealed class SpaceReadinessTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_replica_that_has_no_leader_or_does_not_serve_keeps_its_node_unready_only_for_a_while(bool isServing)
+    public void A_leaderless_or_unavailable_replica_delays_readiness_for_a_limited_time(bool isServing)
     {
         var space = Create("a/", 1, 2, 3);
         if (isServing)
@@ -118,7 +118,7 @@ public sealed class SpaceReadinessTests
     [InlineData(false, MemberStanding.Serves, false)]
     [InlineData(true, MemberStanding.Silent, false)]
     [InlineData(true, MemberStanding.Serves, true)]
-    public void A_node_is_ready_only_when_each_leader_has_reported_that_it_serves(bool isReported, MemberStanding standing, bool isCut)
+    public void A_node_is_ready_only_when_every_leader_reports_the_node_as_serving(bool isReported, MemberStanding standing, bool isCut)
     {
         var early = WithHealth(isReported, standing, isCut);
         var serving = WithHealth(isReported: true, MemberStanding.Serves, isCut: false);

@@ -25,7 +25,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void A_request_ends_when_the_wanted_configuration_is_committed_here()
+    public void A_follower_completes_a_request_when_it_sees_the_configuration_committed()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         follower.Do(driver => driver.RequestChange(7, WithoutThree));
@@ -49,7 +49,7 @@ public sealed class ConfigurationRequestTests
     }
 
     [Fact]
-    public void The_leader_begins_a_forwarded_change_once_and_says_when_it_is_complete()
+    public void The_leader_starts_a_forwarded_change_only_once_and_reports_completion()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Receive(2, new ForwardChange(leader.Term, 7, WithoutThree));

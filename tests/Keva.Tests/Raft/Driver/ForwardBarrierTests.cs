@@ -57,7 +57,7 @@ public sealed class ForwardBarrierTests
     }
 
     [Fact]
-    public void A_server_that_does_not_lead_in_that_term_sets_no_barrier()
+    public void Only_the_leader_of_the_requested_term_sets_a_barrier()
     {
         var leader = new ServerUnderTest(1, ServerSetup.InTerm(4)).Elect().Forget();
         leader.Receive(2, new ForwardBarrier(new Term(4), Id(2)));

@@ -46,7 +46,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void Proposals_of_one_flush_that_were_made_for_two_terms_are_not_forwarded_together()
+    public void A_flush_forwards_only_the_proposals_of_the_current_term()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
         var now = follower.Now;
@@ -141,7 +141,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void Beyond_the_bound_of_uncommitted_bytes_proposals_are_refused_as_busy_until_some_are_committed()
+    public void Proposals_beyond_the_uncommitted_byte_limit_are_refused_as_busy()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 30 });
         leader.Propose("a", "b", "c");
@@ -190,7 +190,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_leader_that_hands_over_accepts_no_proposals()
+    public void A_leader_refuses_proposals_during_a_leadership_transfer()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.Core.TransferLeadership(ServerUnderTest.Node(2))).Propose("a");
@@ -199,7 +199,7 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
-    public void A_stopping_server_accepts_no_proposals_not_even_forwarded_ones()
+    public void A_stopping_server_refuses_both_local_and_forwarded_proposals()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.BeginStop()).Propose("a").Forget();

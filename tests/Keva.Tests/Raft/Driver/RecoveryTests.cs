@@ -81,7 +81,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_restart_during_a_snapshot_installation_resets_the_journal_and_the_server_answers()
+    public void A_server_restarted_during_a_snapshot_installation_resets_its_journal_and_answers_heartbeats()
     {
         var server = new ServerUnderTest(1);
         foreach (var number in Enumerable.Range(0, 2))

@@ -17,7 +17,7 @@ public sealed class RaftLogTests
     }
 
     [Fact]
-    public void A_recovered_log_is_durable_and_committed_as_far_as_it_was_applied()
+    public void A_recovered_log_is_fully_durable_and_is_committed_up_to_the_applied_index()
     {
         var log = new RaftLog(EntryId.Zero, ServerUnderTest.EntriesOf("1:a 1:b 2:c"), new LogIndex(2));
 

@@ -103,7 +103,7 @@ public sealed class ClusterConfigurationTests
     }
 
     [Fact]
-    public void Flipped_bytes_are_refused_or_read_as_a_valid_configuration_and_never_throw()
+    public void Corrupted_bytes_are_refused_or_decode_as_a_valid_configuration()
     {
         var bytes = ClusterConfigurationCodec.Encode(Joint).ToArray();
         var random = new Random(7);

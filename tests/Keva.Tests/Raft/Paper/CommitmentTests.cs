@@ -38,7 +38,7 @@ public sealed class CommitmentTests
     /// §10.2.1: the leader's copy counts once it is on the leader's disk. The followers' copies may form a majority earlier.
     /// </summary>
     [Fact]
-    public void The_leaders_own_copy_counts_only_when_it_is_durable()
+    public void A_leader_counts_its_own_copy_of_an_entry_only_once_that_copy_is_durable()
     {
         var leader = Clusters.LeaderOfThree();
         leader.HoldsWrites = true;
@@ -95,7 +95,7 @@ public sealed class CommitmentTests
     /// Figure 3.7 (e): once an entry of the leader's own term is on a majority, "all prior entries are committed indirectly".
     /// </summary>
     [Fact]
-    public void An_entry_of_the_current_term_commits_all_before_it()
+    public void Committing_an_entry_of_the_current_term_commits_all_earlier_entries()
     {
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(3, "1:a 2:b"));
         leader.Receive(2, new AppendEntriesAccepted(new Term(4), new LogIndex(3)));
@@ -116,7 +116,7 @@ public sealed class CommitmentTests
     /// (including heartbeats)".
     /// </summary>
     [Fact]
-    public void Followers_learn_of_the_commit_index_with_every_message_and_by_the_next_tick_at_the_latest()
+    public void A_leader_sends_a_new_commit_index_by_the_next_tick_and_repeats_it_in_later_messages()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Propose("a").AnswerAppends(2);
@@ -271,7 +271,7 @@ public sealed class CommitmentTests
 
     /// <summary>§4.2.1: learners get the log, and their copies do not count.</summary>
     [Fact]
-    public void A_learners_copy_does_not_count()
+    public void A_learner_does_not_count_towards_the_commit_quorum()
     {
         var members = Enumerable.Range(1, 4)
             .Select(number => new Keva.Raft.Membership.RaftMember(ServerUnderTest.Node(number), "", "", "")).ToArray();

@@ -175,7 +175,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void The_vote_of_a_server_that_is_no_member_does_not_count()
+    public void A_candidate_ignores_a_vote_from_outside_the_cluster()
     {
         var server = new ServerUnderTest(1).Campaign();
         server.Receive(9, new VoteResponse(server.Term, Granted: true));
@@ -275,7 +275,7 @@ public sealed class ElectionTests
 
     /// <summary>Figure 3.1, RequestVote step 1: "Reply false if term &lt; currentTerm".</summary>
     [Fact]
-    public void A_request_of_an_earlier_term_is_refused_with_the_current_one()
+    public void The_rejection_of_a_stale_vote_request_carries_the_current_term()
     {
         var server = new ServerUnderTest(1, ServerSetup.InTerm(4)).Tick(ServerUnderTest.Options.ElectionTicks - 1);
         server.Receive(2, new VoteRequest(Three, EntryId.Zero, LeadershipTransfer: false));

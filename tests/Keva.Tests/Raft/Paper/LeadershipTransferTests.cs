@@ -188,7 +188,7 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
-    public void A_server_that_stops_hands_over()
+    public void A_stopping_leader_transfers_leadership()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Do(driver => driver.BeginStop());

@@ -9,7 +9,7 @@ namespace Keva.Tests.Raft.Paper;
 public sealed class LeaseReadTests
 {
     [Fact]
-    public void A_leader_whose_heartbeats_a_quorum_answered_serves_at_once()
+    public void A_leader_with_a_lease_serves_a_read_at_once()
     {
         var leader = LeaderWithLease();
         leader.Read(lease: true);
@@ -27,7 +27,7 @@ public sealed class LeaseReadTests
     }
 
     [Fact]
-    public void A_lease_counts_from_the_sending_of_the_heartbeats_not_from_their_answers()
+    public void A_lease_starts_when_the_heartbeats_are_sent()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Tick(2);

@@ -46,7 +46,7 @@ public sealed class MembershipChangeTests
     }
 
     [Fact]
-    public void The_last_voter_is_alone_only_when_the_removal_of_the_others_is_committed()
+    public void A_server_is_the_sole_voter_only_once_its_configuration_is_committed()
     {
         // Until then, the other servers may lack the new configuration, and their leader may hold a lease.
         var follower = new ServerUnderTest(1, new ServerSetup { Configuration = ServerUnderTest.Voters(1, 2) });

@@ -217,7 +217,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_leader_that_is_deposed_confirms_nothing_any_more()
+    public void A_deposed_leader_confirms_no_pending_read()
     {
         var leader = Clusters.LeaderOfThree();
         leader.Read();
@@ -272,7 +272,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void An_answer_that_comes_twice_confirms_once()
+    public void A_duplicate_response_does_not_confirm_a_read_twice()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Read();

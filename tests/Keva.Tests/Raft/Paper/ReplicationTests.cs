@@ -245,7 +245,7 @@ public sealed class ReplicationTests
     [InlineData("1:a 1:b 1:c 4:d 4:e 4:n 4:o")]
     [InlineData("1:a 1:b 1:c 2:p 2:q 2:r 3:s 3:t 3:u 3:v 3:w")]
     [InlineData("")]
-    public void Every_follower_of_figure_3_6_comes_to_hold_the_leaders_log(string log)
+    public void Every_follower_log_from_the_Raft_thesis_figure_converges_on_the_log_of_the_leader(string log)
     {
         var follower = new ServerUnderTest(2, ServerSetup.InTerm(7, log));
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(7, "1:a 1:b 1:c 4:d 4:e 5:f 5:g 6:h 6:i 6:j"));
@@ -270,7 +270,7 @@ public sealed class ReplicationTests
     /// §3.6.3: if a message starts before the follower's commit index, the follower already has the entries up to that index.
     /// </summary>
     [Fact]
-    public void A_follower_answers_a_message_from_before_its_commit_index_with_that_index()
+    public void A_follower_answers_already_committed_entries_with_its_commit_index()
     {
         var follower = new ServerUnderTest(1, ServerSetup.InTerm(3, "1:a 1:b 1:c"));
         follower.Receive(2, new HeartbeatRequest(Three, new LogIndex(3), 1, StateHashMark.None)).Forget();
@@ -281,7 +281,7 @@ public sealed class ReplicationTests
 
     /// <summary>A leader never overwrites or deletes entries in its log (Leader Append-Only, figure 3.2).</summary>
     [Fact]
-    public void A_leader_keeps_the_entries_of_earlier_terms_that_it_does_not_know_to_be_committed()
+    public void A_new_leader_keeps_uncommitted_entries_of_earlier_terms()
     {
         var leader = Clusters.NewLeaderOfThree(ServerSetup.InTerm(3, "1:a 2:b 3:c"));
 

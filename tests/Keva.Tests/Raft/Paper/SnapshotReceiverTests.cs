@@ -38,7 +38,7 @@ public sealed class SnapshotReceiverTests
     }
 
     [Fact]
-    public void An_installed_snapshot_is_answered_only_when_the_log_was_reset_on_disk()
+    public void A_follower_acknowledges_a_snapshot_only_after_the_log_reset_is_durable()
     {
         var server = new ServerUnderTest(1);
         server.Receive(2, Snapshots.Chunk(1, Five, 0)).Receive(2, Snapshots.Chunk(1, Five, 1));
@@ -155,7 +155,7 @@ public sealed class SnapshotReceiverTests
     }
 
     [Fact]
-    public void A_snapshot_that_the_log_makes_unnecessary_is_acknowledged_only_when_the_log_is_durable()
+    public void A_redundant_snapshot_is_acknowledged_only_when_the_log_is_durable()
     {
         var server = new ServerUnderTest(1) { HoldsWrites = true };
         server.Receive(

@@ -196,7 +196,7 @@ public sealed class SnapshotSenderTests
     }
 
     [Fact]
-    public void The_leader_retains_log_up_to_the_snapshot_size_until_the_follower_catches_up()
+    public void The_leader_retains_the_entries_after_a_snapshot_until_the_follower_catches_up()
     {
         var leader = Snapshots.LeaderWithTrimmedLog(ServerUnderTest.Options with { RetainedLogBytesForFollowers = 0 });
         Answer(leader, next: 1);

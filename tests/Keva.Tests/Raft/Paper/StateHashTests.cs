@@ -8,7 +8,7 @@ namespace Keva.Tests.Raft.Paper;
 public sealed class StateHashTests
 {
     [Fact]
-    public void A_follower_whose_state_differs_from_the_leaders_stops()
+    public void A_follower_stops_on_a_state_hash_mismatch()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Do(driver => driver.OnApplied(new LogIndex(8), new StateHashMark(new LogIndex(8), 123)));

@@ -74,7 +74,7 @@ public sealed class MajorityTests
     [InlineData("+++--", VoteResult.Lost)]
     [InlineData("--+++", VoteResult.Lost)]
     [InlineData("-++-+", VoteResult.Won)]
-    public void A_joint_election_is_won_in_both_halves_and_lost_in_either(string votes, VoteResult result)
+    public void Winning_a_joint_election_requires_both_majorities(string votes, VoteResult result)
     {
         Assert.Equal(result, Majority.Count(Joint, id => VoteOf(votes, id)));
     }

@@ -10,7 +10,7 @@ public sealed class EncryptionTests
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public void A_node_with_another_key_or_none_does_not_get_in()
+    public void A_node_with_a_wrong_or_missing_key_cannot_join()
     {
         var cluster = GossipCluster.Of(3, seed: 1, options => options with { Keyring = Keyring.Of(First) });
         var plain = cluster.Start("plain");

@@ -177,7 +177,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_that_left_and_is_back_is_alive_again_and_can_leave_again()
+    public void A_node_can_leave_and_rejoin_repeatedly()
     {
         var cluster = GossipCluster.Of(4, seed: 6);
         for (var round = 0; round < 3; round++)

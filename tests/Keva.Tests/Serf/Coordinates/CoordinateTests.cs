@@ -10,7 +10,7 @@ public sealed class CoordinateTests
     [Theory]
     [InlineData("ack-initial-coordinate")]
     [InlineData("ack-coordinate")]
-    public void An_agents_coordinate_is_read_and_written_to_the_same_bytes(string name)
+    public void A_coordinate_from_a_Serf_agent_round_trips(string name)
     {
         var ack = Assert.IsType<AckResponse>(MemberlistDecoder.Decode(SerfVector.All[name].Bytes));
 

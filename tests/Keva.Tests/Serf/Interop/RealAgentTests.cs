@@ -10,7 +10,7 @@ public sealed class RealAgentTests
     private static readonly byte[] NewKey = [.. Enumerable.Range(1, 32).Select(i => (byte)i)];
 
     [FactWithSerfAgent]
-    public async Task Agents_and_nodes_join_each_other_and_see_each_others_tags()
+    public async Task Agents_and_nodes_join_one_cluster_and_exchange_tags()
     {
         await using var agent = await SerfAgent.StartAsync("agent", "-tag", "role=web");
         await using var other = await SerfAgent.StartAsync("other", "-tag", "role=db");

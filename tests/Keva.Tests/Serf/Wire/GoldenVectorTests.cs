@@ -23,7 +23,7 @@ public sealed class GoldenVectorTests
 
     [Theory]
     [MemberData(nameof(OfTransport), "udp")]
-    public void A_datagram_is_read_and_written_to_the_same_bytes(string name)
+    public void A_captured_datagram_round_trips(string name)
     {
         var vector = SerfVector.All[name];
 
@@ -44,7 +44,7 @@ public sealed class GoldenVectorTests
 
     [Theory]
     [MemberData(nameof(OfTransport), "tcp")]
-    public void A_stream_is_read_and_written_to_the_same_bytes(string name)
+    public void A_captured_stream_round_trips(string name)
     {
         var vector = SerfVector.All[name];
 

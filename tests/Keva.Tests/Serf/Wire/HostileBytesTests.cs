@@ -33,7 +33,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void A_count_that_the_message_cannot_hold_allocates_nothing()
+    public void An_oversized_element_count_is_refused_with_bounded_allocation()
     {
         byte[] query = [(byte)SerfMessageType.Query, 0x81, 0xa7, .. "Filters"u8, 0xdd, 0x7f, 0xff, 0xff, 0xff];
 
@@ -64,7 +64,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void A_message_that_decompresses_into_too_much_is_refused()
+    public void A_message_over_the_decompression_limit_is_refused()
     {
         var bomb = LzwEncoder.Encode(new byte[WireLimits.UnpackedDatagramBytes + 1]);
 
@@ -118,7 +118,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void A_compound_that_was_cut_off_gives_the_parts_that_are_whole()
+    public void A_truncated_compound_message_yields_its_complete_parts()
     {
         byte[] nack = [(byte)MessageType.NackResponse, 0x80];
 
@@ -171,7 +171,7 @@ public sealed class HostileBytesTests
     [InlineData("0881aa557365724d73674c656ece7fffffff")] // a user message of two gigabytes
     [InlineData("0683a44a6f696ec3a54e6f646573ffac557365725374617465 4c656e00")] // minus one node
     [InlineData("03")] // a suspect message, which belongs into a datagram
-    public void A_stream_is_refused_as_soon_as_it_is_clear_that_it_is_too_long(string hex)
+    public void An_oversized_stream_is_refused_early(string hex)
     {
         var bytes = Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));
         var key = hex.StartsWith("0a", StringComparison.Ordinal) ? Keyring.Of(Key) : Keyring.Empty;

@@ -57,7 +57,7 @@ public sealed class GossipServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Watchers_receive_events_and_queries_and_a_query_streams_all_acknowledgements()
+    public async Task Gossip_updates_reach_watchers_and_acknowledgements_reach_the_query_sender()
     {
         using var enough = new CancellationTokenSource(Deadline);
         await using var update = two.Service.WatchAsync(enough.Token).GetAsyncEnumerator(enough.Token);

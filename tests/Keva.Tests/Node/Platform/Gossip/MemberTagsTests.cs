@@ -76,7 +76,7 @@ public sealed class MemberTagsTests
             isIn, MemberTags.IsInCluster("keva", Ours, new Dictionary<string, string> { ["role"] = role, ["cluster"] = cluster }));
 
     [Fact]
-    public void The_settings_accept_a_host_name_exactly_if_the_gossip_tags_fit_their_size_limit()
+    public void A_host_name_is_valid_as_long_as_the_gossip_tags_fit_their_size_limit()
     {
         var run = new NodeRun(new NodeId(7), 1);
         var verdicts = Enumerable.Range(150, 100).Select(length =>

@@ -28,7 +28,7 @@ public sealed class SeedJoinPolicyTests
             MemberStatus.Alive);
 
     [Fact]
-    public void A_lone_node_joins_all_seeds_and_later_only_unknown_seeds()
+    public void A_node_with_live_peers_contacts_only_unknown_seeds()
     {
         Assert.Equal(Seeds, joining.Next(hasOthersAlive: false, isJoining: false, []));
         Assert.Equal(["host3:3700"], joining.Next(hasOthersAlive: true, isJoining: false, [Peer(2)]));

@@ -118,7 +118,7 @@ public sealed class SerfActorTests
     }
 
     [Fact]
-    public void Halves_of_a_cluster_that_began_apart_find_each_other()
+    public void Two_halves_of_a_cluster_merge_after_starting_separately()
     {
         var names = new[] { "a", "b", "c", "d" };
         var nodes = names.Select(name => world.Start(name)).ToArray();

@@ -19,7 +19,7 @@ public sealed class BundleTests
     }
 
     [Fact]
-    public void Messages_of_different_groups_arrive_in_order_and_their_bytes_never_change()
+    public void A_bundle_encodes_to_the_golden_bytes_and_keeps_the_message_order()
     {
         var bytes = PeerMessageSerializer.WriteBundle(BundleOf(Messages));
 

@@ -46,7 +46,7 @@ public sealed class FramingTests
         Assert.Equal(agreed, new Preface(ownLowest, ownHighest).Agree(new Preface(remoteLowest, remoteHighest), out _));
 
     [Fact]
-    public void Versions_that_do_not_overlap_are_both_named()
+    public void A_version_mismatch_error_names_both_version_ranges()
     {
         new Preface(1, 1).Agree(new Preface(2, 3), out var problem);
 
@@ -146,7 +146,7 @@ public sealed class FramingTests
     }
 
     [Fact]
-    public async Task A_frame_of_another_version_or_with_something_unknown_in_its_header_is_refused()
+    public async Task A_frame_with_the_wrong_version_or_unknown_header_flags_is_refused()
     {
         Assert.Contains(
             "version 2", (await ReadAsync(Samples.FrameOf(FrameType.Payload, Small, version: 2))).Problem, StringComparison.Ordinal);

@@ -72,7 +72,7 @@ public sealed class HandshakeCodecTests
     }
 
     [Fact]
-    public void A_refusal_reads_back_and_cannot_write_control_characters_into_a_log()
+    public void Decoding_a_refusal_replaces_control_characters_and_limits_the_length()
     {
         Assert.Equal("other cluster", HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal("other cluster")));
 

@@ -277,7 +277,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_dialled_peer_of_other_versions_is_reported_with_both_ranges()
+    public async Task Dialling_an_incompatible_peer_reports_both_version_ranges()
     {
         using var mute = new SilentServer();
         var events = new RecordingEvents();

@@ -47,7 +47,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void The_newest_address_wins_and_repeated_gossip_does_not_count_as_new()
+    public void Repeated_gossip_does_not_override_a_newer_address()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         directory.SetGossip([Peer(2, "old:2")]);

@@ -38,7 +38,7 @@ public sealed class PeerMessageCodecTests
 
     [Theory]
     [MemberData(nameof(MessageNames))]
-    public void A_truncated_message_is_refused_or_is_a_valid_shorter_one(string name)
+    public void A_truncated_message_is_refused_or_decodes_as_a_shorter_message(string name)
     {
         var message = Find(name);
         var body = Samples.BodyOf(message);
@@ -131,7 +131,7 @@ public sealed class PeerMessageCodecTests
     }
 
     [Fact]
-    public void A_number_in_more_bytes_than_needed_is_refused() =>
+    public void An_overlong_varint_is_refused() =>
         AssertRefused(Samples.TypeOf<TimeoutNow>(), [1 << 3, 0x85, 0x00], "oddly");
 
     [Fact]
@@ -184,7 +184,7 @@ public sealed class PeerMessageCodecTests
         AssertRefused(Samples.TypeOf(message), Samples.BodyOf(message), expectedProblem);
 
     [Fact]
-    public void A_server_without_a_term_may_report_its_condition()
+    public void A_condition_report_with_term_zero_is_valid()
     {
         var report = new ConditionReport(Term.Zero, JournalCondition.TakesWrites, []);
         var checks = default(FieldChecks);

@@ -45,7 +45,7 @@ public sealed class PeerTrafficTests
     }
 
     [Fact]
-    public async Task Messages_that_find_no_room_are_counted()
+    public async Task Messages_dropped_by_a_full_send_buffer_are_counted()
     {
         await using var server = new TestNetwork();
         server.Listen("127.0.0.1", 0, new RecordingPeers(Samples.Formed));

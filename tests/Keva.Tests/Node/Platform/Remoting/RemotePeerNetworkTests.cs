@@ -13,7 +13,7 @@ public sealed class RemotePeerNetworkTests
     private static readonly RaftMessage Ping = new TimeoutNow(new Term(7));
 
     [Fact]
-    public async Task Two_nodes_introduce_themselves_and_every_message_arrives_in_order_with_its_sender_and_group()
+    public async Task After_the_handshake_messages_arrive_in_order_with_their_sender_and_group()
     {
         var inbound = new RecordingPeers(Samples.Formed);
         await using var server = Serve(inbound);

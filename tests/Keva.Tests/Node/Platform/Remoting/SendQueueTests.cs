@@ -21,7 +21,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]
-    public async Task Payloads_added_before_the_reader_waits_or_outside_an_actor_turn_are_delivered()
+    public async Task The_queue_delivers_payloads_added_outside_an_actor_turn()
     {
         var queue = new SendQueue();
         queue.TryAdd(Payload);

@@ -45,7 +45,7 @@ public sealed class CertificateFormatTests : IDisposable
     }
 
     [Fact]
-    public void Certificate_key_and_authority_may_lie_in_one_file_in_any_order()
+    public void One_PEM_file_may_hold_the_CA_and_the_key_before_the_certificate()
     {
         var all = new PemFile("all", "a", Encoding.UTF8.GetBytes(TextOf("ca.pem") + TextOf("host1-key.pem") + TextOf("host1.pem")));
 

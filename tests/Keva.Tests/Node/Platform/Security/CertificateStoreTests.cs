@@ -156,7 +156,7 @@ public sealed class CertificateStoreTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_gone_changes_nothing_and_is_named()
+    public void A_deleted_file_is_reported_and_the_current_certificate_stays_in_use()
     {
         File.Delete(CertificateFile);
 

@@ -89,7 +89,7 @@ public sealed class SecuredClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_with_an_expired_certificate_advises_against_any_stop()
+    public async Task A_node_with_an_expired_certificate_reports_no_member_as_safe_to_stop()
     {
         certificates.Issue("host1", age: TimeSpan.FromDays(100));
         await using var cluster = new SecuredCluster();
@@ -113,7 +113,7 @@ public sealed class SecuredClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task The_authority_of_a_cluster_may_have_an_issuer_that_neither_nodes_nor_clients_know()
+    public async Task A_cluster_works_with_an_intermediate_CA_whose_root_is_unknown()
     {
         using var company = new CertificateFolder(TestAuthority.CreateRoot("Company"));
         foreach (var name in SecuredCluster.Names)
@@ -192,7 +192,7 @@ public sealed class SecuredClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task Three_nodes_with_certificates_serve_writes_and_reads_over_https_through_any_of_them()
+    public async Task Every_node_of_a_TLS_cluster_serves_reads_and_writes_over_HTTPS()
     {
         await using var cluster = new SecuredCluster();
         await cluster.StartAllAsync(name => certificates.SettingsOf(name));

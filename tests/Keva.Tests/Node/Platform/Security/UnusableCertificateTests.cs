@@ -88,7 +88,7 @@ public sealed class UnusableCertificateTests
 
     [Theory]
     [MemberData(nameof(CertificateNames))]
-    public void Files_without_a_usable_certificate_are_refused_with_the_reason_wherever_they_are_named(string name)
+    public void An_unusable_certificate_file_or_CA_file_is_refused_with_the_reason(string name)
     {
         var (content, reason) = Certificates[name];
 

@@ -43,7 +43,7 @@ public sealed class MetricAggregatorTests : IDisposable
     }
 
     [Fact]
-    public void A_gauge_has_its_last_value_and_an_up_down_counter_the_sum()
+    public void A_Gauge_reports_its_last_value_and_an_UpDownCounter_reports_its_sum()
     {
         var level = meter.CreateGauge<double>("level");
         var open = meter.CreateUpDownCounter<long>("open");

@@ -50,7 +50,7 @@ public sealed partial class MetricDocumentTests : IDisposable
     [InlineData("docs", "prometheus", "alerts.yml")]
     [InlineData("docs", "grafana", "keva.json")]
     [InlineData("docs", "METRICS.md")]
-    public async Task Every_metric_that_is_named_exists(params string[] file)
+    public async Task Documents_refer_only_to_existing_metrics(params string[] file)
     {
         var text = await File.ReadAllTextAsync(Repository.PathOf(file));
         var known = (await InstrumentsAsync()).Select(instrument => instrument.Name).Concat(RuntimeMetrics())

@@ -28,7 +28,7 @@ public sealed class PrometheusParserTests
     public void The_parser_rejects_malformed_text(string text) => Assert.Throws<FormatException>(() => PrometheusParser.Parse(text));
 
     [Fact]
-    public void The_parser_reads_gauges_histograms_and_escaped_labels()
+    public void The_parser_reads_histograms_and_escaped_labels()
     {
         var metrics = PrometheusParser.Parse(
             "# HELP a what it is\n# TYPE a gauge\na{x=\"1\",y=\"\\\\ \\\" \\n\"} +Inf\na 1e-05\n"

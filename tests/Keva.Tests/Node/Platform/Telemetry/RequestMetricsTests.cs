@@ -23,7 +23,7 @@ public sealed class RequestMetricsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_request_is_counted_by_method_route_and_code_before_its_response_arrives()
+    public async Task A_request_is_counted_with_its_labels_before_its_response_arrives()
     {
         await using var gateway = await TestGateway.StartAsync(metrics: new RequestMetrics(meter));
         var expected = new Dictionary<(string Method, string Route, string Code), int>();

@@ -12,7 +12,7 @@ public sealed class SpaceWarningTests
     [Theory]
     [InlineData("1 of 2 spaces lacks a replica", 1)]
     [InlineData("1 of 2 spaces has NO QUORUM", 1, 2)]
-    public void A_space_that_lacks_members_for_ten_seconds_gets_a_warning_until_they_return(string text, params int[] down)
+    public void A_space_raises_a_warning_once_members_have_been_down_for_ten_seconds(string text, params int[] down)
     {
         var cluster = new ClusterHealthModel(5).With("cache/", 1, 2, 3).With("users/", 3, 4, 5).Without(down);
 

@@ -43,7 +43,7 @@ public sealed class TracingTests : IDisposable
     public void Dispose() => listener.Dispose();
 
     [Fact]
-    public async Task A_request_is_a_span_below_its_traceparent_without_the_key()
+    public async Task A_request_span_is_a_child_of_the_traceparent_and_omits_the_key()
     {
         await using var gateway = await TestGateway.StartAsync();
         var parent = ActivitySpanId.CreateRandom();

@@ -47,7 +47,7 @@ public sealed class ForwarderTests
     }
 
     [Fact]
-    public void A_write_that_a_leader_does_not_answer_is_never_sent_again_and_later_writes_find_the_next_leader()
+    public void An_unanswered_write_is_not_resent_and_later_writes_reach_the_new_leader()
     {
         Ask(Write);
         hung.Add(3);
@@ -131,7 +131,7 @@ public sealed class ForwarderTests
     }
 
     [Fact]
-    public void A_read_that_a_member_does_not_answer_goes_to_the_next_member_and_so_do_later_reads()
+    public void Reads_fail_over_from_a_hung_member_to_the_next_member()
     {
         hung.Add(2);
 

@@ -106,7 +106,7 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
-    public void If_a_client_goes_away_the_member_no_longer_watches_for_it()
+    public void A_member_drops_the_watch_when_the_client_cancels()
     {
         Watch(since: null);
         Assert.Equal(1, members[0].Statistics.Watchers);
@@ -117,7 +117,7 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
-    public void If_the_node_of_a_client_dies_the_member_no_longer_watches_for_it_after_a_while()
+    public void A_member_drops_the_watch_after_the_forwarding_node_dies()
     {
         Watch(since: null);
         waiting = null;

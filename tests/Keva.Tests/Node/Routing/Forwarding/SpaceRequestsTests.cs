@@ -163,7 +163,7 @@ public sealed class SpaceRequestsTests
     [Theory]
     [InlineData("58FFFFFFFFFFFFFFFF7F")]
     [InlineData("5880808080808080808001")]
-    public void An_answer_whose_age_fits_no_time_span_is_refused(string bytes) =>
+    public void An_answer_whose_age_overflows_a_TimeSpan_is_refused(string bytes) =>
         Assert.Null(AnswerBytes.Decode(new ClientRead("a"u8.ToArray(), ReadConsistency.Stale), Convert.FromHexString(bytes), Now));
 
     private static object Exchange(int request, object answer) =>

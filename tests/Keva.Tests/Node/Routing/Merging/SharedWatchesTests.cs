@@ -37,7 +37,7 @@ public sealed class SharedWatchesTests
     }
 
     [Fact]
-    public void An_outdated_watch_does_not_harm_a_watch_that_arrives_with_it()
+    public void A_compacted_watch_fails_without_affecting_a_concurrent_watch()
     {
         var outdated = Watch(Old);
         var fresh = Watch(Recent);
@@ -52,7 +52,7 @@ public sealed class SharedWatchesTests
     [InlineData(Recent, true)]
     [InlineData(Recent, false)]
     [InlineData(null, false)]
-    public void A_merge_that_falls_out_of_the_history_ends_only_the_watches_that_need_the_lost_changes(long? since, bool hasBegun)
+    public void Compaction_past_a_lagging_merge_ends_only_the_lagging_watches(long? since, bool hasBegun)
     {
         var lagging = Watch(since: null);
         Serve(oldest: Old, revision: Old);

@@ -156,7 +156,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Anonymous_rights_cannot_be_set_before_the_first_token_and_survive_an_admin_rescue()
+    public async Task Anonymous_rights_require_a_first_token_and_survive_an_admin_rescue()
     {
         var founder = await File.ReadAllTextAsync(AccessFiles.SecretPathIn(node.Directory));
         using var early = await SendAsync("PATCH", "/v1/tokens", """{"anonymous":["read:*"]}""", founder);

@@ -42,7 +42,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_unknown_token_gets_503_until_the_node_has_the_current_tokens_and_then_401()
+    public async Task An_unknown_token_gets_503_instead_of_401_until_the_token_list_is_current()
     {
         var answer = await SendAsync("GET", "/v1/cluster", TokenSecret.Create());
         Assert.Equal((503, "not_ready"), (answer.Status, answer.Error.Code));

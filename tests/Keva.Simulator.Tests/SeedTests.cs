@@ -15,7 +15,7 @@ public sealed class SeedTests(ITestOutputHelper output)
 
     // The quick tier has time for only a few seeds.
     [Fact]
-    public void The_first_seeds_of_each_kind_break_no_rule() => AssertNoRuleIsBroken(
+    public void The_first_seeds_of_each_simulation_plan_break_no_invariant() => AssertNoRuleIsBroken(
     [
         MovePlan.SeedsFrom(1).First(),
         LossPlan.SeedsFrom(1).First(),
@@ -60,12 +60,12 @@ public sealed class SeedTests(ITestOutputHelper output)
     // In this seed, the log has no configuration, so only the first configuration tells the command version.
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void A_new_cluster_deletes_a_space_in_the_one_order() => AssertNoRuleIsBroken([8100060]);
+    public void Deleting_a_space_in_a_new_cluster_preserves_the_revision_order() => AssertNoRuleIsBroken([8100060]);
 
     // In this seed, nodes whose clocks differ slightly repair several parts within a second.
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void A_restore_begins_above_the_revisions_of_a_quick_repair() => AssertNoRuleIsBroken([8100314]);
+    public void A_restore_issues_higher_revisions_than_an_earlier_quick_repair() => AssertNoRuleIsBroken([8100314]);
 
     private static void AssertNoRuleIsBroken(int[] seeds)
     {

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.Operations;
 public sealed class SignalTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task SIGINT_SIGQUIT_and_SIGTERM_stop_a_node_gracefully_and_SIGHUP_is_ignored()
+    public async Task A_node_ignores_SIGHUP_and_stops_gracefully_on_each_termination_signal()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         foreach (var node in cluster.Nodes)

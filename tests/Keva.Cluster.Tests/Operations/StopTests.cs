@@ -48,7 +48,7 @@ public sealed class StopTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Clients_of_a_node_that_stops_lose_nothing_that_it_acknowledged()
+    public async Task Stopping_the_leader_under_load_loses_no_acknowledged_write()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var leader = await cluster.LeaderAsync();
@@ -63,7 +63,7 @@ public sealed class StopTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task A_second_signal_stops_at_once()
+    public async Task A_second_signal_stops_the_node_at_once()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
         var (staying, leaving) = (cluster.Nodes[0], cluster.Nodes[1]);

@@ -28,7 +28,7 @@ public sealed class ListThenWatchTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_list_gives_a_usable_revision_after_parts_or_spaces_have_ended()
+    public async Task A_watch_can_start_from_a_listed_revision_after_parts_or_spaces_are_deleted()
     {
         await using var cluster = await StartAsync();
         var node = cluster.Nodes[0];

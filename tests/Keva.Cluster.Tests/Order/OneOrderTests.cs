@@ -92,7 +92,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_watch_on_one_connection_outlasts_the_spreading_of_its_keys_and_the_end_of_the_parts()
+    public async Task A_watch_delivers_every_write_on_one_connection_while_keys_are_spread_and_unspread()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["store.empty-group-lifetime=12s"]);
         var node = cluster.Nodes[0];

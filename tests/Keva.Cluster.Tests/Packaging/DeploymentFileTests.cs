@@ -52,7 +52,7 @@ public sealed class DeploymentFileTests
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
-    public void The_service_lets_a_self_contained_program_unpack_into_a_directory_that_systemd_makes_writable()
+    public void The_systemd_unit_extracts_the_program_bundle_into_the_cache_directory()
     {
         var unit = File.ReadAllLines(DeploymentFiles.PathOf("keva.service"));
         Assert.Contains("CacheDirectory=keva", unit);

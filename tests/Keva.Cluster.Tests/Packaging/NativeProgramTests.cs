@@ -16,14 +16,14 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => directory.Dispose();
 
     [FactIfNative]
-    public Task The_SQL_journal_is_refused_with_the_name_of_the_build_that_has_it() => AssertRefusedAsync("journal.plugin", "sql");
+    public Task The_native_build_refuses_the_SQL_journal() => AssertRefusedAsync("journal.plugin", "sql");
 
     [FactIfNative]
-    public Task A_class_that_was_not_compiled_in_is_refused_in_the_settings_of_Akka() =>
+    public Task The_native_build_refuses_an_Akka_setting_that_names_a_missing_class() =>
         AssertRefusedAsync("akka.actor.serializers.other", "Akka.Persistence.Serialization.PersistenceMessageSerializer, Akka.Persistence");
 
     [FactIfNative]
-    public async Task The_settings_of_Akka_may_name_the_classes_of_Akka()
+    public async Task The_native_build_accepts_an_Akka_setting_that_names_a_core_Akka_class()
     {
         string[] settings = ["akka.scheduler.implementation=Akka.Actor.HashedWheelTimerScheduler, Akka", "akka.loglevel=INFO"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings, program: Native);

@@ -24,7 +24,7 @@ public sealed class PackageTests(PackedPackages packed)
     }
 
     [FactOnLinux]
-    public void The_client_and_the_node_accept_only_their_own_version_of_the_shared_records()
+    public void The_client_and_node_packages_pin_the_exact_version_of_the_API_package()
     {
         Assert.All(["Keva.Client.", "Keva.Node."], name =>
         {
@@ -35,7 +35,7 @@ public sealed class PackageTests(PackedPackages packed)
     }
 
     [FactOnLinux]
-    public void Each_package_has_a_license_a_description_a_repository_and_a_readme()
+    public void Each_package_has_the_required_metadata_and_a_readme()
     {
         Assert.All(packed.Files, file =>
         {

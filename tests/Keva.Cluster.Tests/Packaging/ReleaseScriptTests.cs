@@ -71,11 +71,11 @@ public sealed class ReleaseScriptTests : IDisposable
     }
 
     [FactIfCommit("HEAD")]
-    public Task A_tag_with_another_number_is_refused() =>
+    public Task The_release_script_refuses_a_tag_that_differs_from_the_version() =>
         AssertRefusedAsync("git tag v1.3.0; scripts/release --tag v1.3.0 ../files", naming: "v1.2.0");
 
     [FactIfCommit("HEAD")]
-    public Task A_tag_on_a_commit_that_is_no_release_is_refused() =>
+    public Task The_release_script_refuses_a_tag_on_a_development_commit() =>
         AssertRefusedAsync("commit Later; git tag v1.2.1; scripts/release --tag v1.2.1 ../files", naming: "1.2.1-dev.");
 
     [FactIfCommit("HEAD")]
@@ -91,7 +91,7 @@ public sealed class ReleaseScriptTests : IDisposable
         AssertRefusedAsync("NEEDED_GLIBC=2.38 scripts/release ../files", naming: "glibc 2.38");
 
     [FactIfCommit("HEAD")]
-    public Task A_native_program_that_needs_a_later_processor_is_refused() =>
+    public Task The_release_script_refuses_a_native_program_that_needs_more_than_the_baseline_instruction_set() =>
         AssertRefusedAsync("NEEDED_LEVEL=x86-64-v2 scripts/release ../files", naming: "x86-64-v2");
 
     [FactIfCommit("HEAD")]

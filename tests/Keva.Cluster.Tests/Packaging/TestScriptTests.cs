@@ -27,7 +27,7 @@ public sealed class TestScriptTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [FactIfCommit("HEAD")]
-    public async Task A_second_run_repeats_only_the_stage_with_a_failed_or_skipped_test_and_names_that_failure()
+    public async Task A_second_run_repeats_and_reports_only_the_stage_that_had_a_failed_or_skipped_test()
     {
         await PrepareAsync();
         foreach (var outcome in new[] { "Failed", "NotExecuted" })
@@ -56,7 +56,7 @@ public sealed class TestScriptTests : IDisposable
     }
 
     [FactIfCommit("HEAD")]
-    public async Task A_stage_runs_alone_with_only_its_builds_and_counts_for_the_whole_run()
+    public async Task Running_one_stage_skips_unneeded_builds_and_caches_the_result_for_the_full_run()
     {
         await PrepareAsync();
 

@@ -16,7 +16,7 @@ public sealed class VersionTests : IDisposable
     public void Dispose() => repository.Dispose();
 
     [FactIfCommit("HEAD")]
-    public async Task A_release_has_its_number_and_every_other_commit_is_a_prerelease_of_the_next_number()
+    public async Task Only_a_release_commit_gets_a_release_version_and_other_commits_get_a_prerelease_version()
     {
         var versions = await repository.LinesOfAsync(DefineVersion + """
             step() { last_release "$1"; GIT_COMMITTER_DATE=$2 commit "$3"; version . PackageVersion; }
@@ -41,7 +41,7 @@ public sealed class VersionTests : IDisposable
     }
 
     [FactIfCommit("HEAD")]
-    public async Task A_commit_has_the_same_version_in_each_kind_of_copy()
+    public async Task A_shallow_clone_or_worktree_or_archive_has_the_same_version_as_its_repository()
     {
         var lines = await repository.LinesOfAsync(DefineVersion + """
             copies() {
@@ -63,7 +63,7 @@ public sealed class VersionTests : IDisposable
     }
 
     [FactIfCommit("HEAD")]
-    public async Task A_copy_that_does_not_know_its_commit_never_passes_for_a_release()
+    public async Task A_source_tree_without_Git_metadata_gets_a_development_version()
     {
         var versions = await repository.LinesOfAsync(DefineVersion + """
             last_release 1.2.0

@@ -48,7 +48,7 @@ public sealed class PromiseTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_manual_names_the_promises_layouts_and_fronts_of_this_suite_and_no_others()
+    public void The_manual_lists_exactly_the_promises_and_layouts_and_fronts_that_this_suite_tests()
     {
         var promises = KeyPromises.All.Concat(NodePromises.All).Select(promise => promise.Name).ToArray();
         var layouts = Enum.GetValues<Layout>().Select(DifferenceTable.NameOf).ToArray();

@@ -20,7 +20,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
 
     /// <summary>Nobody uses a new command, so the command version stays.</summary>
     [FactIfCommit(Releases.Neighbour)]
-    public Task A_cluster_is_upgraded_node_by_node_under_load_and_brought_back_in_the_same_way() =>
+    public Task A_cluster_survives_a_rolling_upgrade_and_a_rolling_downgrade_under_load() =>
         UpgradeAndGoBackAsync(Releases.Neighbour);
 
     [FactIfCommit(WithoutCounters)]

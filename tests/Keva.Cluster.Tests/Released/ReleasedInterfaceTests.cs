@@ -38,11 +38,11 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         Releases.AssertKept("commands.txt", CommandList.Of(ProgramInternals.CreateRootCommand()));
 
     [Fact]
-    public async Task Every_setting_has_its_default_its_variable_and_its_place_in_a_file() =>
+    public async Task Every_released_setting_keeps_its_default_and_its_names_in_files_and_the_environment() =>
         Releases.AssertKept("settings.txt", await SettingList.CurrentAsync());
 
     [Fact]
-    public async Task Every_setting_takes_the_values_that_it_took()
+    public async Task Every_setting_still_accepts_the_values_that_earlier_releases_accepted()
     {
         if (Releases.Written is not null)
         {

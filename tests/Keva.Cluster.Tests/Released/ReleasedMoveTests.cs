@@ -23,7 +23,7 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task A_cluster_finishes_a_move_begun_by_an_older_release_and_keeps_all_keys_counters_and_leases(string release)
+    public async Task A_cluster_finishes_a_move_begun_by_an_older_release_without_losing_data(string release)
     {
         var acknowledged = await UnpackAsync(release);
         await using var cluster = new ClusterUnderTest(output, settings: ElectionTimeouts.Quick, directoryOf: data.Sub);

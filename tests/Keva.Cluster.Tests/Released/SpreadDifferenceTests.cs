@@ -45,7 +45,7 @@ public sealed class SpreadDifferenceTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task On_spread_keys_only_requests_that_need_several_stems_or_a_session_differ(int parts)
+    public async Task Spreading_keys_rejects_only_requests_that_span_stems_or_use_a_session(int parts)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

@@ -13,7 +13,7 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
     private static readonly string[] ShortLog = ["raft.retained-log-entries=10", "journal.checkpoint-interval=100ms"];
 
     [Fact]
-    public async Task A_recovered_node_keeps_its_writes_rejects_old_members_and_admits_a_wiped_node()
+    public async Task A_recovered_node_keeps_its_writes_and_admits_a_former_member_only_after_a_wipe()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [.. ElectionTimeouts.Quick, .. ShortLog]);
         var survivor = cluster.AllBut(await cluster.LeaderAsync())[0];

@@ -39,7 +39,7 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_foreign_backup_replaces_a_replica_only_if_its_cluster_id_is_given_and_the_replica_is_saved()
+    public async Task A_repair_prefers_a_foreign_backup_only_on_request_and_saves_the_replaced_replica()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: ElectionTimeouts.Quick);
         var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);

@@ -39,7 +39,7 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_survivor_does_not_confuse_its_replica_of_a_forgotten_space_with_a_rebuilt_space()
+    public async Task A_repair_reports_a_replica_whose_space_is_unknown_to_the_recovered_cluster()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
         await cluster.CreateSpacesAsync("a/");

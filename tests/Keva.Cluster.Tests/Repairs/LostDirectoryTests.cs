@@ -21,7 +21,7 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
     public static IEnumerable<object[]> FurtherSeeds => Enumerable.Range(2, 9).Select(seed => new object[] { seed });
 
     [Fact]
-    public Task After_a_repair_no_key_is_older_than_the_backup_and_a_part_with_a_majority_has_lost_nothing() => LoseAndRepairAsync(seed: 1);
+    public Task A_repair_loses_no_write_from_before_the_backup_or_from_a_part_that_kept_its_majority() => LoseAndRepairAsync(seed: 1);
 
     [Theory]
     [Trait(Tier.Name, Tier.Release)]

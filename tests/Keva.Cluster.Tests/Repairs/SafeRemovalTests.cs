@@ -29,7 +29,7 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_spread_concurrent_with_two_removals_creates_no_part_without_a_majority()
+    public async Task Every_part_has_a_majority_after_a_spread_races_with_two_member_removals()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6);
         var nodes = cluster.Nodes;

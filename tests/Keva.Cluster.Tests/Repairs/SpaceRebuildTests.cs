@@ -39,7 +39,7 @@ public sealed class SpaceRebuildTests(ITestOutputHelper output) : IDisposable
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task Rebuilding_a_space_requires_removing_its_lost_nodes_and_shuts_out_their_old_group(string version)
+    public async Task A_rebuild_requires_removing_the_lost_nodes_and_prevents_them_from_serving_old_values(string version)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: [.. ElectionTimeouts.Quick, version]);
         var (survivor, lost, other) = await BreakAsync(cluster);

@@ -85,7 +85,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_second_cert_create_adds_and_renews_certificates_and_keeps_the_authority_and_host_names()
+    public async Task Rerunning_cert_create_issues_new_certificates_but_keeps_the_CA_and_host_names()
     {
         await SucceedsAsync("cert", "create", "certs", "host1,10.0.0.1");
         var before = Contents();

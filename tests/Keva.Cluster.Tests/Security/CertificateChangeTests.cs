@@ -17,7 +17,7 @@ public sealed class CertificateChangeTests(ITestOutputHelper output) : IAsyncLif
     public Task DisposeAsync() => cluster.DisposeAsync().AsTask();
 
     [FactOnLinux]
-    public async Task Removing_an_authority_disconnects_its_nodes_and_its_etcd_clients_while_the_others_serve()
+    public async Task Removing_a_CA_disconnects_only_the_nodes_and_etcd_clients_that_it_certified()
     {
         await StartAsync();
         using var oldClient = CreateEtcdClient("certs/host3");

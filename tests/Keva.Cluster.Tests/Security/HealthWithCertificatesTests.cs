@@ -42,7 +42,7 @@ public sealed class HealthWithCertificatesTests : IDisposable
     }
 
     [Fact]
-    public async Task Commands_beside_a_node_trust_the_authority_in_its_environment()
+    public async Task A_command_trusts_the_CA_of_a_node_when_both_share_the_environment_variables()
     {
         var settings = SettingsWithCertificate("localhost");
         var (peers, users) = (FreePorts.Next(), FreePorts.Next());

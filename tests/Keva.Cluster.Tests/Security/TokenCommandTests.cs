@@ -59,7 +59,7 @@ public sealed class TokenCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Anonymous_rights_can_be_set_shown_and_revoked()
+    public async Task The_token_command_shows_and_changes_anonymous_rights()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

@@ -9,7 +9,7 @@ public sealed class OutageLogTests
     private readonly OutageLog log = new(ticksPerSecond: 1000);
 
     [Fact]
-    public void A_pause_begins_when_a_client_wants_to_write_and_ends_with_an_acknowledged_write()
+    public void A_pause_lasts_from_the_first_write_attempt_to_the_next_acknowledged_write()
     {
         var pauses = new WritePauses();
         pauses.Begin(1000);

@@ -19,7 +19,7 @@ public sealed class VerifyReportTests
     [InlineData(5000, 99, 0, nameof(DoubtKind.TooFewAnswers))]
     [InlineData(0, 0, 0, nameof(DoubtKind.TooFewAnswers))]
     [InlineData(9, 9, 67, $"{nameof(DoubtKind.TooFewAnswers)} {nameof(DoubtKind.MostRequestsFailed)}")]
-    public void Each_group_must_answer_enough_requests(int reads, int writes, int failed, string doubts)
+    public void The_verdict_is_undecided_if_any_group_answered_too_few_requests(int reads, int writes, int failed, string doubts)
     {
         RunEvidence alone = new([new GroupCounts(Space: null, reads, writes, failed)]);
         RunEvidence inSpace = new([new GroupCounts(Space: null, 9000, 9000), new GroupCounts("cache/", reads, writes, failed)]);
@@ -69,7 +69,7 @@ public sealed class VerifyReportTests
     }
 
     [Fact]
-    public void Wrong_reads_leave_open_whether_writes_were_lost() =>
+    public void The_verdict_on_lost_writes_is_uncertain_after_an_incorrect_read() =>
         Assert.StartsWith("not certain", LineOf(ReportOf(new([Enough]) { BrokenKeys = 1 }), "writes"), StringComparison.Ordinal);
 
     [Fact]

@@ -13,7 +13,7 @@ namespace Keva.Tests.AkkaPlugins;
 public sealed class CoordinationRightsTests(GuardedNode node) : IClassFixture<GuardedNode>
 {
     [Fact]
-    public async Task Locks_and_leases_need_only_their_key_rights_and_discovery_the_operate_right()
+    public async Task Locks_and_leases_need_only_key_rights_while_discovery_needs_the_operate_right()
     {
         var url = node.Alone.Node.Addresses[0].ToString();
         await using var admin = new KevaClient(new KevaClientOptions { Addresses = url, Token = node.SecretOf("admin") });

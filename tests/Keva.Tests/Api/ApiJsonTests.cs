@@ -48,7 +48,7 @@ public sealed class ApiJsonTests
     }
 
     [Fact]
-    public void A_space_of_an_older_node_has_an_unknown_health()
+    public void The_health_of_a_space_is_unknown_if_an_older_node_omits_the_field()
     {
         var space = SpaceOf("""{"prefix":"cache/","leader":"a","keys":1,"bytes":2,"members":["a"]}""").ToPublic();
 

@@ -98,7 +98,7 @@ public sealed class BlockingCallTests
 
     /// <summary>This happens after a restart of the node.</summary>
     [Fact]
-    public async Task A_connection_that_was_closed_meanwhile_is_replaced()
+    public async Task A_blocking_client_reconnects_after_the_server_closes_the_connection()
     {
         using var server = new ScriptedServer(Head + "Content-Length: 5\r\n\r\nhello", answersPerConnection: 1);
         await using var client = new KevaClient(server.Url);

@@ -47,7 +47,7 @@ public sealed class ClientServicesTests
     [InlineData("Keva:Timeout", "00:00:00", "options.Timeout")]
     [InlineData("Keva:Token", "two words", "A token must be a single word")]
     [InlineData("Keva:AuthorityFile", "/none/ca.pem", "/none/ca.pem")]
-    public async Task An_invalid_client_setting_fails_the_host_start_with_the_reason(string name, string value, string sentence)
+    public async Task The_host_fails_to_start_and_explains_why_if_a_client_setting_is_invalid(string name, string value, string sentence)
     {
         var builder = CreateBuilder((name, value));
         builder.Services.AddKevaClient();
@@ -64,7 +64,7 @@ public sealed class ClientServicesTests
     [InlineData("orders", "ConnectionStrings:orders")]
     [InlineData("orders", "Keva:orders:Addresses")]
     [InlineData("orders", "Keva:orders:Addresses:0")]
-    public void Each_setting_reaches_its_client_and_an_unknown_one_is_logged(string? name, string addresses)
+    public void A_client_reads_its_configuration_section_and_logs_unknown_settings(string? name, string addresses)
     {
         var (log, section) = (new RecordingLogger(), name is null ? "Keva" : $"Keva:{name}");
         var builder = CreateBuilder(

@@ -10,7 +10,7 @@ namespace Keva.Tests.Client;
 public sealed class ClientTelemetryTests
 {
     [Fact]
-    public async Task Requests_are_spans_of_the_callers_trace_and_have_durations()
+    public async Task Each_request_adds_a_span_to_the_current_trace_and_records_its_duration()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var keva = new KevaClient(gateway.Client.BaseAddress!.ToString());

@@ -67,7 +67,7 @@ public sealed class KevaOperationsTests(GuardedNode node) : IClassFixture<Guarde
     }
 
     [Fact]
-    public async Task A_token_is_created_listed_and_revoked()
+    public async Task The_client_lists_and_revokes_a_token_that_it_created()
     {
         var secret = await Operations.CreateTokenAsync("ci", ["read:app/*"], TimeSpan.FromHours(1));
         Assert.StartsWith("keva_", secret, StringComparison.Ordinal);

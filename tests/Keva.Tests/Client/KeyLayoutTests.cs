@@ -18,7 +18,7 @@ public sealed class KeyLayoutTests
         (KeyLayout.PartOf(stem, 1), KeyLayout.PartOf(stem, 2), KeyLayout.PartOf(stem, 9), KeyLayout.PartOf(stem, 64)));
 
     [Fact]
-    public void The_longest_key_is_hashed_whole() => Assert.Equal(22, KeyLayout.PartOf(new string('k', 4096), 64));
+    public void The_hash_covers_every_byte_of_a_key_of_maximum_length() => Assert.Equal(22, KeyLayout.PartOf(new string('k', 4096), 64));
 
     [Theory]
     [InlineData("order/42/total", "part:3")]

@@ -16,7 +16,7 @@ public sealed class LeaderRoutingTests : IDisposable
     public void Dispose() => nodes.Dispose();
 
     [Fact]
-    public async Task A_client_of_a_single_group_cluster_fetches_no_layout_and_marks_no_write_batch()
+    public async Task The_client_skips_leader_routing_if_the_cluster_has_a_single_group()
     {
         nodes.IsSpread = false;
         await using var keva = await ConnectAsync();
@@ -50,7 +50,7 @@ public sealed class LeaderRoutingTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task The_first_duplicate_key_of_a_large_batch_is_deferred_and_further_duplicates_go_unbatched(int repeats)
+    public async Task A_large_batch_defers_the_first_duplicate_key_and_sends_further_duplicates_separately(int repeats)
     {
         const int InFlight = 4;
         await using var keva = await ConnectAsync();
@@ -116,7 +116,7 @@ public sealed class LeaderRoutingTests : IDisposable
     }
 
     [Fact]
-    public async Task The_client_follows_a_new_leader_and_then_the_keys_back_to_the_main_group()
+    public async Task The_client_reroutes_writes_after_a_leader_change_and_after_an_unspread()
     {
         await using var keva = await ConnectAsync();
         nodes.Leaders["shop/"] = "host1";
@@ -238,7 +238,7 @@ public sealed class LeaderRoutingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refused_batch_starts_leader_discovery_and_its_writes_go_unbatched_with_new_idempotency_keys()
+    public async Task After_a_refused_batch_the_client_discovers_leaders_and_resends_each_write_as_a_new_request()
     {
         // Only the refusal can tell the client of the layout, because no other answer is marked as routed.
         nodes.Before = (seen, _) => Answer(seen.Method == HttpMethod.Put ? FakeNodeHandler.Json("""{"revision":7}""") : null);
@@ -258,7 +258,7 @@ public sealed class LeaderRoutingTests : IDisposable
     }
 
     [Fact]
-    public async Task The_retry_of_a_batch_begins_with_the_same_key_even_if_that_write_was_cancelled()
+    public async Task A_retried_batch_keeps_its_first_key_even_if_the_write_to_that_key_was_cancelled()
     {
         await using var keva = await ConnectAsync();
         using var cancellation = new CancellationTokenSource();

@@ -195,7 +195,7 @@ public sealed class NodeFailureTests
 
     /// <summary>The first node refuses each request, and the second one leaves them without an answer.</summary>
     [Fact]
-    public async Task A_broken_retry_throws_the_earlier_refusal_for_a_read_and_NoAnswer_for_a_write()
+    public async Task After_a_refusal_and_a_broken_connection_a_read_throws_the_refusal_but_a_write_throws_NoAnswer()
     {
         var time = new ManualTime();
         using var nodes = new FakeNodeHandler((request, _) =>
@@ -270,7 +270,7 @@ public sealed class NodeFailureTests
     }
 
     [Fact]
-    public async Task The_pause_between_attempts_ends_with_the_timeout()
+    public async Task The_call_timeout_cuts_the_retry_backoff_short()
     {
         var time = new ManualTime();
         using var nodes =
@@ -332,7 +332,7 @@ public sealed class NodeFailureTests
 
     /// <summary>The kernel's uptime counts the time in which the machine was suspended.</summary>
     [Fact]
-    public void Sessions_expire_by_a_clock_that_goes_on_while_the_machine_is_suspended()
+    public void The_session_clock_includes_the_time_that_the_machine_was_suspended()
     {
         if (OperatingSystem.IsLinux())
         {

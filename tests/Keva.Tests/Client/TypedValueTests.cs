@@ -37,7 +37,7 @@ public sealed partial class TypedValueTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_byte_order_mark_is_skipped_and_a_value_that_does_not_fit_is_an_error_with_its_key()
+    public async Task GetJsonAsync_skips_a_byte_order_mark_and_names_the_key_of_an_invalid_value()
     {
         await keva.SetAsync("file", "\uFEFF{ \"Item\": \"tea\",\r\n \"Count\": 1 }\r\n");
         await keva.SetAsync("text", "hello");

@@ -39,7 +39,7 @@ public sealed class LayerTests
         .Select(file => file.Path));
 
     [Fact]
-    public void Only_the_code_for_older_groups_asks_whether_a_layout_is_stored() => Assert.Equal(
+    public void Only_GroupsWithoutLayout_reads_StoredLayout() => Assert.Equal(
         ["Routing/GroupsWithoutLayout.cs"],
         Sources().Where(file => file.Text.Contains(nameof(SpaceTable.StoredLayout), StringComparison.Ordinal)).Select(file => file.Path));
 

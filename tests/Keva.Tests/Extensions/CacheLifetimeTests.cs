@@ -26,7 +26,7 @@ public sealed class CacheLifetimeTests
     }
 
     [Fact]
-    public void The_time_to_live_is_the_sliding_expiration_plus_an_eighth_capped_by_the_absolute_expiration()
+    public void The_TTL_is_nine_eighths_of_the_sliding_expiration_but_never_outlasts_the_absolute_expiration()
     {
         Assert.Equal(TimeSpan.FromSeconds(90), new CacheLifetime(Sliding, null, Now).TtlAt(Now));
         Assert.Equal(TimeSpan.FromSeconds(85), new CacheLifetime(Sliding, Now + TimeSpan.FromSeconds(85), Now).TtlAt(Now));

@@ -44,7 +44,7 @@ public sealed class KevaCacheTests : IAsyncLifetime
     [InlineData(-24)]
     [InlineData(0)]
     [InlineData(1024)]
-    public async Task A_value_of_about_one_MiB_is_stored_renewed_and_expired_as_a_whole(int more)
+    public async Task Sliding_expiration_applies_to_every_chunk_of_a_value_of_about_one_MiB(int more)
     {
         var value = new byte[(1 << 20) + more];
         new Random(more).NextBytes(value);

@@ -29,7 +29,7 @@ public sealed class FuzzCampaignTests
     }
 
     [Fact]
-    public void The_fuzzer_finds_a_reader_that_allocates_by_an_untrusted_length()
+    public void The_fuzzer_finds_a_reader_that_sizes_a_buffer_from_an_untrusted_length()
     {
         var finding = FindIn((input, meter) =>
         {

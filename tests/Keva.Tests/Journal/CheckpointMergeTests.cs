@@ -100,7 +100,7 @@ public sealed class CheckpointMergeTests
     }
 
     [Fact]
-    public void A_small_block_may_merge_with_a_fitting_neighbour_and_an_empty_block_with_any()
+    public void A_merge_limits_the_size_of_the_neighbour_unless_the_small_block_is_empty()
     {
         var merge = new CheckpointMerge(BlockBytes);
         merge.Begin([]);

@@ -63,7 +63,7 @@ public abstract class CheckpointStoreContract
     [InlineData("a0777")]
     [InlineData("b")]
     [InlineData("c")] // No key.
-    public void Deleting_a_prefix_takes_effect_before_the_other_changes_and_spares_all_other_keys(string prefix)
+    public void Deleting_a_prefix_spares_other_keys_and_keys_written_in_the_same_delta(string prefix)
     {
         using var harness = CreateHarness();
         harness.Open();
@@ -188,7 +188,7 @@ public abstract class CheckpointStoreContract
     }
 
     [Fact]
-    public void Chunks_are_bounded_and_can_be_read_again_from_anywhere()
+    public void Snapshot_chunks_have_a_bounded_size_and_can_be_read_in_any_order()
     {
         using var harness = CreateHarness();
         harness.Open();

@@ -130,7 +130,7 @@ public sealed class GroupLedgerTests
     }
 
     [Fact]
-    public void A_trim_past_the_end_is_refused_also_while_the_beginning_of_the_log_is_not_known()
+    public void Replay_refuses_a_trim_past_the_end_of_the_log_even_if_the_first_event_is_missing()
     {
         Write(Append(1, Batch(1, 5, 1)));
         Write(Append(2, Batch(6, 5, 1)));

@@ -116,7 +116,7 @@ public abstract class JournalContract
     }
 
     [Fact]
-    public void A_write_applies_its_hard_state_then_its_reset_then_its_entries()
+    public void A_write_applies_the_hard_state_and_the_log_reset_before_appending_entries()
     {
         using var harness = CreateHarness();
         harness.OpenAndRecover(Group);

@@ -16,7 +16,7 @@ public sealed class SimulatedJournalTests
     private RecordingEvents events = new();
 
     [Fact]
-    public void Losing_the_last_transaction_restores_its_deleted_rows_once()
+    public void Losing_the_last_transaction_restores_its_deleted_rows_and_is_idempotent()
     {
         WriteEntriesAndTrimThem();
         Assert.Equal(RowsBehindTrim, disk.RowCount);

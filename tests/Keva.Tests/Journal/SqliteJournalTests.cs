@@ -269,7 +269,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_that_is_not_there_is_an_error_that_names_the_file()
+    public void Opening_a_journal_in_a_missing_directory_throws_with_the_file_path()
     {
         var path = Path.Combine(directory.Path, "nowhere", "journal.db");
 

@@ -80,7 +80,7 @@ public sealed class LinearizabilityCheckerTests(ITestOutputHelper output)
     [InlineData(50, 20)]
     [InlineData(90, 50)]
     [InlineData(10, 20)]
-    public void One_stale_read_in_a_long_history_is_found_and_shown_in_few_lines(int writes, int deletes)
+    public void The_checker_reports_one_stale_read_in_a_long_history_with_a_short_counterexample(int writes, int deletes)
     {
         var clients = new RegisterClients(Clients: 20, Operations: 5_000, writes, deletes, Lost: 20, Stalled: 5);
         for (var seed = 1; seed <= 2; seed++)

@@ -178,7 +178,7 @@ public sealed class RevisionCheckTests
     [InlineData(0, 0)]
     [InlineData(20, 0)]
     [InlineData(20, 20)]
-    public void A_correct_history_passes_and_fails_once_a_revision_is_altered(int deletes, int lost)
+    public void Altering_one_revision_makes_a_correct_history_fail_the_check(int deletes, int lost)
     {
         var clients = new RegisterClients(Clients: 20, Operations: 2_000, Deletes: deletes, Lost: lost);
         for (var seed = 1; seed <= 20; seed++)

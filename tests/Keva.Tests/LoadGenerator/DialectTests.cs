@@ -15,7 +15,7 @@ public sealed class DialectTests
     private static readonly string Value = Encoding.ASCII.GetString(Space.Value);
 
     [Fact]
-    public void A_request_to_keva_has_the_key_in_the_url_and_the_value_for_a_body()
+    public void A_write_to_Keva_has_the_key_in_the_URL_and_the_value_in_the_body()
     {
         var write = new KevaDialect(Space).Write(Port);
         write.SetKey(0, 42);

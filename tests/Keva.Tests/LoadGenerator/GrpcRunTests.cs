@@ -23,7 +23,7 @@ public sealed class GrpcRunTests
     private int requests;
 
     [FactOnLinux]
-    public async Task Requests_that_are_larger_than_the_windows_share_one_connection()
+    public async Task Requests_share_one_connection_even_if_they_exceed_the_flow_control_windows()
     {
         await using var server = await StartAsync(_ => "0");
         var result = await RunAsync(Job(server) with { Keys = 60, ValueBytes = 65_536 });
@@ -44,7 +44,7 @@ public sealed class GrpcRunTests
     }
 
     [FactOnLinux]
-    public async Task A_grpc_error_counts_as_an_error_and_its_keys_are_sent_again()
+    public async Task A_run_counts_a_gRPC_failure_as_an_error_and_resends_the_keys()
     {
         await using var server = await StartAsync(number => number == 2 ? "14" : "0");
         var result = await RunAsync(Job(server));
@@ -54,7 +54,7 @@ public sealed class GrpcRunTests
     }
 
     [FactOnLinux]
-    public async Task A_broken_connection_is_an_error_and_is_replaced()
+    public async Task A_run_counts_a_broken_connection_as_an_error_and_reconnects()
     {
         await using var server = await StartAsync(number => number == 2 ? null : "0");
         var result = await RunAsync(Job(server));

@@ -55,7 +55,7 @@ public sealed class Http2SessionTests
     }
 
     [Fact]
-    public void A_large_body_waits_for_the_windows_of_the_connection_and_of_the_stream()
+    public void A_large_body_respects_both_the_connection_and_stream_flow_control_windows()
     {
         var call = Start(bodyBytes: 70_000);
         Assert.Equal(70_000 - 65_535, call.Unsent.Length);
@@ -80,7 +80,7 @@ public sealed class Http2SessionTests
     }
 
     [Fact]
-    public void A_GOAWAY_frame_or_another_protocol_ends_the_connection()
+    public void The_session_throws_on_a_GOAWAY_frame_or_an_HTTP1_response()
     {
         Assert.Throws<InvalidDataException>(() => session.Receive(Frame(GoAway, 0, 0, new byte[8])));
         Assert.Throws<InvalidDataException>(() => session.Receive("HTTP/1.1 400 Bad Request\r\n\r\n"u8));

@@ -14,7 +14,7 @@ public sealed class NameSuggestionTests
     [InlineData("abc", "abxc", 1)]
     [InlineData("abc", "ac", 1)]
     [InlineData("kitten", "sitting", 3)]
-    public void The_distance_counts_insertions_deletions_replacements_and_swaps(string one, string other, int expected)
+    public void The_edit_distance_is_symmetric_and_counts_each_kind_of_typo(string one, string other, int expected)
     {
         Assert.Equal(expected, NameSuggestion.Distance(one, other));
         Assert.Equal(expected, NameSuggestion.Distance(other, one));

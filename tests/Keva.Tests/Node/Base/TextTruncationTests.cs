@@ -17,7 +17,7 @@ public sealed class TextTruncationTests
         Assert.Equal(expected, TextTruncation.Truncate(text, max).ToString());
 
     [Fact]
-    public void A_refused_command_is_quoted_in_whole_characters()
+    public void A_parse_error_truncates_the_command_without_splitting_a_surrogate_pair()
     {
         var verb = "a" + string.Concat(Enumerable.Repeat("🗝", 100)); // the cut falls inside a surrogate pair
         var json = Encoding.UTF8.GetBytes($$"""{"cmd":"{{verb}}","key":"k"}""");
@@ -28,6 +28,6 @@ public sealed class TextTruncationTests
     }
 
     [Fact]
-    public void A_long_message_is_cut_between_two_characters() =>
+    public void A_long_message_is_truncated_at_a_character_boundary() =>
         Assert.Equal(500, OneLine.Format("a" + string.Concat(Enumerable.Repeat("🗝", 600))).Length); // 499 and the ellipsis
 }

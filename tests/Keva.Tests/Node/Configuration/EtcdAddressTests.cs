@@ -20,11 +20,11 @@ public sealed class EtcdAddressTests : IDisposable
     [InlineData("etcd_port = 'none'", null, null)]
     [InlineData("", "127.0.0.1:3700", null)]
     [InlineData("", "0.0.0.0:2379", null)]
-    public void The_address_comes_from_one_source_and_needs_a_separate_port(string line, string? option, string? url) =>
+    public void An_etcd_address_is_accepted_unless_it_is_invalid_or_conflicting(string line, string? option, string? url) =>
         Assert.Equal(url, Load(line, option, 3700, 3800)?.EtcdUrl);
 
     [Fact]
-    public async Task An_embedded_node_refuses_the_port()
+    public async Task An_embedded_node_refuses_to_start_with_an_etcd_port()
     {
         await using var node =
             new KevaNode(Load("etcd_port = 2379", null, FreePorts.Next(), FreePorts.Next())!, NullLoggerFactory.Instance);

@@ -336,7 +336,7 @@ public sealed class KevaTomlTests : IDisposable
     }
 
     [Fact]
-    public void Check_finds_the_problems_of_every_node_once()
+    public void Check_covers_all_nodes_and_reports_each_problem_once()
     {
         Assert.Empty(SettingsLoader.Check(new StartOptions { ConfigFile = Repository.PathOf("keva.toml") }));
         var bad = File.ReadAllText(Repository.PathOf("keva.toml")) + "wait_time = 0.1\n[http]\nleader_wait='7s'";

@@ -38,13 +38,13 @@ public sealed class PlacementTests
         "localhost:3700",
         "127.0.0.1:3700",
         "--user-address: 127.0.0.1:3700 is the --keva-address, too; nodes and users need different ports")]
-    public void Addresses_are_checked(string? kevaAddress, string? userAddress, string expected)
+    public void An_invalid_node_address_is_refused(string? kevaAddress, string? userAddress, string expected)
     {
         Assert.Equal(expected, Problem(new StartOptions { NodeIdentity = "x", KevaAddress = kevaAddress, UserAddress = userAddress }));
     }
 
     [Fact]
-    public void A_host_name_that_gossip_has_no_room_for_is_refused_where_it_was_given()
+    public void The_error_for_addresses_too_long_for_gossip_names_their_options()
     {
         var host = string.Concat(Enumerable.Repeat("abcdefghi.", 20)) + "example";
         var expected = "the node's addresses and the cluster's name are 31 bytes too long together for gossip; "
@@ -83,7 +83,7 @@ public sealed class PlacementTests
     [Theory]
     [InlineData("", "--working-directory: the path is empty")]
     [InlineData(" ", "--working-directory: the path is empty")]
-    public void A_working_directory_has_a_path(string path, string expected)
+    public void An_invalid_working_directory_path_is_refused(string path, string expected)
     {
         Assert.Equal(expected, Problem(new StartOptions { WorkingDirectory = path }));
     }

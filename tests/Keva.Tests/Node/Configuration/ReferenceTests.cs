@@ -146,7 +146,7 @@ public sealed class ReferenceTests
     }
 
     [Fact]
-    public void The_program_describes_every_setting_with_meaning_and_range()
+    public void Every_setting_has_a_built_in_description()
     {
         Assert.All(Defaults().Keys, path => Assert.True(SettingDescriptions.Get(path).Length >= 2, path));
         Assert.Equal("The largest value. Size, 1B to 32MiB.", string.Join(' ', SettingDescriptions.Get("store.max-value-bytes")));

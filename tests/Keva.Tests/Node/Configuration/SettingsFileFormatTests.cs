@@ -59,7 +59,7 @@ public sealed class SettingsFileFormatTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Forms))]
-    public void A_file_means_the_same_however_it_was_saved(string form)
+    public void A_settings_file_loads_in_every_supported_encoding(string form)
     {
         foreach (var options in Files(Readable[form]))
         {
@@ -71,7 +71,7 @@ public sealed class SettingsFileFormatTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Forms))]
-    public void A_keyring_has_the_same_keys_however_it_was_saved(string form)
+    public void A_keyring_loads_in_every_supported_encoding(string form)
     {
         const string Key = "AAECAwQFBgcICQoLDA0ODw==";
         directory.Write("keyring.json", Readable[form]($"[\n  \"{Key}\"\n]\n"));
@@ -95,7 +95,7 @@ public sealed class SettingsFileFormatTests : IDisposable
         "request_timeout = 5s", "'5s' is not a number: 's' does not belong there; with a unit, or as text, it must stand in quotes")]
     [InlineData("forward_writes = False", "'False' must be written in lower case")]
     [InlineData("Request_Timeout = '5s'", "unknown setting 'http.Request_Timeout'; did you mean 'http.request_timeout'?")]
-    public void A_spelling_that_TOML_does_not_have_is_refused_with_the_right_one(string line, string expected)
+    public void The_error_for_a_TOML_syntax_mistake_suggests_the_correct_syntax(string line, string expected)
     {
         var file = directory.Write("keva.toml", Toml + line);
         Assert.Equal(
@@ -110,7 +110,7 @@ public sealed class SettingsFileFormatTests : IDisposable
         "cluster.name = 'shop'",
         "cluster.name must be 1 to 64 characters out of A-Z a-z 0-9 . _ -, the first a letter or a digit; it is ''shop''; "
         + "write double quotes, or none")]
-    public void A_spelling_that_HOCON_does_not_have_is_refused_with_the_right_one(string line, string expected)
+    public void The_error_for_a_HOCON_syntax_mistake_suggests_the_correct_syntax(string line, string expected)
     {
         var file = directory.Write("my.conf", line);
         Assert.Equal($"{file}:1: {expected}", Assert.Single(SettingsLoader.Load(new StartOptions { Hocon = [file] }).Problems).ToString());

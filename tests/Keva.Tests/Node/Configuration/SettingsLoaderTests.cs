@@ -55,7 +55,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void The_file_gives_a_node_its_addresses_and_the_initial_members_sorted_by_name()
+    public void A_node_reads_its_addresses_and_the_sorted_initial_members_from_the_file()
     {
         var settings = Good(File(ThreeNodes) with { NodeIdentity = "host2", WorkingDirectory = "./w2" });
         Assert.Equal("host2", settings.Identity);
@@ -128,7 +128,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void A_node_outside_the_file_may_join_with_the_settings_of_the_file()
+    public void An_unlisted_joining_node_uses_the_settings_of_the_file()
     {
         var settings = Good(File(ThreeNodes + "\n[cluster]\nname='blue'") with
         {
@@ -142,7 +142,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void Each_layer_wins_over_the_one_before()
+    public void Each_settings_layer_overrides_the_previous_layer()
     {
         var options = new StartOptions();
         Assert.Equal(TimeSpan.FromSeconds(5), Good(options).Http.RequestTimeout);
@@ -179,7 +179,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void Substitutions_see_the_environment_that_was_handed_in()
+    public void Substitutions_resolve_against_the_supplied_environment()
     {
         var file = directory.Write("my.conf", "cluster.name = ${KEVA_NAME}");
         Assert.Equal("green", Good(new StartOptions { Hocon = [file], Environment = Variables(("KEVA_NAME", "green")) }).ClusterName);
@@ -326,7 +326,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void An_empty_group_changes_nothing()
+    public void An_empty_HOCON_section_is_accepted()
     {
         Good(new StartOptions { Hocon = [directory.Write("my.conf", "raft {}\nhttp = {}")] });
     }
@@ -385,7 +385,7 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void A_problem_is_one_line_whatever_the_input_was()
+    public void An_error_message_stays_on_one_line_even_if_the_input_contains_newlines()
     {
         var problem = Problem(new StartOptions { Set = ["a\nb\u001b[31m" + new string('x', 5000) + "=1"] });
         Assert.DoesNotContain(problem, char.IsControl);

@@ -31,7 +31,7 @@ public sealed class ClusterHealthTests
     [InlineData(DiskStalls)]
     [InlineData(LagsBehind)]
     [InlineData(Unknown)]
-    public void A_voter_counts_only_if_it_is_known_to_serve(MemberStanding standing)
+    public void Only_voters_known_to_be_serving_count_towards_the_majority(MemberStanding standing)
     {
         var health = Of(Serves, Serves, standing);
 

@@ -39,7 +39,7 @@ public sealed partial class OverallHealthTests
     });
 
     [Fact]
-    public void The_advice_names_every_node_that_any_group_needs() => Assert.All(RandomClusters(), one =>
+    public void Stop_advice_names_every_node_that_a_group_needs_for_its_majority() => Assert.All(RandomClusters(), one =>
     {
         var (cluster, running) = one;
         var advice = new HealthAdvice(cluster.View.EvaluateAll()).Steps.Last();

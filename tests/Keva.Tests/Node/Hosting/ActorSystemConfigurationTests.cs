@@ -13,7 +13,7 @@ public sealed class ActorSystemConfigurationTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void Akka_settings_keep_their_HOCON_lists_and_quoted_names_and_resolve_substitutions()
+    public void Akka_settings_support_HOCON_lists_and_quoted_keys_and_substitutions()
     {
         var file = directory.Write("mine.conf", """
             akka {

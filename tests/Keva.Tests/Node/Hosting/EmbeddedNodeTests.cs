@@ -48,7 +48,7 @@ public sealed class EmbeddedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task An_application_takes_locks_in_turn_and_its_waits_end_when_the_node_stops()
+    public async Task A_lock_waiter_succeeds_when_the_holding_session_ends_and_fails_when_the_node_stops()
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddKeva(new StartOptions

@@ -32,7 +32,7 @@ public sealed class EmbeddedSettingsTests
     public void A_node_ignores_the_environment_variables_of_clients(string name) => Assert.Empty(Load(new StartOptions(), name).Problems);
 
     [Fact]
-    public void A_setting_in_the_configuration_that_does_not_reach_the_node_is_reported()
+    public void A_Keva_setting_in_the_host_configuration_is_reported_if_the_node_ignores_it()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?>
         {

@@ -15,7 +15,7 @@ public sealed class IgnoredAkkaSettingTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public void Only_ignored_Akka_settings_are_reported_with_their_location()
+    public void Each_ignored_Akka_setting_is_reported_with_its_location()
     {
         var file = directory.Write("mine.conf", """
             akka {

@@ -13,11 +13,11 @@ public sealed class MemoryPlanTests
     [InlineData(384, true, 153)]
     [InlineData(3072, true, 1766)]
     [InlineData(3072, false, 844)]
-    public void The_automatic_limit_follows_the_heap_and_leaves_room_for_an_application(long heap, bool ownsProcess, long limit) =>
+    public void The_default_data_limit_depends_on_heap_size_and_hosting_mode(long heap, bool ownsProcess, long limit) =>
         Assert.Equal(limit, PlanFor(heap, ownsProcess).Budgets.MaxDataBytes / Mebibyte);
 
     [Fact]
-    public void Settings_are_lowered_only_on_a_small_node_and_still_allow_the_largest_write()
+    public void Only_a_small_heap_lowers_the_limits_and_the_largest_value_still_fits()
     {
         Assert.Empty(PlanFor(16_384, ownsProcess: true).Lowered);
         Assert.NotEmpty(PlanFor(384, ownsProcess: true).Lowered);

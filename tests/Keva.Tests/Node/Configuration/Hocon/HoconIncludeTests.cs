@@ -35,7 +35,7 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Fact]
-    public void Names_are_relative_to_the_including_file()
+    public void An_include_path_is_relative_to_the_including_file()
     {
         directory.Write("sub/b.conf", "b = 1, include \"c.conf\", include \"../d.conf\"");
         directory.Write("sub/c.conf", "c = 1");
@@ -44,7 +44,7 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Fact]
-    public void An_absolute_name_is_kept()
+    public void A_file_can_be_included_by_its_absolute_path()
     {
         var path = directory.Write("elsewhere/b.conf", "b = 1");
         Assert.Equal("""{"b":1}""", Read($"include \"{path}\""));
@@ -66,7 +66,7 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Fact]
-    public void A_file_may_be_included_twice_but_not_in_itself()
+    public void A_file_may_be_included_twice_but_may_not_include_itself()
     {
         directory.Write("b.conf", "x = 1");
         Assert.Equal("""{"a":{"x":1},"b":{"x":1}}""", Read("a { include \"b.conf\" }\nb { include \"b.conf\" }"));

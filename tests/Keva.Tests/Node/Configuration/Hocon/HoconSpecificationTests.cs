@@ -53,7 +53,7 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void Several_files_are_one_configuration()
+    public void Several_files_merge_into_one_configuration()
     {
         var root = HoconReader.Read(
             [Source("one.conf", "a = 1, o { x = ${b} }, l = [1]"), Source("two.conf", "b = 2, o.y = ${a}, l = ${l} [2]")]);
@@ -86,7 +86,7 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void Substitutions_that_double_a_text_with_each_line_are_stopped()
+    public void Substitutions_that_grow_a_string_exponentially_are_refused()
     {
         var document = new StringBuilder("a0 = xxxxxxxxxxxxxxxx\n");
         for (var i = 1; i < 64; i++)
@@ -101,7 +101,7 @@ public sealed class HoconSpecificationTests
     [InlineData("{ x = @, y = @ }")]
     [InlineData("[ @, @ ]")]
     [InlineData("[ [ @ ], [ @ ] ]")]
-    public void Substitutions_that_double_a_tree_with_each_line_are_stopped(string shape)
+    public void Substitutions_that_grow_a_tree_exponentially_are_refused(string shape)
     {
         var document = new StringBuilder("a0 = {}\n");
         for (var i = 1; i < 64; i++)
@@ -113,7 +113,7 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void A_long_chain_of_substitutions_is_stopped()
+    public void An_overlong_chain_of_substitutions_is_refused()
     {
         var document = new StringBuilder("a0 = 1\n");
         for (var i = 1; i < 100_000; i++)
@@ -148,7 +148,7 @@ public sealed class HoconSpecificationTests
     }
 
     [Fact]
-    public void A_field_that_refers_to_itself_very_often_is_stopped()
+    public void A_field_with_fifty_thousand_self_references_is_refused()
     {
         Refused("a = x\n" + Repeat("a = ${a}y\n", 50_000), "");
     }

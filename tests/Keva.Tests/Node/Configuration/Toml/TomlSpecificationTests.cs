@@ -115,7 +115,7 @@ public sealed class TomlSpecificationTests
     }
 
     [Fact]
-    public void A_message_is_one_line_even_for_a_key_with_newlines()
+    public void An_error_message_stays_on_one_line_even_if_the_key_contains_newlines()
     {
         var key = "\"a\\nb\\u001b" + new string('x', 10_000) + '"';
         var refusal = Assert.Throws<ConfigurationSyntaxException>(() => TomlParser.Parse("x.toml", $"{key}=1\n{key}=2"));

@@ -6,7 +6,7 @@ namespace Keva.Tests.Node.Fronts.Http;
 public sealed class ByteQuotaTests
 {
     [Fact]
-    public void TryTake_succeeds_within_the_quota_and_changes_nothing_beyond_it()
+    public void TryTake_takes_bytes_only_if_they_fit_in_the_quota()
     {
         var quota = new ByteQuota(10);
 

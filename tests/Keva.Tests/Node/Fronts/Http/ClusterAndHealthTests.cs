@@ -79,7 +79,7 @@ public sealed class ClusterAndHealthTests
     [Theory]
     [InlineData("/", 200)]
     [InlineData("/v1/storage", 404)]
-    public async Task The_root_and_a_path_that_does_not_exist_list_every_route_with_its_methods(string path, int status)
+    public async Task Responses_for_the_root_and_for_unknown_paths_list_all_routes(string path, int status)
     {
         var added = new HttpRoute(
             "/v1/added/{name}", RouteAccess.Anyone, ("GET", ValueTask (_) => default), ("DELETE", ValueTask (_) => default));

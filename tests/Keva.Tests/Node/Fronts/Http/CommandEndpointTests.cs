@@ -61,7 +61,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task A_value_is_set_read_and_removed()
+    public async Task JSON_commands_store_a_value_and_then_read_and_delete_it()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -191,7 +191,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task Nesting_a_million_deep_is_refused_like_any_other_wrong_type()
+    public async Task JSON_nested_a_million_levels_deep_gets_400()
     {
         await using var gateway = await TestGateway.StartAsync();
         foreach (var start in new[] { "", """{"cmd":"set","key":"k","val":""", """{"x":""" })
@@ -319,7 +319,7 @@ public sealed class CommandEndpointTests
     }
 
     [Fact]
-    public async Task A_client_that_follows_redirects_writes_through_a_follower_with_method_and_body_kept()
+    public async Task A_write_sent_to_a_follower_reaches_the_leader_if_the_client_follows_redirects()
     {
         await using var leader = await TestGateway.StartAsync();
         await using var follower = await TestGateway.StartAsync();

@@ -83,7 +83,7 @@ public sealed class ErrorMapTests
     }
 
     [Fact]
-    public async Task An_error_answers_a_HEAD_with_its_status_and_no_body()
+    public async Task A_failed_HEAD_request_gets_the_error_status_without_a_body()
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.Failure = new KevaFailure(KevaError.NoLeader, "There is no leader.");
@@ -98,7 +98,7 @@ public sealed class ErrorMapTests
     }
 
     [Fact]
-    public async Task A_store_that_throws_is_a_500_in_JSON_and_one_line_in_the_log()
+    public async Task A_store_exception_returns_a_JSON_500_and_logs_one_line()
     {
         await using var gateway = await TestGateway.StartAsync();
         gateway.Service.Before = () => throw new InvalidOperationException("planted");

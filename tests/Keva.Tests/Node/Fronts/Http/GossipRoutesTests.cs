@@ -44,7 +44,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     [InlineData("?tag=role")]
     [InlineData("?tag==x")]
     [InlineData("?nane=x")]
-    public async Task A_filter_that_cannot_be_used_is_refused(string query)
+    public async Task An_invalid_member_filter_gets_400(string query)
     {
         var answer = await gateway.SendAsync("GET", "/v1/members" + query);
 
@@ -105,7 +105,7 @@ public sealed class GossipRoutesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_event_request_is_refused_for_a_wrong_size_or_content_type_or_origin()
+    public async Task An_event_request_must_pass_the_checks_of_size_and_content_type_and_origin()
     {
         var large = await gateway.SendAsync("POST", "/v1/event", body: "{\"name\":\"" + new string('a', 70_000) + "\"}");
         Assert.Equal((413, "value_too_large"), (large.Status, large.Error.Code));

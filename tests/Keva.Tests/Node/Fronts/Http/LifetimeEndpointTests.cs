@@ -117,7 +117,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
     [InlineData("\"0\"", "PUT", 200)]
     [InlineData("\"1\"", "PUT", 200)]
     [InlineData("\"1\"", "DELETE", 204)]
-    public async Task A_read_waits_for_the_change_of_its_key(string known, string method, int status)
+    public async Task A_long_poll_waits_until_its_key_changes(string known, string method, int status)
     {
         if (known != "\"0\"")
         {

@@ -44,7 +44,7 @@ public sealed class MembershipEndpointsTests
     }
 
     [Fact]
-    public async Task A_refusal_has_the_status_of_its_error()
+    public async Task A_leave_request_that_endangers_the_quorum_gets_409()
     {
         await using var gateway = await StartAsync();
         cluster.Failure = new KevaFailure(KevaError.QuorumAtRisk, "Too few.");

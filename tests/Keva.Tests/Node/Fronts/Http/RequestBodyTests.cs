@@ -234,7 +234,7 @@ public sealed class RequestBodyTests
     }
 
     [Fact]
-    public async Task A_body_where_none_is_expected_is_skipped()
+    public async Task An_unexpected_request_body_is_skipped()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();

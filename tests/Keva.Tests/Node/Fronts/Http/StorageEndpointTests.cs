@@ -13,7 +13,7 @@ public sealed class StorageEndpointTests
     [Theory]
     [InlineData("PUT")]
     [InlineData("POST")]
-    public async Task A_value_is_set_read_and_deleted_with_its_revisions(string setMethod)
+    public async Task Responses_to_reads_and_writes_report_the_revision(string setMethod)
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();
@@ -34,7 +34,7 @@ public sealed class StorageEndpointTests
     }
 
     [Fact]
-    public async Task A_value_is_served_so_that_no_browser_runs_it_as_a_page()
+    public async Task Response_headers_keep_browsers_from_rendering_a_value_as_HTML()
     {
         await using var gateway = await TestGateway.StartAsync();
         await gateway.SendAsync("PUT", Hello, "Content-Type: text/html\r\n", "<script>alert(1)</script>");
@@ -47,7 +47,7 @@ public sealed class StorageEndpointTests
     }
 
     [Fact]
-    public async Task A_missing_key_is_204_and_an_empty_value_is_200_of_length_zero()
+    public async Task A_read_returns_204_for_a_missing_key_and_200_for_an_empty_value()
     {
         await using var gateway = await TestGateway.StartAsync();
         await using var connection = await gateway.ConnectAsync();

@@ -61,7 +61,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
     [InlineData("?since=-1", "'since'")]
     [InlineData("?prefix=a&prefix=b", "given twice")]
     [InlineData("?key=a", "'key'")]
-    public async Task A_query_that_is_not_understood_is_refused(string query, string sentence)
+    public async Task An_invalid_watch_query_gets_400_with_the_reason(string query, string sentence)
     {
         var response = await gateway.SendAsync("GET", "/v1/storage/watch" + query);
         Assert.Equal(400, response.Status);

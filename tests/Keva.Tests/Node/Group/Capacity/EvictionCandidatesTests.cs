@@ -11,7 +11,7 @@ public sealed class EvictionCandidatesTests
     private readonly EvictionCandidates candidates = new([Bytes("cache/"), Bytes("tmp/")]);
 
     [Fact]
-    public void Eviction_goes_by_expiry_then_by_age_and_spares_session_keys_and_other_prefixes()
+    public void Only_evictable_keys_are_evicted_in_order_of_expiry_and_then_age()
     {
         store.Do(OpenSession(1));
         store.Do(Set("cache/of a session", 10) with { Session = 1, TimeToLive = 1 });

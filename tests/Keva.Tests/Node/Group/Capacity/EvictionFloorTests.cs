@@ -13,7 +13,7 @@ public sealed class EvictionFloorTests
     private static readonly int OneDay = EvictableBytes.ClassOf(86_400);
 
     [Fact]
-    public void The_parts_of_a_cache_together_evict_the_excess_once()
+    public void Equal_parts_of_a_cache_each_evict_an_equal_share_of_the_excess()
     {
         var parts = Enumerable.Repeat(Replica(200_000, TenMinutes), 6).ToArray();
 
@@ -54,7 +54,7 @@ public sealed class EvictionFloorTests
     }
 
     [Fact]
-    public void Nothing_is_evicted_while_a_group_with_keys_has_not_counted_them()
+    public void Eviction_waits_until_every_non_empty_group_has_counted_its_evictable_keys()
     {
         var emptyAtCount = new ReplicaUsage(450_000, new EvictableBytes(0, []));
 

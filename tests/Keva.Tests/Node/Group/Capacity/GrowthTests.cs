@@ -23,7 +23,7 @@ public sealed class GrowthTests
     }
 
     [Fact]
-    public void A_small_key_of_a_session_counts_as_a_lock_and_a_large_one_as_data()
+    public void A_session_key_counts_as_data_only_if_its_value_is_large()
     {
         Assert.Equal(0, GrowthOf(OpenSession(1)).Data);
         Assert.Equal(0, GrowthOf(Set("leader", 100) with { Session = 1 }).Data);

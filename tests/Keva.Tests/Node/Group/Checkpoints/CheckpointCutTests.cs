@@ -66,7 +66,7 @@ public sealed class CheckpointCutTests : IDisposable
     }
 
     [Fact]
-    public void A_cut_in_the_past_names_the_log_entry_of_its_revision()
+    public void A_checkpoint_cut_at_a_past_revision_has_the_log_index_and_keys_of_that_revision()
     {
         Apply(1, 5);
 
@@ -77,7 +77,7 @@ public sealed class CheckpointCutTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cut_before_the_history_fails_at_once()
+    public async Task A_checkpoint_cut_at_a_compacted_revision_fails_at_once()
     {
         Apply(1, 1000);
 

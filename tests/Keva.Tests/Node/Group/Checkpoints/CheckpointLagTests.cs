@@ -44,7 +44,7 @@ public sealed class CheckpointLagTests
     [InlineData(384, 32)]
     [InlineData(3072, 256)]
     [InlineData(24_576, 512)]
-    public void The_log_grows_only_within_the_memory_plan(long heapMebibytes, long logMebibytes)
+    public void The_memory_plan_caps_the_log_size(long heapMebibytes, long logMebibytes)
     {
         var node = new NodeMemory(new MemoryPlan(SettingsWith(), heapMebibytes << 20, ownsProcess: true).Budgets);
 

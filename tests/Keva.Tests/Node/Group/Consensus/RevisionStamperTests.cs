@@ -10,7 +10,7 @@ namespace Keva.Tests.Node.Group.Consensus;
 public sealed class RevisionStamperTests
 {
     [Fact]
-    public void A_leader_announces_the_revision_of_its_first_write_after_a_pause_to_all_nodes_that_understand_it()
+    public void After_a_pause_the_leader_announces_its_next_revision_to_all_compatible_peers()
     {
         var time = new ManualTime();
         var received = new List<(ulong Node, long Revision)>();

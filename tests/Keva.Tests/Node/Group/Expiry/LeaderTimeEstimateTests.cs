@@ -24,7 +24,7 @@ public sealed class LeaderTimeEstimateTests
     }
 
     [Fact]
-    public void The_reported_leader_time_applies_unless_a_command_of_its_term_is_later()
+    public void The_estimate_is_the_later_of_the_reported_time_and_the_last_command_time_in_the_term()
     {
         var reported = clock.GetUtcNow() + TimeSpan.FromHours(1);
         Assert.Equal(reported, time.NowIn(3, reported));

@@ -35,7 +35,7 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
-    public void A_replica_that_starts_after_its_node_has_connected_gets_the_report_at_once()
+    public void A_replica_that_starts_on_a_connected_node_gets_the_health_report_at_once()
     {
         Pass(TimeSpan.FromSeconds(1));
         hung.Add(Ids[2]);
@@ -131,7 +131,7 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
-    public void All_nodes_know_the_leaders_time_and_keep_it_without_a_leader()
+    public void All_nodes_keep_tracking_the_leader_clock_after_the_leader_is_lost()
     {
         Pass(TimeSpan.FromMinutes(1));
         leadership = new Leadership(new Term(6), NodeId.None);

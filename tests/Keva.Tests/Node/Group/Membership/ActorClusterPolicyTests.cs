@@ -62,7 +62,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void A_leader_in_another_Akka_cluster_records_that_cluster_in_the_log()
+    public void A_leader_records_its_own_Akka_cluster_if_the_log_names_a_different_cluster()
     {
         recorded = new ActorCluster(Run(9), []);
         view = view with { Seed = Run(8) };
@@ -72,7 +72,7 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void A_long_unreachable_application_is_listed_as_downed_until_it_leaves_the_Akka_cluster()
+    public void An_application_downed_after_a_timeout_stays_listed_until_it_leaves_the_Akka_cluster()
     {
         Form();
         connected.Remove(Run(2).Node);

@@ -68,7 +68,7 @@ public sealed class CommandVersionPolicyTests
     }
 
     [Fact]
-    public void A_configuration_encodes_its_command_version_only_above_the_first_version()
+    public void An_encoded_configuration_includes_the_command_version_unless_it_is_the_first_version()
     {
         foreach (var version in (int[])[CommandVersions.First, CommandVersions.Latest, ushort.MaxValue])
         {

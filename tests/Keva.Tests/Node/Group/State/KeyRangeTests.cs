@@ -52,7 +52,7 @@ public sealed class KeyRangeTests
     }
 
     [Fact]
-    public void A_page_has_at_most_4_MiB_but_always_a_key()
+    public void A_page_exceeds_4_MiB_only_for_a_single_oversized_value()
     {
         replica.Set("a", new string('v', 5 * 1024 * 1024));
         for (var i = 0; i < 10; i++)

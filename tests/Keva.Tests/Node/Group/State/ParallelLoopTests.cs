@@ -21,7 +21,7 @@ public sealed class ParallelLoopTests
     }
 
     [Fact]
-    public void The_loop_does_not_wait_for_late_helpers_and_they_run_no_step()
+    public void The_loop_runs_all_steps_itself_if_its_helper_threads_start_late()
     {
         var (steps, late) = (new List<int>(), new List<Action>());
 

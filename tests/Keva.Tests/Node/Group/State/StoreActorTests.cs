@@ -51,7 +51,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void No_checkpoint_is_begun_while_a_snapshot_takes_the_place_of_the_state()
+    public void No_checkpoint_starts_during_a_snapshot_install()
     {
         Apply(1);
         Tell(PrepareReplacement.Instance);
@@ -167,7 +167,7 @@ public sealed class StoreActorTests
     }
 
     [Fact]
-    public void A_checkpoint_that_failed_is_tried_again_soon_although_there_are_writes()
+    public void A_failed_checkpoint_is_retried_within_five_seconds_despite_new_writes()
     {
         Apply(1);
         world.AdvanceBy(TimeSpan.FromSeconds(10));

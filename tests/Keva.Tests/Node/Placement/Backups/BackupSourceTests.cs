@@ -35,7 +35,7 @@ public sealed class BackupSourceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task If_one_group_cannot_be_read_there_is_no_backup_and_no_snapshot_stays_open(bool skipsUnavailable)
+    public async Task A_backup_fails_and_closes_its_snapshots_if_one_group_is_unreadable(bool skipsUnavailable)
     {
         var opened = new FakeSnapshot(["b/1"], chunk: 1, revision: 4);
         var failure = new KevaFailure(KevaError.NotReady, "no");

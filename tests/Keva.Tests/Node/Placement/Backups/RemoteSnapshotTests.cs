@@ -78,7 +78,7 @@ public sealed class RemoteSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task If_a_member_cannot_open_a_snapshot_the_next_one_does()
+    public async Task Opening_a_snapshot_falls_back_to_the_next_member_after_a_failure()
     {
         var full = Member(_ => Task.FromResult(new BackupOpening(null, new KevaFailure(KevaError.DiskFull, "full"))));
         var broken = Member(_ => Task.FromException<BackupOpening>(new IOException("broken")));

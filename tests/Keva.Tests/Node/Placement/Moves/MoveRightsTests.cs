@@ -21,7 +21,7 @@ public sealed class MoveRightsTests
     public void A_read_only_token_sees_no_progress_figures_of_a_move() => Assert.Equal(new MoveModel(0, 0, null), SeenWith("read:*"));
 
     [Fact]
-    public void An_operator_sees_the_name_of_the_key_only_with_the_right_to_read_all_keys()
+    public void An_operator_needs_read_access_to_all_keys_to_see_which_key_blocks_a_move()
     {
         Assert.Equal(5, SeenWith("operate").KeysMoved);
         Assert.DoesNotContain("secret", SeenWith("operate", "read:b/*").Obstacle!, StringComparison.Ordinal);

@@ -70,7 +70,7 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void The_revisions_of_a_key_rise_even_if_the_key_did_not_exist_while_it_moved()
+    public void A_key_deleted_before_a_move_is_recreated_at_a_higher_revision()
     {
         cluster.Spread(parts: 3);
         Enumerable.Range(0, 50).ToList().ForEach(_ => cluster[""].Set("a", "old"));
@@ -108,7 +108,7 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void A_key_with_a_session_stops_the_move_until_the_session_ends()
+    public void A_session_key_blocks_a_move_until_its_session_ends()
     {
         var session = SystemKeys.Session(7);
         cluster.Apply("", Transaction.Of(TransactionStep.Set(session, BitConverter.GetBytes(1000L)) with { TimeToLive = 1000 }));
@@ -124,7 +124,7 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void A_part_ends_only_when_it_has_no_keys()
+    public void A_part_can_be_dropped_only_after_its_keys_have_moved_out()
     {
         cluster[""].Set("a", "1");
         cluster.Spread(parts: 1);
@@ -166,7 +166,7 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void A_group_that_has_missed_whole_slices_drops_their_keys_with_its_next_layout()
+    public void A_group_that_adopts_a_later_layout_drops_the_keys_it_no_longer_owns()
     {
         Enumerable.Range(0, 50).ToList().ForEach(number => cluster[""].Set($"k{number}", "1"));
         cluster.Spread(parts: 1);
@@ -194,6 +194,6 @@ public sealed class MoveTests
     [InlineData("order/42/a/b", 9, "part:3")]
     [InlineData("order/42/c", 64, "part:3")]
     [InlineData("order/ü", 27, "part:9")]
-    public void A_key_always_has_the_same_part(string key, int parts, string owner) =>
+    public void A_key_always_hashes_to_the_same_part(string key, int parts, string owner) =>
         Assert.Equal(owner, Home.Spread(parts, "order/", "/").OwnerOf(Bytes(key)));
 }

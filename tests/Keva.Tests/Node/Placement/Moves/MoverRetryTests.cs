@@ -34,7 +34,7 @@ public sealed class MoverRetryTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(4)]
-    public void Keys_move_and_return_through_a_node_that_has_room_for_only_some_requests_of_a_round(int room)
+    public void Moves_complete_although_an_overloaded_node_refuses_some_requests(int room)
     {
         var cluster = new MovingCluster();
         var keys = Enumerable.Range(10, 40).Select(number => FormattableString.Invariant($"key{number}")).ToArray();

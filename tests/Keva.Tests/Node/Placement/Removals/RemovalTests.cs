@@ -46,7 +46,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A_failed_node_is_removed_if_its_spaces_serve_without_it() =>
+    public void A_failed_node_is_removed_if_its_spaces_keep_their_majorities() =>
         Assert.IsType<RemovalStep.Remove>(Run(new ClusterHealthModel(5).With("a/", 1, 2, 3).Without(1, 4), Down(1)));
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class RemovalTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void An_outdated_report_never_shows_that_a_space_can_spare_one_of_its_voters(bool hadMajority, bool hasFailed)
+    public void An_outdated_health_report_never_permits_removing_a_voter(bool hadMajority, bool hasFailed)
     {
         var earlier = new ClusterHealthModel(5).With("a/", hadMajority ? 3 : 5, 2).Without(5);
         var cluster = new ClusterHealthModel(4).With("a/", 1, 2).Without(hasFailed ? [1] : []);
@@ -123,7 +123,7 @@ public sealed class RemovalTests
 
     [Theory]
     [MemberData(nameof(LaggingReplicas))]
-    public void A_voter_stays_while_a_lagging_replica_reports_the_voters_of_an_earlier_time(
+    public void A_voter_missing_from_a_lagging_report_is_not_removed(
         int[] earlier, bool isInTable, bool isMoving, bool hasFailed)
     {
         // In mid-move, the table may lack node 2, which an order in between has made a voter.
@@ -166,7 +166,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A_removal_whose_mark_has_expired_marks_its_member_again()
+    public void A_removal_writes_its_mark_again_if_the_mark_has_expired()
     {
         var cluster = new ClusterHealthModel(5).With("a/", 1, 2, 3).Without(4);
         var removal = new Removal(Down(4), TimeSpan.Zero);

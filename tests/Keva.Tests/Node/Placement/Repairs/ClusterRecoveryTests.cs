@@ -22,7 +22,7 @@ public sealed class ClusterRecoveryTests
     private static readonly ClusterConfiguration Three = ClusterConfiguration.OfVoters([Host1, Host2, Host3]);
 
     [Fact]
-    public void The_recovered_cluster_has_one_voter_and_starts_after_the_last_entry_in_a_new_term()
+    public void The_recovered_cluster_starts_a_new_term_at_the_next_log_index_with_one_voter()
     {
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)));
 
@@ -42,7 +42,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void The_new_cluster_keeps_its_spaces_and_never_gives_the_number_of_an_old_group_again()
+    public void The_recovered_cluster_keeps_its_spaces_and_their_group_numbers()
     {
         var space = Transaction.Of(TransactionStep.CreateSpace("cache/"u8.ToArray(), ClusterConfigurationCodec.Encode(Three)));
         var recovery = Plan(LogOf(term: 4, Three, Command(1, 4), Command(2, 4, space)));
@@ -64,7 +64,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void The_plan_reports_the_identity_configuration_and_log_positions_of_the_survivor()
+    public void The_recovery_plan_describes_the_survivor_and_its_log_positions()
     {
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)), Checkpoint(1, 4, Three));
 
@@ -151,7 +151,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void A_journal_that_was_never_written_to_begins_with_the_new_configuration()
+    public void Recovery_from_an_empty_journal_starts_at_index_1_and_term_1()
     {
         var recovery = Plan(new RecoveredLog(HardState.Initial, EntryId.Zero, StartConfiguration: null, []));
 
@@ -170,7 +170,7 @@ public sealed class ClusterRecoveryTests
     }
 
     [Fact]
-    public void The_node_elects_itself()
+    public void A_recovered_node_elects_itself_leader()
     {
         var recovery = Plan(LogOf(term: 9, Three, Command(1, 4), Command(2, 5)));
         var after = new RecoveredLog(recovery.Write.HardState!.Value, recovery.Start, recovery.Configuration, []);

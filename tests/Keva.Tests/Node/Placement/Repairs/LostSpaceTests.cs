@@ -36,7 +36,7 @@ public sealed class LostSpaceTests
     [Theory]
     [InlineData(90, false)]
     [InlineData(91, true)]
-    public void A_voter_that_has_deleted_a_later_log_cannot_help_to_elect_a_leader(long deletedThrough, bool mayReplace)
+    public void A_voter_cannot_elect_a_candidate_that_is_behind_its_deleted_log(long deletedThrough, bool mayReplace)
     {
         cluster.Removing(1);
         var (space, view) = (cluster.Table.All[0], cluster.View);

@@ -28,7 +28,7 @@ public sealed class RepairPlannerTests
     [InlineData("former", false, false)]
     [InlineData("other", false, false)]
     [InlineData("other", true, true)]
-    public void Only_a_preferred_or_same_cluster_backup_replaces_the_main_group(string id, bool isPreferred, bool replaces)
+    public void Only_a_preferred_backup_or_one_of_this_cluster_replaces_group_0(string id, bool isPreferred, bool replaces)
     {
         var plan = new RepairPlanner([Survivor(leads: false)]).Plan(BackupOf(id, isPreferred));
 
@@ -37,7 +37,7 @@ public sealed class RepairPlannerTests
     }
 
     [Fact]
-    public void A_recovered_node_ranks_above_a_node_of_its_former_cluster_with_a_later_term()
+    public void The_planner_prefers_a_recovered_node_even_if_an_unrecovered_node_has_a_later_term()
     {
         var recovered = Survivor(leads: false);
         var main = new StoredGroupModel("", 0, Refill: null, recovered.Main! with { Last = new LogEntryModel(9, 9) });

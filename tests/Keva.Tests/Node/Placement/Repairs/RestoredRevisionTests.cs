@@ -39,7 +39,7 @@ public sealed class RestoredRevisionTests
     [InlineData(-30)]
     [InlineData(0)]
     [InlineData(30)]
-    public void A_restore_begins_above_all_repairs_since_its_backup(int? daysAheadOfClock)
+    public void A_restore_starts_above_the_revisions_of_all_repairs_since_the_backup(int? daysAheadOfClock)
     {
         var saved = daysAheadOfClock is { } days ? RestoredRevision.After(7, Now.AddDays(days)) : 7;
         var revision = saved;
@@ -55,7 +55,7 @@ public sealed class RestoredRevisionTests
     }
 
     [Fact]
-    public void Clocks_that_differ_by_seconds_put_a_repair_at_most_a_minute_ahead()
+    public void A_few_seconds_of_clock_skew_put_the_revision_of_a_repair_at_most_a_minute_ahead()
     {
         var recovered = RestoredRevision.After(7, Now);
 
@@ -69,7 +69,7 @@ public sealed class RestoredRevisionTests
     [InlineData(0, 5_000)]
     [InlineData(30, 50)]
     [InlineData(30, 5_000)]
-    public void A_restore_starts_above_the_revisions_of_rapid_repair_steps_with_clock_skew(int daysAheadOfClock, int skewMilliseconds)
+    public void A_restore_starts_above_rapid_repair_revisions_despite_skew(int daysAheadOfClock, int skewMilliseconds)
     {
         var saved = RestoredRevision.After(7, Now.AddDays(daysAheadOfClock).AddHours(-1));
         var revision = saved;
@@ -85,7 +85,7 @@ public sealed class RestoredRevisionTests
     }
 
     [Fact]
-    public void Revisions_jump_a_whole_step_if_the_clock_is_visibly_wrong()
+    public void A_restore_raises_the_revision_by_at_least_MinStep_if_the_clock_is_clearly_wrong()
     {
         var revision = RestoredRevision.After(7, Now);
 

@@ -56,7 +56,7 @@ public sealed class RestoredSpacesTests : IDisposable
     [InlineData("a/", "a/")]
     [InlineData("a/", "a/b/")]
     [InlineData("a/", "b")]
-    public Task A_backup_with_spaces_that_no_cluster_can_have_is_refused(string first, string second) =>
+    public Task A_backup_with_an_invalid_list_of_spaces_is_refused(string first, string second) =>
         Assert.ThrowsAsync<BackupException>(() => RestoreAsync(BackupOf(2, Listed(first), Listed(second))));
 
     private static BackupSpace Listed(string prefix) => new(prefix, Group: 9, LastTerm: 2, LastIndex: 30, IsMissing: false);

@@ -153,7 +153,7 @@ public sealed class StoppedNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_recovery_that_crashes_before_the_checkpoint_has_the_new_cluster_id_and_can_be_retried()
+    public async Task A_crash_before_the_checkpoint_leaves_the_new_cluster_id_and_recovery_can_be_retried()
     {
         MakeMember();
         var journal = ReadJournal();

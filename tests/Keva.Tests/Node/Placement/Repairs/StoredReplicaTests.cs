@@ -21,7 +21,7 @@ public sealed class StoredReplicaTests
         "a/"u8.ToArray(), 1, new SpaceStart(7, 2, 5), ClusterConfigurationCodec.Encode(Members), ClusterConfigurationCodec.Encode(Members));
 
     [Fact]
-    public void A_founder_begins_empty_at_the_entry_and_the_revision_that_created_the_space()
+    public void A_founding_replica_starts_empty_at_the_log_position_where_its_space_was_created()
     {
         var stored = Load(Created, NoRows);
         var state = stored.Checkpoint.State;

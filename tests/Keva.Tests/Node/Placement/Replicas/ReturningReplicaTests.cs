@@ -30,7 +30,7 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
-    public void A_node_that_forgets_its_vote_gives_one_term_two_leaders() =>
+    public void Two_leaders_can_be_elected_in_one_term_if_a_node_forgets_its_vote() =>
         Assert.NotNull(FindViolation(Memory.Nothing, group => group.HasTwoLeaders));
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class SpacePlacementTests
     [InlineData(3, 4, 8)]
     [InlineData(3, 6, 10)]
     [InlineData(6, 9, 12)]
-    public void A_node_that_joins_takes_its_share_and_no_replica_moves_without_need(int before, int after, int spaces)
+    public void New_nodes_get_their_share_of_replicas_with_minimal_moves(int before, int after, int spaces)
     {
         Enumerable.Range(1, before).ToList().ForEach(number => Add(number));
         Enumerable.Range(1, spaces).ToList().ForEach(number => Create($"s{number}/"));
@@ -83,7 +83,7 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
-    public void A_silent_node_keeps_its_replicas_for_a_while_and_a_removed_one_does_not()
+    public void Replicas_move_off_a_failed_node_after_a_delay_and_off_a_removed_node_at_once()
     {
         Enumerable.Range(1, 4).ToList().ForEach(number => Add(number));
         Create("a/");
@@ -129,7 +129,7 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
-    public void A_member_that_is_about_to_leave_is_emptied_first_if_others_can_take_its_replicas()
+    public void Replicas_move_off_a_leaving_member_if_other_members_can_take_them()
     {
         Enumerable.Range(1, 4).ToList().ForEach(number => Add(number));
         Create("a/");
@@ -193,7 +193,7 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
-    public void Each_node_should_lead_about_equally_many_spaces()
+    public void Preferred_leaders_are_spread_about_evenly_over_the_nodes()
     {
         Enumerable.Range(1, 6).ToList().ForEach(number => Add(number));
         Enumerable.Range(1, 12).ToList().ForEach(number => Create($"s{number:d2}/"));

@@ -61,7 +61,7 @@ public sealed class SpaceReconfigurationTests
     }
 
     [Fact]
-    public void A_new_member_gets_all_data_before_it_votes_and_the_old_one_votes_until_then()
+    public void A_learner_replaces_the_old_voter_only_after_catching_up()
     {
         serving.UnionWith([Id(1), Id(2), Id(3)]);
         Want(1, 2, 4);
@@ -130,7 +130,7 @@ public sealed class SpaceReconfigurationTests
     }
 
     [Fact]
-    public void A_member_that_the_leader_has_removed_returns_only_under_another_leader()
+    public void A_leader_transfers_leadership_instead_of_adding_back_a_member_that_it_removed()
     {
         serving.UnionWith([Id(1), Id(2), Id(3)]);
         removed.Add(Id(4));
@@ -142,7 +142,7 @@ public sealed class SpaceReconfigurationTests
     }
 
     [Fact]
-    public void The_leadership_goes_to_the_preferred_member_if_that_one_serves()
+    public void Leadership_moves_to_the_preferred_member_once_that_member_is_serving()
     {
         preferred = Id(3);
         Assert.Null(Next());

@@ -148,7 +148,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void A_copied_working_directory_prevents_forming_and_is_named()
+    public void Two_nodes_with_the_same_id_block_cluster_formation_and_are_reported()
     {
         var formation = new ClusterFormation(New("host1", 1), Listed);
         formation.OnMet(New("host2", 7));
@@ -158,7 +158,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public void Nodes_of_other_clusters_and_nodes_that_are_not_listed_do_not_count()
+    public void Unlisted_nodes_and_nodes_of_other_clusters_do_not_count_as_founders()
     {
         var formation = new ClusterFormation(New("host1", 1), ["host1", "host2"]);
 

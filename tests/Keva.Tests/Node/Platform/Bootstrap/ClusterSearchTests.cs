@@ -100,7 +100,7 @@ public sealed class ClusterSearchTests
     }
 
     [Fact]
-    public void A_founder_that_failed_keeps_its_place_until_it_has_left()
+    public void A_failed_node_remains_a_founder_until_it_leaves()
     {
         var search = new ClusterSearch("keva", "b", expected: 2);
         var others = new[] { Peer("b", cluster: 0), Peer("c", cluster: 0) };

@@ -35,7 +35,7 @@ public sealed class LeaveRequestsTests
     }
 
     [Fact]
-    public void A_member_leaves_the_configuration_and_then_the_gossip_before_it_answers()
+    public void A_leave_request_completes_after_the_member_leaves_Raft_and_then_gossip()
     {
         var (asked, request) = Assert.Single(ReceivedBy(() => leaving.Add(first, consensus)));
         Assert.Equal("consensus", asked);
@@ -63,7 +63,7 @@ public sealed class LeaveRequestsTests
     }
 
     [Fact]
-    public void After_a_refusal_the_node_stays_and_can_be_asked_again()
+    public void A_refused_leave_request_can_be_retried()
     {
         ReceivedBy(() => leaving.Add(first, consensus));
         ReceivedBy(() => leaving.OnRemovalEnded(Refused));

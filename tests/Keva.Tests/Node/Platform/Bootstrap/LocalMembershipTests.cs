@@ -57,7 +57,7 @@ public sealed class LocalMembershipTests
     }
 
     [Fact]
-    public void A_member_considers_an_unnoticed_removal_possible_until_its_removal_is_committed()
+    public void MayHaveMissedRemoval_is_true_for_a_member_until_its_removal_commits()
     {
         var member = Begun(isAdmitted: true);
         member.OnConfiguration(With, committed: true);
@@ -75,7 +75,7 @@ public sealed class LocalMembershipTests
     }
 
     [Fact]
-    public void A_restarted_node_considers_an_unnoticed_removal_possible_unless_it_has_the_join_option()
+    public void MayHaveMissedRemoval_is_true_after_a_restart_without_the_join_option()
     {
         var left = Begun(isAdmitted: true, isToldToJoin: true);
         Assert.False(left.MayHaveMissedRemoval);

@@ -56,7 +56,7 @@ public sealed class MembershipActorTests
     [InlineData(false, 1)]
     [InlineData(false, 2)]
     [InlineData(false, null)]
-    public void A_removed_node_reports_whether_it_was_ready_in_any_order_of_messages(bool wasReady, int? before)
+    public void A_removed_node_reports_its_prior_readiness_regardless_of_message_order(bool wasReady, int? before)
     {
         Start();
 
@@ -70,7 +70,7 @@ public sealed class MembershipActorTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(null)]
-    public void A_node_removed_while_down_rejoins_with_the_join_option_in_any_order_of_messages(int? before)
+    public void The_join_option_lets_a_node_rejoin_after_being_removed_while_down(int? before)
     {
         Start(isToldToJoin: true);
 

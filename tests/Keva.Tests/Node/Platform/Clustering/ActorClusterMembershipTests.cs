@@ -75,7 +75,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_node_admitted_to_a_newer_Akka_cluster_than_it_knew_stays_a_member()
+    public void A_node_stays_a_member_if_it_joins_a_new_Akka_cluster_before_the_log_names_that_cluster()
     {
         UpdateView(SeededBy(Run(2)), Peer(2));
         part.OnMembers([Up(3), Up(2), Up(1)]);
@@ -134,7 +134,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_founder_replaced_just_after_founding_its_Akka_cluster_stops()
+    public void A_founder_stops_if_it_is_replaced_just_after_founding_its_Akka_cluster()
     {
         UpdateView(SeededBy(Run(1)));
         UpdateView(SeededBy(Run(2)), Peer(2));
@@ -145,7 +145,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_founder_that_is_named_a_second_time_waits_the_whole_time_again()
+    public void A_reappointed_founder_restarts_its_founding_delay()
     {
         UpdateView(SeededBy(Run(9)));
         UpdateView(SeededBy(Run(1)));
@@ -217,7 +217,7 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_new_member_repeats_its_join_only_at_members_of_its_own_Akka_cluster()
+    public void A_new_member_resends_its_join_request_only_to_members_of_its_own_Akka_cluster()
     {
         GossipPeer[] peers = [Peer(2, seed: Run(2)), Peer(3, seed: Run(3)), Peer(4), Peer(5, seed: Run(2))];
         UpdateView(SeededBy(Run(2)), peers);

@@ -48,7 +48,7 @@ public sealed class TrafficMeterTests : IDisposable
     }
 
     [Fact]
-    public void Another_node_of_the_process_is_not_counted()
+    public void Requests_to_another_node_in_the_same_process_are_not_counted()
     {
         using var traffic = new TrafficMeter(meter, time);
         using var other = new Meter("Keva");

@@ -49,7 +49,7 @@ public sealed class ResourceModelTests : IDisposable
     }
 
     [Fact]
-    public async Task Nodes_send_telemetry_to_a_dashboard_that_takes_it_over_HTTP()
+    public async Task Nodes_send_telemetry_to_the_OTLP_HTTP_endpoint_of_the_dashboard()
     {
         var builder = CreateBuilder("--ASPIRE_DASHBOARD_OTLP_HTTP_ENDPOINT_URL=http://localhost:18890");
 

@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Application;
 public sealed class ActorClusterTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_majority_forms_the_actor_cluster_again_and_moved_or_wiped_nodes_rejoin()
+    public async Task The_actor_cluster_forms_with_a_majority_and_readmits_moved_or_wiped_nodes()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         output.WriteLine($"formed after {await cluster.Nodes.WaitForActorClusterAsync()}");

@@ -51,7 +51,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Lost_parts_are_rebuilt_empty_unless_a_survivor_or_a_backup_has_their_keys()
+    public async Task A_lost_part_can_be_restored_from_a_backup_or_rebuilt_empty()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var (node, whole, partial) = (cluster.Nodes[0], directory.Sub("whole.backup"), directory.Sub("partial.backup"));

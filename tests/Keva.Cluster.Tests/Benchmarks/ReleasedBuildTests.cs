@@ -11,7 +11,7 @@ public sealed class ReleasedBuildTests : IDisposable
     public void Dispose() => repository.Dispose();
 
     [FactOnLinux]
-    public async Task A_tag_is_built_from_its_own_sources_once()
+    public async Task A_tag_is_built_from_the_tagged_sources_and_the_build_is_reused()
     {
         var sources = Directory.CreateDirectory(repository.Sub("src/Keva.Cli")).FullName;
         await File.WriteAllTextAsync(Path.Combine(sources, "Keva.Cli.csproj"), """
@@ -53,7 +53,7 @@ public sealed class ReleasedBuildTests : IDisposable
     }
 
     [FactOnLinux]
-    public async Task Sources_without_a_repository_are_refused()
+    public async Task Building_a_commit_fails_outside_a_git_repository()
     {
         var refusal = await Assert.ThrowsAsync<BenchmarkException>(() =>
             ReleasedBuild.ForCommitAsync("1a7bae7", repository.Path, CancellationToken.None));

@@ -27,7 +27,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_table_has_medians_with_their_spread_and_the_ratios_of_neighbouring_rounds()
+    public void The_table_shows_the_range_beside_each_median_and_each_ratio()
     {
         var figures = new FigureSet();
         Add(figures, "write-64", "etcd", Metric.Throughput, 1000, 2000, 1500);
@@ -42,7 +42,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_budget_passes_fails_or_is_not_measured()
+    public void Each_budget_gets_the_verdict_that_matches_its_measurements()
     {
         var figures = new FigureSet();
         Add(figures, "write-64", "keva", Metric.Throughput, 500);
@@ -77,7 +77,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void One_error_in_one_round_misses_a_budget()
+    public void A_single_error_in_any_round_fails_the_error_budget()
     {
         var figures = new FigureSet();
         Add(figures, "write-1", "keva", Metric.Errors, 0, 0, 1);

@@ -20,7 +20,7 @@ public sealed class BackupUnderLoadTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public Task A_busy_node_fetches_the_parts_that_it_lacks() => BackUpUnderLoadAsync(size: 4, backups: 4);
+    public Task A_backup_from_a_busy_node_includes_the_parts_on_other_nodes() => BackUpUnderLoadAsync(size: 4, backups: 4);
 
     private async Task BackUpUnderLoadAsync(int size, int backups)
     {

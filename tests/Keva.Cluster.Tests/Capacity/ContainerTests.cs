@@ -21,7 +21,7 @@ public sealed class ContainerTests(ITestOutputHelper output) : IDisposable
     [InlineData(0)]
     [InlineData(24)]
     [InlineData(64)]
-    public async Task Full_nodes_are_never_killed_however_many_groups_they_have(int parts)
+    public async Task Full_nodes_stay_within_the_memory_of_their_containers_with_any_number_of_groups(int parts)
     {
         await using var cluster = new ClusterUnderTest(output);
         foreach (var (node, container) in cluster.Nodes.Zip(containers))

@@ -21,7 +21,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public Task Nodes_full_of_1_MiB_values_survive_kill_9_a_snapshot_and_the_deletion_of_all_keys() =>
+    public Task Nodes_full_of_1_MiB_values_survive_crashes_and_mass_deletion() =>
         FillAndEmptyAsync(valueBytes: 1 << 20);
 
     private async Task FillAndEmptyAsync(int valueBytes)

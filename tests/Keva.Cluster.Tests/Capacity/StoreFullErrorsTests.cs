@@ -51,7 +51,7 @@ public sealed class StoreFullErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task All_spaces_share_the_limit_and_a_node_that_starts_above_its_limit_serves()
+    public async Task All_spaces_share_one_size_limit_and_a_node_above_the_limit_still_serves_reads_and_deletes()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [Limited]);
         var node = cluster.Nodes[0];
@@ -77,7 +77,7 @@ public sealed class StoreFullErrorsTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Cache_eviction_spares_locks_sessions_and_keys_outside_the_cache()
+    public async Task Cache_eviction_spares_locks_and_sessions_and_all_keys_outside_the_cache()
     {
         const int Keys = 5 * Limit / ValueBytes;
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [Limited, "store.evict-prefixes=bulk/"]);

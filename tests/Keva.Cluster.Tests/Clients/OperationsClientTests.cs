@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.Clients;
 public sealed class OperationsClientTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task The_client_transfers_leadership_removes_a_member_and_streams_events_across_a_failover()
+    public async Task The_client_manages_the_cluster_and_streams_events_across_a_failover()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         await using var keva = new KevaClient($"{cluster.Nodes[0].Url},{cluster.Nodes[1].Url}");
@@ -33,7 +33,7 @@ public sealed class OperationsClientTests(ITestOutputHelper output)
         }
     }
     [Fact]
-    public async Task Spaces_are_created_shown_moved_and_deleted_through_any_node()
+    public async Task The_client_manages_a_space_from_creation_to_deletion()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         await using var keva = new KevaClient(cluster.Nodes[3].Url);

@@ -6,7 +6,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class BashCompletionTests
 {
     [FactOnLinux]
-    public async Task Bash_completes_commands_options_and_their_values()
+    public async Task Bash_completes_commands_and_options_and_option_values()
     {
         using var directory = new TemporaryDirectory();
         directory.WriteFile("my.toml", "");
@@ -39,7 +39,7 @@ public sealed class BashCompletionTests
     }
 
     [FactOnLinux]
-    public async Task Each_script_says_which_shell_it_is_for_and_another_shell_is_refused()
+    public async Task Completion_prints_a_script_for_each_supported_shell_and_refuses_other_shells()
     {
         foreach (var shell in new[] { "bash", "zsh", "powershell" })
         {

@@ -207,7 +207,7 @@ public sealed class ClusterStatusReportTests
     [InlineData("- - -", "nothing to compare yet", false)]
     [InlineData("11@5 22@5 -", "DIFFERENT at entry 5: host1 has 11; host2 has 22", true)]
     [InlineData("nonsense 11@x -", "nothing to compare yet", false)]
-    public void Only_hashes_of_one_entry_are_compared(string marks, string sentence, bool differ)
+    public void State_hashes_are_compared_only_at_the_same_log_index(string marks, string sentence, bool differ)
     {
         var hashes = marks.Split(' ');
         var model = ModelOf("host2", "host1");

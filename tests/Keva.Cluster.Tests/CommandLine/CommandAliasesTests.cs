@@ -63,7 +63,7 @@ public sealed class CommandAliasesTests
     [InlineData("kv put a secret")]
     [InlineData("a:3800 set a secret")]
     [InlineData("kv ste a secret")]
-    public void No_form_of_set_leaves_its_value_in_the_history_of_the_shell(string line) => Assert.DoesNotContain(
+    public void The_shell_history_redacts_the_value_in_every_form_of_the_set_command(string line) => Assert.DoesNotContain(
         "secret", new ShellHistory(file: null, KevaCommands.CreateForShell()).Redact(line) ?? "", StringComparison.Ordinal);
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class CommandAliasesTests
     }
 
     [Fact]
-    public void The_help_begins_with_the_keys_and_leaves_no_command_out()
+    public void The_help_lists_every_command_and_puts_kv_first()
     {
         var program = KevaCommands.Create();
 

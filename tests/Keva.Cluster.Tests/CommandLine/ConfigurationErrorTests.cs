@@ -58,7 +58,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(BadFiles))]
-    public async Task A_mistake_in_keva_toml_is_one_line_with_file_and_line(string text, int line, string word)
+    public async Task A_mistake_in_keva_toml_gives_one_error_with_the_file_and_line_number(string text, int line, string word)
     {
         using var directory = new TemporaryDirectory();
         var file = directory.WriteFile("keva.toml", text);
@@ -74,7 +74,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(BadOptions))]
-    public async Task A_wrong_option_is_one_line_that_names_it(string arguments, string word)
+    public async Task An_invalid_option_gives_one_error_that_names_the_option(string arguments, string word)
     {
         using var directory = new TemporaryDirectory();
         var result = await KevaProcess.RunAsync(arguments.Split(' '), directory: directory.Path);
@@ -86,7 +86,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_setting_in_the_environment_that_does_not_exist_is_refused_by_its_name()
+    public async Task An_unknown_setting_in_the_environment_gives_an_error_that_names_the_variable()
     {
         using var directory = new TemporaryDirectory();
         var result = await KevaProcess.RunAsync(

@@ -18,7 +18,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
-    public async Task Dev_starts_three_nodes_stops_them_on_Ctrl_C_and_keeps_their_data()
+    public async Task Dev_runs_three_nodes_until_Ctrl_C_and_keeps_their_data()
     {
         int[] processes;
         await using (var dev = await StartAsync())

@@ -14,7 +14,7 @@ public sealed class HelpTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public void Every_command_has_a_summary_described_options_and_an_example(string path)
+    public void The_help_of_every_command_has_a_summary_and_an_example_and_describes_all_options(string path)
     {
         var command = All().Single(command => HelpText.PathOf(command) == path);
 

@@ -30,7 +30,7 @@ public sealed class ImportReaderTests
     ];
 
     [Fact]
-    public async Task Any_file_is_read_or_refused()
+    public async Task A_fuzzed_file_either_parses_or_fails_with_an_import_error()
     {
         var random = new Random(17);
         var (read, refused) = (0, 0);

@@ -78,7 +78,7 @@ public sealed class KvCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Get_exits_with_3_without_a_leader_and_suggests_the_address_option_without_a_node()
+    public async Task Get_reports_a_missing_leader_and_an_unreachable_node_with_different_exit_codes()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, size: 2, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=500ms"]);
@@ -129,7 +129,7 @@ public sealed class KvCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Help_names_every_command_and_the_version_is_a_number_and_a_commit()
+    public async Task The_help_option_lists_the_commands_and_the_version_option_prints_the_version()
     {
         var help = await KevaProcess.RunAsync("--help");
         Assert.Equal(0, help.ExitCode);

@@ -8,7 +8,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class LiteralArgumentTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task Any_text_can_be_a_key_and_a_value_and_any_bytes_a_value_from_a_pipe()
+    public async Task Special_characters_in_arguments_and_piped_bytes_are_stored_unchanged()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];

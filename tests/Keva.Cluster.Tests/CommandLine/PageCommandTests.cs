@@ -17,7 +17,7 @@ public sealed class PageCommandTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task A_page_names_no_command_and_no_option_that_the_program_does_not_have(string page)
+    public async Task The_docs_mention_only_commands_and_options_that_exist(string page)
     {
         var lines = await File.ReadAllLinesAsync(Repository.PathOf(page));
         Assert.Empty(lines.SelectMany(CommandsIn).SelectMany(ErrorsOf));

@@ -14,7 +14,7 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     [InlineData("kv set k v --create", true)]
     [InlineData("cluster down host3", true)]
     [InlineData("kv get k", false)]
-    public async Task A_lost_response_is_reported_as_an_unknown_outcome_only_for_changes(string command, bool isChange)
+    public async Task Only_mutating_commands_report_a_lost_response_as_an_unknown_outcome(string command, bool isChange)
     {
         using var server = new TcpListener(IPAddress.Loopback, port: 0);
         server.Start();
@@ -29,7 +29,7 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_transaction_that_only_reads_leaves_the_command_version_alone()
+    public async Task A_read_only_transaction_does_not_raise_the_command_version()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         var client = cluster.Nodes[0].Client;

@@ -49,7 +49,7 @@ public sealed class SeedListTests
     }
 
     [Fact]
-    public void A_listed_node_whose_own_name_resolves_late_takes_that_name()
+    public void A_node_takes_its_name_from_the_seed_list_even_if_the_name_resolves_late()
     {
         var options = SeedList.Complete(new StartOptions { Join = ["db1,db2,late3"] }, expected: 3, new Machine("late3"));
 

@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed class SpreadTextTests
 {
     [Fact]
-    public void A_plan_shows_moved_keys_lost_features_kept_prefixes_and_fault_tolerance()
+    public void The_plan_describes_the_costs_and_effects_of_spreading()
     {
         var plan = JsonSerializer.Deserialize(
             """

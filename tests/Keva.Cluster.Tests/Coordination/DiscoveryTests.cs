@@ -13,7 +13,7 @@ public sealed class DiscoveryTests(CoordinationFixture fixture)
     private static readonly TimeSpan MaxWait = Eventually.Deadline;
 
     [Fact]
-    public async Task The_nodes_of_a_cluster_are_found_by_its_name()
+    public async Task A_lookup_by_cluster_name_returns_all_nodes()
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddAkka("app", akka => akka.WithKevaDiscovery(fixture.Addresses));

@@ -56,7 +56,7 @@ public abstract class CommandDiskErrorTests(ITestOutputHelper output, bool isWho
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
-    public async Task A_backup_to_the_standard_output_reports_an_error_of_the_file_behind_it()
+    public async Task A_backup_to_redirected_standard_output_reports_disk_errors()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         await FillAsync(cluster);
@@ -75,7 +75,7 @@ public abstract class CommandDiskErrorTests(ITestOutputHelper output, bool isWho
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
-    public async Task A_restore_has_all_keys_or_can_be_repeated()
+    public async Task After_a_disk_error_a_restore_is_either_complete_or_can_be_repeated()
     {
         var backup = originals.Sub("backup");
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);

@@ -22,7 +22,7 @@ public sealed class DiskFullTests(ITestOutputHelper output)
     ];
 
     [FactIfMayMount]
-    public async Task A_node_alone_on_a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself()
+    public async Task A_single_node_with_a_full_disk_serves_only_reads_until_space_is_freed()
     {
         using var disk = new SmallDisk(DiskMebibytes);
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, Settings, _ => Path.Combine(disk.Path, "data"));
@@ -101,10 +101,10 @@ public sealed class DiskFullTests(ITestOutputHelper output)
     }
 
     [FactIfMayMount]
-    public Task A_node_whose_checkpoint_has_filled_its_disk_deletes_the_keys_and_gives_the_space_back() => FillAndDeleteAsync(Settings);
+    public Task Deleting_keys_frees_disk_space_after_the_checkpoint_has_filled_the_disk() => FillAndDeleteAsync(Settings);
 
     [FactIfMayMount]
-    public Task A_node_whose_journal_has_filled_its_disk_deletes_the_keys_and_gives_the_space_back() =>
+    public Task Deleting_keys_frees_disk_space_after_the_journal_has_filled_the_disk() =>
         FillAndDeleteAsync([.. Settings, "journal.checkpoint-interval=30s"]);
 
     private async Task FillAndDeleteAsync(string[] settings)

@@ -41,7 +41,7 @@ public abstract class NodeDiskErrorTests(ITestOutputHelper output, bool isWhole)
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
-    public async Task An_error_in_a_checkpoint_loses_no_key_of_the_trimmed_log()
+    public async Task A_disk_error_during_a_checkpoint_loses_no_keys_although_the_log_is_trimmed()
     {
         await using var original = NodeIn(originals.Path, settings: ShortLog);
         await original.StartReadyAsync();

@@ -13,7 +13,7 @@ public sealed class CancelledCallTests(ITestOutputHelper output)
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(300);
 
     [Fact]
-    public async Task A_cancelled_call_that_arrives_late_does_not_undo_the_claim_of_its_retry()
+    public async Task A_late_cancelled_call_does_not_release_the_lock_that_its_retry_acquired()
     {
         await using var cluster = await StartClusterAsync(output, size: 3, [NotUpgraded.Setting]);
         var leader = await cluster.LeaderAsync();

@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Etcd;
 public sealed class EtcdAccessTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_token_reaches_only_its_keys_through_ranges_transactions_watches_and_leases()
+    public async Task Every_kind_of_call_enforces_the_key_rights_of_the_token()
     {
         await using var cluster = await StartClusterAsync(output, size: 1);
         var node = cluster.Nodes[0];

@@ -41,7 +41,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [FactIfProgram("etcdctl")]
-    public async Task Etcdctl_reads_writes_locks_and_shows_the_cluster()
+    public async Task Common_etcdctl_commands_work()
     {
         var result = await BashCommand.RunAsync(
             "set -e; etcdctl put ctl/a 1; etcdctl lock ctl/lock etcdctl get ctl/a; etcdctl member list; etcdctl endpoint status; "
@@ -61,7 +61,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [Fact]
-    public async Task Progress_comes_after_all_events_up_to_its_revision_and_never_goes_back()
+    public async Task Progress_notifications_are_monotonic_and_never_overtake_events()
     {
         const int Writes = 300;
         using var watch = await etcd.WatchAsync("progress/0");
@@ -167,7 +167,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [Fact]
-    public async Task A_call_that_needs_no_token_takes_only_a_small_request() => Assert.Contains(
+    public async Task Calls_that_need_no_token_refuse_large_requests() => Assert.Contains(
         "request is too large", (await PostAsync("/v3/cluster/member/list", new string(' ', 10_000))).Text, StringComparison.Ordinal);
 
     [Fact]
@@ -183,7 +183,7 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     [Fact]
-    public async Task A_lock_passes_to_the_next_claim_and_a_client_that_gives_up_leaves_no_claim()
+    public async Task A_lock_passes_to_the_next_waiter_and_skips_a_waiter_that_cancelled()
     {
         var locks = new V3Lockpb.Lock.LockClient(etcd.Calls);
         var name = Bytes("mutex");

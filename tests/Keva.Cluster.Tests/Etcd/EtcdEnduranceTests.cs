@@ -35,7 +35,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
 
     [FactIfProgram("etcdctl")]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task A_waiting_lock_an_observer_and_an_idle_watch_survive_a_rolling_restart()
+    public async Task Waiting_etcdctl_commands_survive_a_rolling_restart()
     {
         await using var cluster = await StartClusterAsync(output, size: 3);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);
@@ -105,7 +105,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task Two_hundred_thousand_leases_with_a_key_each_are_granted_and_expire_while_other_writes_are_served()
+    public async Task The_cluster_serves_writes_while_200000_leases_are_granted_and_expire()
     {
         await using var cluster = await StartClusterAsync(output, size: 3);
         using var etcd = new EtcdConnection(cluster.Nodes[0].EtcdAddress);

@@ -143,7 +143,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
 
     [FactIfCommit(Former)]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task The_port_names_an_older_member_and_opens_once_that_member_is_upgraded()
+    public async Task The_etcd_port_refuses_writes_until_the_older_member_is_upgraded()
     {
         await using var cluster = new ClusterUnderTest(output);
         var (node, older) = (cluster.Nodes[0], cluster.Nodes[2]);

@@ -42,7 +42,7 @@ public sealed class ExtensionsTests(ExtensionsTests.Fixture fixture) : IClassFix
     }
 
     [Fact]
-    public async Task Settings_reloads_and_the_cache_survive_the_death_of_a_node()
+    public async Task Configuration_reloading_and_caching_keep_working_after_a_node_dies()
     {
         await using var client = new KevaClient(Nodes[1].Url);
         await client.SetAsync("app/Feature/Limit", "1");

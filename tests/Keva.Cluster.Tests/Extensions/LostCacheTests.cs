@@ -11,7 +11,7 @@ public sealed class LostCacheTests(ITestOutputHelper output)
     [Theory]
     [InlineData(nameof(UnixSignal.Stop))]
     [InlineData(nameof(UnixSignal.Kill))]
-    public async Task Pages_wait_only_once_for_a_cluster_that_is_frozen_or_dead(string signal)
+    public async Task Only_the_first_web_request_waits_for_a_frozen_or_dead_cluster(string signal)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         using var application = new ApplicationUnderTest(cluster.Nodes, TimeSpan.FromSeconds(2));

@@ -12,7 +12,7 @@ public sealed class CatchUpTests(ITestOutputHelper output)
     private static readonly byte[] Value = "small value"u8.ToArray();
 
     [Fact]
-    public async Task A_follower_that_missed_more_than_the_log_keeps_catches_up_by_snapshot_while_the_others_serve()
+    public async Task A_follower_behind_the_trimmed_log_catches_up_by_snapshot_while_writes_continue()
     {
         string[] settings = ["raft.retained-log-entries=1000", "raft.snapshot-chunk-bytes=64KiB", "journal.checkpoint-interval=500ms"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: settings);

@@ -24,7 +24,7 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_write_without_a_responding_quorum_gets_outcome_unknown_and_the_nodes_agree_later()
+    public async Task A_write_without_a_quorum_has_an_unknown_outcome_but_the_nodes_converge()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(
             output, size: 2, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=1s", "http.request-timeout=1s"]);

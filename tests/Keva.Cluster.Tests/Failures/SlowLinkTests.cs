@@ -9,7 +9,7 @@ public sealed class SlowLinkTests(ITestOutputHelper output)
     private const int LineBytesPerSecond = 2 << 20;
 
     [Fact]
-    public async Task A_follower_catches_up_with_one_snapshot_although_writes_take_half_of_its_line()
+    public async Task A_follower_needs_at_most_one_snapshot_although_writes_use_half_of_its_bandwidth()
     {
         string[] settings = ["raft.retained-log-entries=10", "journal.checkpoint-interval=500ms"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: settings, canBeCut: true);

@@ -95,7 +95,7 @@ public sealed class GossipCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Keys_are_changed_on_all_nodes_and_are_in_no_log()
+    public async Task Gossip_keys_are_rotated_on_all_nodes_and_never_logged()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2, settings: [$"gossip.encrypt-key={FirstKey}"]);
         var node = cluster.Nodes[0];

@@ -39,7 +39,7 @@ public sealed class GossipTextTests
     public void An_empty_member_list_prints_no_text() => Assert.Equal("", MembersText.Format([], isDetailed: false));
 
     [Fact]
-    public void Keys_are_listed_with_how_many_nodes_have_them() => Assert.Equal(
+    public void The_key_list_shows_how_many_nodes_have_each_key() => Assert.Equal(
         "==> Keys gathered, listing cluster keys...\n"
         + "\n"
         + "d/toMUi66wyOSfigHftxUkk21uUq9tLYHHadLvt5HXI=  [2/2]\n"
@@ -61,7 +61,7 @@ public sealed class GossipTextTests
         Assert.Equal("\nError installing key: 1/2 nodes reported success", new KeyringText("install").Failure(Result(1, [])));
 
     [Fact]
-    public void Query_prints_acks_responses_and_totals()
+    public void Query_prints_acks_and_responses_with_their_totals()
     {
         QueryLine[] lines =
         [
@@ -125,7 +125,7 @@ public sealed class GossipTextTests
     }
 
     [Fact]
-    public void A_round_trip_has_three_decimals() =>
+    public void The_round_trip_time_is_printed_with_three_decimals() =>
         Assert.Equal("Estimated a <-> bravo-long rtt: 0.560 ms", RttCommand.TextOf(new RoundTripModel("a", "bravo-long", 0.5601)));
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class SerfAgentTests(ITestOutputHelper output)
     private static readonly TimeSpan FailureIsKnown = TimeSpan.FromMinutes(1);
 
     [FactIfProgram("serf")]
-    public Task An_agent_that_joins_one_node_sees_all_with_their_tags() => AgentSeesAllAsync(key: null);
+    public Task An_agent_that_joins_one_node_sees_all_nodes_and_their_tags() => AgentSeesAllAsync(key: null);
 
     [FactIfProgram("serf")]
     public Task An_agent_with_the_gossip_key_sees_all_nodes_and_the_key_is_never_logged() =>

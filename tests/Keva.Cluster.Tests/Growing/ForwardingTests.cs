@@ -61,7 +61,7 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Creating_a_space_requires_force_only_for_watches_without_a_cursor()
+    public async Task Creating_a_space_requires_force_if_a_client_watches_its_keys_without_a_cursor()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. LongTimeouts, NotUpgraded.Setting]);
         var (first, last) = (cluster.Nodes[0], cluster.Nodes[^1]);

@@ -45,7 +45,7 @@ public sealed class NewSpaceTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_new_space_elects_its_leader_without_a_timeout_and_another_node_deletes_it_at_once()
+    public async Task A_new_space_is_ready_before_the_election_timeout_and_can_be_deleted_at_once()
     {
         // Creating a space fails if its first election takes 15 s.
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["raft.election-timeout=20s"]);

@@ -57,7 +57,7 @@ public sealed partial class SpaceAnswerTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public async Task Every_kind_of_request_gets_the_same_answer_in_a_space_through_every_node()
+    public async Task Every_node_answers_requests_for_a_space_like_requests_for_the_main_group()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: [NotUpgraded.Setting]);
         var first = cluster.Nodes[0].Client;

@@ -65,7 +65,7 @@ public sealed class SpaceWatchTests(ITestOutputHelper output)
 
     [Theory]
     [ClassData(typeof(NewAndNotUpgraded))]
-    public async Task A_watch_survives_the_creation_of_a_space_and_fails_as_compacted_on_its_deletion(string version)
+    public async Task A_watch_survives_the_creation_of_a_space_but_fails_when_the_space_is_deleted(string version)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: [version]);
         await using var client = new KevaClient(cluster.Nodes[0].Url);

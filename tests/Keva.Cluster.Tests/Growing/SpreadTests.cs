@@ -150,7 +150,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task The_plan_for_five_replicas_counts_their_memory_and_the_keys_then_survive_two_failures()
+    public async Task Spreading_to_five_replicas_predicts_the_memory_use_and_tolerates_two_failures()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         var node = cluster.Nodes[0];

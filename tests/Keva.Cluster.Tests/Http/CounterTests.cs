@@ -12,7 +12,7 @@ public sealed class CounterTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Release)]
-    public Task Sixty_four_clients_add_a_thousand_each_while_the_leader_is_killed() => CountAsync(clients: 64, increments: 1000);
+    public Task No_increment_from_64_clients_is_lost_or_repeated_when_the_leader_is_killed() => CountAsync(clients: 64, increments: 1000);
 
     [Fact]
     public async Task Only_the_first_increment_needs_all_members_in_a_cluster_that_was_not_upgraded()

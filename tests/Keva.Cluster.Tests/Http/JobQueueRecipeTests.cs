@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests.Http;
 public sealed class JobQueueRecipeTests(ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task A_job_outlives_an_expired_claim_and_only_its_next_worker_finishes_it()
+    public async Task After_a_claim_expires_only_the_next_worker_can_finish_the_job()
     {
         var blocks = (await PageCodeBlock.ReadAllAsync("HTTP.md")).Where(block => block.Section == "A job queue");
         var steps = blocks.SelectMany(block => block.Commands).Select(command => command.Line).ToArray();

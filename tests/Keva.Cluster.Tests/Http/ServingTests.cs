@@ -113,7 +113,7 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task All_nodes_report_the_same_leader_term_and_members()
+    public async Task All_nodes_agree_on_the_leader_and_the_term_and_the_members()
     {
         var written = await Cluster.Nodes[0].Client.SetAsync("for the picture", "x");
         Assert.True(written.IsSuccess);

@@ -51,7 +51,7 @@ public sealed class JoinTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_node_that_joins_after_the_log_was_cut_gets_a_snapshot()
+    public async Task A_node_that_joins_after_the_log_was_trimmed_gets_a_snapshot()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ShortLog);
         await BulkLoad.RunAsync([.. cluster.Nodes.Select(node => node.UserPort)], connections: 12, Keys, new byte[100]);

@@ -21,7 +21,7 @@ public sealed class AlertTests(ITestOutputHelper output)
     ];
 
     [FactIfProgram("promtool")]
-    public async Task Problems_in_parts_raise_the_matching_alerts()
+    public async Task Faults_in_the_groups_of_spread_keys_raise_the_matching_alerts()
     {
         string[] settings = [.. ElectionTimeouts.Quick, "store.max-bytes=1MiB", "http.request-timeout=18s", "http.leader-wait=15s"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: settings);

@@ -71,7 +71,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
-    public async Task A_key_is_set_found_changed_and_deleted_by_keyboard_alone()
+    public async Task A_user_can_manage_keys_with_the_keyboard_alone()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = cluster.AllBut(await cluster.LeaderAsync())[0];

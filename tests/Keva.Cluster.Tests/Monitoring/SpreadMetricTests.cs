@@ -42,7 +42,7 @@ public sealed class SpreadMetricTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_list_and_a_reading_transaction_that_fail_in_a_part_count_as_failed_reads()
+    public async Task Failed_lists_and_read_only_transactions_on_spread_keys_count_as_failed_reads()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = cluster.Nodes[0];

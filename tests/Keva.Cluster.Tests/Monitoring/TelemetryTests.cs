@@ -84,7 +84,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Metrics_traces_and_log_lines_are_sent_to_a_collector()
+    public async Task Nodes_send_metrics_and_traces_and_logs_to_a_collector()
     {
         await using var collector = new OtlpReceiver();
         await using var cluster = await ClusterUnderTest.StartAsync(

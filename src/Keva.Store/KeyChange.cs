@@ -40,7 +40,7 @@ public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyVa
     /// <summary>Whether the change came from a node of a release that sends 1 as the version of every record.</summary>
     internal bool LacksVersion { get; init; }
 
-    /// <summary>Whether <see cref="Previous"/> is true: either the record was kept, or the key was new.</summary>
+    /// <summary>Whether <see cref="Previous"/> is reliable: either the record was kept, or the key was new.</summary>
     internal bool KnowsPrevious => previous is not null || (Kind == KeyChangeKind.Set && Record.Version == 1 && !LacksVersion);
 
     /// <summary>

@@ -60,7 +60,7 @@ internal static class LayoutCodec
         }).ToArray();
     }
 
-    /// <summary>For an <see cref="LayoutChange.Install"/>, its revision of closing; null for any other change. Reads no records.</summary>
+    /// <summary>Returns <see cref="LayoutChange.Install.ClosedAt"/>; null for any other kind of change. Reads no records.</summary>
     public static long? ClosingRevisionOf(ReadOnlyMemory<byte> bytes)
     {
         var reader = new FieldReader(bytes);
@@ -134,7 +134,7 @@ internal static class LayoutCodec
     private static FieldWriter Rules(this FieldWriter writer, LayoutRules rules) =>
         writer.List(rules.All, rule => writer.Text(rule.Prefix).Home(rule.Home));
 
-    // New spaces add rules beyond the limit that a plan has.
+    // Creating a space adds a rule, so a layout may have more rules than a plan allows.
     private static LayoutRules Rules(this FieldReader reader) =>
         new(reader.List(2 * LayoutRules.MaxCount, () => new LayoutRule(reader.Name(), reader.Home())));
 

@@ -17,7 +17,7 @@ internal sealed class SpreadClient(NodeConnection node)
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>If the cluster has moved no replica for this long, it has no node for the missing ones.</summary>
+    /// <summary>If the cluster has moved no replica for this long, assume that no node can take the missing replicas.</summary>
     private static readonly TimeSpan MoveIdleTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Long enough for a restart of all nodes.</summary>

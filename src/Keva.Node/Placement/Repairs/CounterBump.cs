@@ -12,7 +12,7 @@ internal static class CounterBump
     /// <param name="then">The clock's reading when <paramref name="last"/> was known.</param>
     public static long After(long last, long step, long now, long then)
     {
-        // After an earlier jump, the counter may be near the clock, or ahead of it. The clock then gets a lead of whole steps.
+        // After an earlier jump, the counter may be near the clock, or ahead of it. If so, add whole steps to the clock's reading.
         var min = checked(last + step);
         var lead = Math.Max(0, (min - then + step - 1) / step) * step;
         return Math.Max(min, checked(now + lead));

@@ -11,10 +11,10 @@ using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Repairs;
 
-/// <summary>Describes what this running node has of each Raft group, for the plan of a repair.</summary>
+/// <summary>Describes this running node's replica of each Raft group, so that a repair can be planned.</summary>
 /// <param name="cluster">Group 0.</param>
 /// <param name="store">The statistics of group 0.</param>
-/// <param name="newestAt">The time after which no write has reached group 0 on this node; null if that is not known.</param>
+/// <param name="newestAt">An upper bound on the time of the last write to group 0 on this node; null if unknown.</param>
 internal sealed class ReplicaInventory(
     IKeyValueStore cluster,
     ClusterViewHolder views,

@@ -47,7 +47,7 @@ internal static class SpaceChanges
     /// <summary>Begins to delete the space.</summary>
     public static Transaction BeginEnd(Space space) => Replace(space, space with { IsEnding = true });
 
-    /// <summary>Begins to delete a space whose keys have left, unless a later layout may want keys there again.</summary>
+    /// <summary>Begins to delete an emptied space, unless the layout has changed: the new layout may use the space again.</summary>
     public static Transaction BeginEndOfEmptied(Space space, SpaceTable table) =>
         BeginEnd(space) with { If = [IfUnchanged(space), Condition.RevisionIs(SystemKeys.Layout, table.LayoutRevision)] };
 
@@ -58,7 +58,7 @@ internal static class SpaceChanges
     public static Transaction Drop(Space space, long lastRevision) =>
         new([IfUnchanged(space)], [TransactionStep.DropSpace(space.Prefix, lastRevision), DeleteRefill(space)], []);
 
-    /// <summary>Like the other <c>Drop</c>, for groups with one order of revisions. It tells watches whether they need the group.</summary>
+    /// <summary>Drops a space whose revisions are ordered across groups, and records from which revision watches can skip it.</summary>
     /// <param name="unchangedAfter">A revision after which the group has changed no key; null if keys vanish with the group.</param>
     public static Transaction Drop(Space space, long lastRevision, long? unchangedAfter)
     {
@@ -77,7 +77,7 @@ internal static class SpaceChanges
     /// <param name="first">The configuration of the new group.</param>
     /// <param name="revision">The new group's revisions are higher than this.</param>
     /// <param name="isOrigin">Whether the data comes from the member's replica of the old group, and not from a backup.</param>
-    /// <param name="reopen">Gives up a slice that is being moved, because the new group may lack its copies.</param>
+    /// <param name="reopen">Steps that abort the move of the current slice, because the new group may lack the copied keys.</param>
     public static Transaction Refill(
         Space old, GroupCounter counter, ClusterConfiguration first, long revision, bool isOrigin, params TransactionStep[] reopen)
     {

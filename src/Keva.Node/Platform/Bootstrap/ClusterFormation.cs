@@ -124,7 +124,7 @@ public sealed class ClusterFormation
         return new ClusterId(id == 0 ? 1 : id);
     }
 
-    // Each founder computes the first configuration alone. So beside a founder of an older release, all must get that founder's result.
+    // Each founder computes the first configuration alone. If one founder runs an older release, the others must match its result.
     private static int VersionWantedBy(PeerHello founder) =>
         founder.WantedCommandVersion ?? Math.Min(CommandVersions.MinOfNewCluster, founder.CommandVersion);
 

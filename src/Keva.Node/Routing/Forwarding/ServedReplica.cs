@@ -18,7 +18,7 @@ internal sealed record ServedReplica(
     /// <summary>The actor that serves the request; null if another member must serve it.</summary>
     public IActorRef? ReceiverOf(object request) => SpaceRequests.KindOf(request).Delivery switch
     {
-        // The group may have removed an unwanted follower already, which would then wait for commits in vain.
+        // If this follower is no longer wanted, the group may have removed it already. It would then never learn of a commit.
         Delivery.Write or Delivery.Read => IsWanted || Views.Current.Leader == Views.Current.Self ? Gateway : null,
         _ => request is not ReadWatch || Views.Current.IsReady ? Host : null,
     };

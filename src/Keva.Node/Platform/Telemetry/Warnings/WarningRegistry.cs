@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Platform.Telemetry.Warnings;
 
 /// <summary>
-/// The active warnings. The board logs a warning when its problem first appears. It logs the end of the warning only after the problem has
+/// The active warnings. The registry logs a warning when its problem appears. It logs the end of the warning only after the problem has
 /// been absent for a while, so a problem that comes and goes does not flood the log. One thread writes, and any thread may read.
 /// </summary>
 internal sealed class WarningRegistry(ILogger logger)

@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 90
     container:
       image: debian:12
-      # Some tests mount a small file system and fill it. Others expect that ended processes are reaped.
+      # Some tests mount a small file system and fill it, or create network namespaces. Others expect that ended processes are reaped.
       options: --privileged --init --volume /dev:/dev
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Benchmarks.Hosts;
 using Keva.Cluster.Tests.Harness.Network;
 using Xunit.Abstractions;
 
@@ -20,6 +21,8 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     private readonly string[] settings;
     private readonly string? name;
     private readonly NetworkUnderTest? network;
+    private readonly HostNetwork? hosts;
+    private string security = "";
 
     /// <param name="output">Where the logs go in the end.</param>
     /// <param name="size">How many nodes.</param>
@@ -28,6 +31,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     /// <param name="canBeCut">Whether the nodes reach each other through <see cref="Network"/>.</param>
     /// <param name="program">See <see cref="NodeUnderTest.Program"/>.</param>
     /// <param name="name">The cluster's name in the configuration file; the file has none if null.</param>
+    /// <param name="onHosts">Whether each node runs on its own host of <see cref="Hosts"/>.</param>
     public ClusterUnderTest(
         ITestOutputHelper output,
         int size = 3,
@@ -35,20 +39,24 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         Func<string, string?>? directoryOf = null,
         bool canBeCut = false,
         string? program = null,
-        string? name = null)
+        string? name = null,
+        bool onHosts = false)
     {
         this.output = output;
         this.name = name;
         this.settings = [.. ElectionTimeouts.Relaxed, .. settings ?? [], .. canBeCut ? FixedAddresses : []];
         ConfigFile = directory.Sub("keva.toml");
+        hosts = onHosts ? new HostNetwork() : null;
+        ClientSide = new ClientSide(hosts?.Client);
         Nodes = Enumerable.Range(1, size)
             .Select(number => (Name: $"host{number}", Directory: directory.Sub($"workdir{number}")))
             .Select(node => new NodeUnderTest(
                 node.Name,
                 canBeCut ? directory.Sub($"{node.Name}.toml") : ConfigFile,
                 directoryOf?.Invoke(node.Name) ?? node.Directory,
-                this.settings)
-            { Program = program })
+                this.settings,
+                hosts?.Add())
+            { Program = program, ClientSide = ClientSide })
             .ToArray();
         network = canBeCut ? new NetworkUnderTest(Nodes) : null;
         WriteConfiguration();
@@ -65,6 +73,10 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 
     public NetworkUnderTest Network => network ?? throw new InvalidOperationException("the network of this cluster cannot be cut");
 
+    public HostNetwork Hosts => hosts ?? throw new InvalidOperationException("this cluster does not run on test hosts");
+
+    public ClientSide ClientSide { get; }
+
     public IEnumerable<NodeUnderTest> Running => Nodes.Where(node => node.IsRunning);
 
     public NodeUnderTest this[string name] => Nodes.Single(node => node.Name == name);
@@ -77,9 +89,10 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         Func<string, string?>? directoryOf = null,
         bool canBeCut = false,
         string? program = null,
-        string? name = null)
+        string? name = null,
+        bool onHosts = false)
     {
-        var cluster = new ClusterUnderTest(output, size, settings, directoryOf, canBeCut, program, name);
+        var cluster = new ClusterUnderTest(output, size, settings, directoryOf, canBeCut, program, name, onHosts);
         try
         {
             cluster.StartAll();
@@ -98,8 +111,9 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     /// </summary>
     public NodeUnderTest Add(string name, params NodeUnderTest[] seeds)
     {
-        var node = new NodeUnderTest(name, configFile: null, directory.Sub($"{name}-{Nodes.Length}"), settings)
+        var node = new NodeUnderTest(name, configFile: null, directory.Sub($"{name}-{Nodes.Length}"), settings, hosts?.Add())
         {
+            ClientSide = ClientSide,
             Seeds = [.. seeds.Select(seed => seed.PeerAddress)],
         };
         Nodes = [.. Nodes, node];
@@ -112,6 +126,20 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         foreach (var files in Nodes.Where(node => node.ConfigFile is not null).GroupBy(node => node.ConfigFile!, StringComparer.Ordinal))
         {
             File.WriteAllText(files.Key, ConfigurationFor(files.First()));
+        }
+    }
+
+    /// <summary>Sets up TLS for the nodes of <see cref="ConfigFile"/>, and for their clients. Call it before they start.</summary>
+    public async Task UseTlsAsync()
+    {
+        var created = await KevaProcess.RunAsync(["cert", "create", "certs", "--config-file", ConfigFile], directory: DirectoryPath);
+        Assert.True(created.ExitCode == 0, created.Errors);
+        security = await File.ReadAllTextAsync(directory.Sub("certs/security.toml"));
+        ClientSide.AuthorityFile = directory.Sub("certs/ca.pem");
+        WriteConfiguration();
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(ConfigFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
     }
 
@@ -196,6 +224,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
             await network.DisposeAsync();
         }
 
+        hosts?.Dispose();
         directory.Dispose();
     }
 
@@ -208,9 +237,9 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
             var port = network?.PortOf(node, from: reader) ?? node.PeerPort;
             text.Append(
                 CultureInfo.InvariantCulture,
-                $"[[node]]\nidentity='{node.Name}'\naddress='127.0.0.1'\nkeva_port='{port}'\nuser_port={node.UserPort}\n\n");
+                $"[[node]]\nidentity='{node.Name}'\naddress='{node.Address}'\nkeva_port='{port}'\nuser_port={node.UserPort}\n\n");
         }
 
-        return text.ToString();
+        return text.Append(security).ToString();
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Keva.Benchmarks.Hosts;
 
 namespace Keva.Cluster.Tests.Harness;
 
@@ -85,21 +86,29 @@ internal sealed class KevaProcess : IAsyncDisposable
     /// <param name="openFiles">How many files it may have open; as many as the tests if null.</param>
     /// <param name="environment">Variables to add to the environment of the tests.</param>
     /// <param name="program">Which program; the one under test if null.</param>
+    /// <param name="host">The test host on which it runs, if any.</param>
     public static KevaProcess Start(
         IEnumerable<string> arguments,
         string? directory = null,
         int? openFiles = null,
         IReadOnlyDictionary<string, string>? environment = null,
-        string? program = null) =>
+        string? program = null,
+        TestHost? host = null) =>
         Start(
-            arguments, StopWithTests.Concat(environment ?? new Dictionary<string, string>()).ToDictionary(), directory, openFiles, program);
+            arguments,
+            StopWithTests.Concat(environment ?? new Dictionary<string, string>()).ToDictionary(),
+            directory,
+            openFiles,
+            program,
+            host);
 
     public static KevaProcess Start(
         IEnumerable<string> arguments,
         IReadOnlyDictionary<string, string> environment,
         string? directory,
         int? openFiles = null,
-        string? program = null)
+        string? program = null,
+        TestHost? host = null)
     {
         program ??= ProgramPath;
         string[] command = openFiles is { } limit
@@ -124,7 +133,7 @@ internal sealed class KevaProcess : IAsyncDisposable
             start.ArgumentList.Add(argument);
         }
 
-        return new KevaProcess(Process.Start(start)!);
+        return new KevaProcess(host?.Start(start) ?? Process.Start(start)!);
     }
 
     /// <summary>Runs the program to its end.</summary>
@@ -133,9 +142,10 @@ internal sealed class KevaProcess : IAsyncDisposable
         byte[]? input = null,
         IReadOnlyDictionary<string, string>? environment = null,
         string? directory = null,
-        string? program = null)
+        string? program = null,
+        TestHost? host = null)
     {
-        await using var run = Start(arguments, environment ?? new Dictionary<string, string>(), directory, program: program);
+        await using var run = Start(arguments, environment ?? new Dictionary<string, string>(), directory, program: program, host: host);
         if (input is not null)
         {
             await run.process.StandardInput.BaseStream.WriteAsync(input);

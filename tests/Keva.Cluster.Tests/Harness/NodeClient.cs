@@ -24,17 +24,9 @@ internal sealed record ClusterResponse(string? Leader, long Term, long CommitInd
 }
 
 /// <summary>An ordinary HTTP client for one node. It does not follow redirects.</summary>
-internal sealed class NodeClient(string url) : IDisposable
+internal sealed class NodeClient(string url, ClientSide? side = null) : IDisposable
 {
-    private readonly HttpClient http = new(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseProxy = false,
-        ConnectTimeout = TimeSpan.FromSeconds(5),
-    })
-    {
-        Timeout = TimeSpan.FromSeconds(20),
-    };
+    private readonly HttpClient http = new((side ?? new ClientSide()).CreateHandler()) { Timeout = TimeSpan.FromSeconds(20) };
 
     /// <summary>The token to send with each request; null for none.</summary>
     public string? Token { get; set; }

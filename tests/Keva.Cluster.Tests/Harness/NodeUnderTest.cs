@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Benchmarks.Hosts;
 
 namespace Keva.Cluster.Tests.Harness;
 
@@ -8,7 +9,9 @@ namespace Keva.Cluster.Tests.Harness;
 /// <param name="configFile">The keva.toml that lists it; null if none does.</param>
 /// <param name="directory">Where it keeps its data.</param>
 /// <param name="settings">What is set for each of its processes.</param>
-internal sealed class NodeUnderTest(string name, string? configFile, string directory, IReadOnlyList<string> settings) : IAsyncDisposable
+/// <param name="host">The test host on which it runs, if any.</param>
+internal sealed class NodeUnderTest(
+    string name, string? configFile, string directory, IReadOnlyList<string> settings, TestHost? host = null) : IAsyncDisposable
 {
     // A node writes these files in full at each start. At the default sizes, hundreds of nodes would keep the disk needlessly busy.
     private static readonly string[] SmallFiles = ["journal.wal-bytes=4MiB", "journal.reserve-bytes=1MiB"];
@@ -26,12 +29,18 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
 
     public string? ConfigFile { get; } = configFile;
 
+    public TestHost Host => host ?? throw new InvalidOperationException($"{Name} does not run on a test host");
+
+    public string Address => host?.Address ?? "127.0.0.1";
+
+    public ClientSide ClientSide { get; init; } = new();
+
     public int PeerPort { get; private set; } = FreePorts.Next();
 
     public int UserPort { get; private set; } = FreePorts.Next();
 
     /// <summary>Where nodes reach it, <c>host:port</c>.</summary>
-    public string PeerAddress => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{PeerPort}");
+    public string PeerAddress => string.Create(CultureInfo.InvariantCulture, $"{Address}:{PeerPort}");
 
     /// <summary>The addresses that its next process is told to <c>--join</c>.</summary>
     public IReadOnlyList<string> Seeds { get; set; } = [];
@@ -51,9 +60,9 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
     /// <summary>Where the next process serves etcd's clients; null if it does not.</summary>
     public string? EtcdAddress { get; set; }
 
-    public string Url => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{UserPort}");
+    public string Url => string.Create(CultureInfo.InvariantCulture, $"{ClientSide.Scheme}://{Address}:{UserPort}");
 
-    public NodeClient Client => client ??= new NodeClient(Url);
+    public NodeClient Client => client ??= new NodeClient(Url, ClientSide);
 
     public bool IsRunning => process is { HasExited: false };
 
@@ -76,7 +85,7 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
         KeepLogs();
         string[] place = ConfigFile is { } file
             ? ["--config-file", file]
-            : ["--keva-address", PeerAddress, "--user-address", string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{UserPort}")];
+            : ["--keva-address", PeerAddress, "--user-address", string.Create(CultureInfo.InvariantCulture, $"{Address}:{UserPort}")];
         string[] seeds = Seeds.Count > 0 ? ["--join", string.Join(',', Seeds)] : [];
         string[] etcd = EtcdAddress is { } address ? ["--etcd-address", address] : [];
         process = KevaProcess.Start(
@@ -86,7 +95,8 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
             ],
             openFiles: OpenFiles,
             environment: Environment,
-            program: Program);
+            program: Program,
+            host: host);
     }
 
     /// <summary>Takes over a process that somebody else has started for this node.</summary>
@@ -127,7 +137,7 @@ internal sealed class NodeUnderTest(string name, string? configFile, string dire
     }
 
     /// <summary>Runs <c>keva</c> against this node, for an operator.</summary>
-    public Task<ProgramResult> OperateAsync(params string[] command) => KevaProcess.RunAsync([.. command, "--address", Url]);
+    public Task<ProgramResult> OperateAsync(params string[] command) => ClientSide.RunAsync([.. command, "--address", Url]);
 
     public async Task<ProgramResult> StopAsync()
     {

@@ -1,19 +1,20 @@
 using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Packaging;
 
 /// <summary>A user's program that has only the packages, without this repository.</summary>
 [Collection(PackedPackages.Name)]
-public sealed class ConsumerTests(PackedPackages packed)
+public sealed class ConsumerTests(PackedPackages packed, ITestOutputHelper output)
 {
     [FactOnLinux]
-    public async Task The_package_readme_example_compiles_with_all_libraries_referenced()
+    public async Task The_readme_example_compiles_and_the_recipes_run_with_all_libraries_referenced()
     {
         using var directory = new TemporaryDirectory();
         Directory.CreateDirectory(directory.Sub("consumer"));
-        directory.WriteFile(
-            "consumer/Program.cs",
-            (await File.ReadAllTextAsync(Repository.PathOf("src", "PACKAGE.md"))).Split("```csharp")[1].Split("```")[0]);
+        var readme = await File.ReadAllTextAsync(Repository.PathOf("src", "PACKAGE.md"));
+        directory.WriteFile("consumer/Readme.cs", RecipeProgram.SourceOf("Readme", RecipeProgram.ExamplesIn(readme).First()));
+        var expected = RecipeProgram.Write(directory, "consumer");
         directory.WriteFile("consumer/consumer.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
@@ -29,7 +30,17 @@ public sealed class ConsumerTests(PackedPackages packed)
             </Project>
             """);
 
-        await PackageConsumer.BuildAsync(packed, directory, "consumer");
+        await PackageConsumer.BuildAsync(packed, directory, "consumer", "built");
+
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var environment = new Dictionary<string, string> { ["KEVA_ADDRESS"] = cluster.Nodes[0].Url };
+        await using var recipes = KevaProcess.Start([], environment, directory.Sub("built"), program: directory.Sub("built/consumer"));
+        foreach (var text in expected)
+        {
+            await Eventually.BecomesTrueAsync(
+                () => recipes.HasExited || recipes.Output.Contains(text, StringComparison.Ordinal), $"the recipes print '{text}'");
+            Assert.False(recipes.HasExited, recipes.Output + recipes.Errors);
+        }
     }
 
     private IEnumerable<string> Libraries()

@@ -113,8 +113,14 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     /// </summary>
     public bool OnAccepted(LogIndex match)
     {
-        var grew = match > MatchIndex;
-        MatchIndex = LogIndex.Max(MatchIndex, match);
+        if (match <= MatchIndex)
+        {
+            // The answer to a probe always raises the match index. If a late answer ended the probing, the leader would resend its whole
+            // window, and each answer to that window could do the same again.
+            return false;
+        }
+
+        MatchIndex = match;
         NextIndex = LogIndex.Max(NextIndex, MatchIndex.Next());
         Inflight.Free(match);
         probeInFlight = false;
@@ -123,7 +129,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
             BecomeReplicate();
         }
 
-        return grew;
+        return true;
     }
 
     /// <summary>
@@ -135,8 +141,8 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     {
         if (State == ReplicationState.Replicate)
         {
-            // A follower never loses entries that matched. So a refusal at or below the match index is out of date.
-            if (rejectedPrevious <= MatchIndex)
+            // A follower never loses entries that matched. So a refusal that lacks or asks for such an entry is out of date.
+            if (LogIndex.Min(rejectedPrevious, next) <= MatchIndex)
             {
                 return false;
             }

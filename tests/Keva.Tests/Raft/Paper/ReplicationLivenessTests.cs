@@ -48,6 +48,22 @@ public sealed class ReplicationLivenessTests
     }
 
     [Fact]
+    public void Late_and_duplicated_answers_make_the_leader_resend_each_entry_only_once()
+    {
+        var leader = Clusters.LeaderOfThree();
+        leader.Propose("a").Propose("b").Propose("c").Forget();
+        var rejection = new AppendEntriesRejected(leader.Term, new LogIndex(3), leader.Log.IdAt(new LogIndex(1)), new LogIndex(1));
+
+        foreach (var match in new[] { 1, 1, 1, 2, 2, 1, 2 })
+        {
+            leader.Receive(2, rejection).Receive(2, new AppendEntriesAccepted(leader.Term, new LogIndex(match)));
+        }
+
+        var resent = leader.SentOf<AppendEntriesRequest>(to: 2).SelectMany(request => request.Entries.Entries.ToArray());
+        Assert.Equal("1:a 1:b 1:c", ServerUnderTest.TextOf(resent));
+    }
+
+    [Fact]
     public void An_up_to_date_follower_gets_no_AppendEntries()
     {
         var leader = Clusters.LeaderOfThree();

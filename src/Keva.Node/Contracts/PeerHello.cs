@@ -102,6 +102,12 @@ public enum NodeAbilities : ulong
     /// <summary>The node recognises the retry of a deletion whose idempotency record lacks the deleted value.</summary>
     BriefDeletions = 128,
 
+    /// <summary>The node answers a follower's probe of their histories, and can read the notice of a quarantine.</summary>
+    HistoryCheck = 256,
+
+    /// <summary>The node can read how many bytes of a snapshot a follower takes at a time.</summary>
+    SnapshotWindow = 512,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

@@ -19,4 +19,8 @@ public sealed record InstallSnapshotRequest(
 /// connection. If <paramref name="Installed"/> is true, the whole snapshot is installed and durable.
 /// </summary>
 public sealed record InstallSnapshotResponse(Term Term, EntryId Snapshot, long NextChunk, bool Installed)
-    : RaftMessage(Term);
+    : RaftMessage(Term)
+{
+    /// <summary>How many bytes of further chunks may be under way. With zero, the leader sends one chunk at a time.</summary>
+    internal long WindowBytes { get; init; }
+}

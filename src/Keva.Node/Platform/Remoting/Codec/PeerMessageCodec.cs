@@ -47,6 +47,9 @@ internal static class PeerMessageCodec
         Create(41, firstVersion: 3, Wire.ClientRequest.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
         Create(42, firstVersion: 3, Wire.ClientAnswer.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
         Create(44, firstVersion: 3, Wire.RevisionReading.Parser, ClientCodec.ToWire, ClientCodec.FromWire),
+        Create(45, firstVersion: 3, Wire.HistoryProbe.Parser, HistoryCodec.ToWire, HistoryCodec.FromWire),
+        Create(46, firstVersion: 3, Wire.HistoryAnswer.Parser, HistoryCodec.ToWire, HistoryCodec.FromWire),
+        Create(47, firstVersion: 3, Wire.QuarantineNotice.Parser, HistoryCodec.ToWire, HistoryCodec.FromWire),
     ];
 
     private static readonly FrozenDictionary<Type, PeerMessageType> ByRecord = Types.ToFrozenDictionary(type => type.Record);

@@ -39,6 +39,7 @@ internal static class SnapshotCodec
         SnapshotTerm = message.Snapshot.Term.Value,
         NextChunk = message.NextChunk,
         Installed = message.Installed,
+        WindowBytes = message.WindowBytes,
     };
 
     public static InstallSnapshotResponse FromWire(Wire.InstallSnapshotResponse wire, ref FieldChecks checks)
@@ -48,6 +49,9 @@ internal static class SnapshotCodec
             term,
             checks.Entry(wire.SnapshotIndex, wire.SnapshotTerm, term, "the snapshot's last entry"),
             checks.Number(wire.NextChunk, "the next chunk's number"),
-            wire.Installed);
+            wire.Installed)
+        {
+            WindowBytes = checks.Number(wire.WindowBytes, "the window"),
+        };
     }
 }

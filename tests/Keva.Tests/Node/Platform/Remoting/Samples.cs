@@ -87,6 +87,10 @@ internal static class Samples
         ("ClientRequest", new ClientRequest(5, "question"u8.ToArray())),
         ("ClientAnswer", new ClientAnswer(5, default)),
         ("RevisionReading", new RevisionReading(500)),
+        ("HistoryProbe", new HistoryProbe(new Term(7), 9, new EntryId(new LogIndex(40), new Term(6)), new LogIndex(32))),
+        ("HistoryAnswer", new HistoryAnswer(
+            new Term(7), 9, new EntryId(new LogIndex(40), new Term(6)), LacksCommitted: true, IsHashConfirmed: true, IsEstablished: true)),
+        ("QuarantineNotice", new QuarantineNotice(QuarantineReason.HistoryDiffers)),
     ];
 
     public static PeerHello HelloOf(RaftMember member) =>

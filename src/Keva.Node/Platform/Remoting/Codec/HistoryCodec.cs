@@ -1,0 +1,58 @@
+using Keva.Raft;
+using Keva.Raft.Messages;
+
+namespace Keva.Node.Platform.Remoting.Codec;
+
+/// <summary>Encodes and decodes the messages about old directories and differing histories.</summary>
+internal static class HistoryCodec
+{
+    public static Wire.HistoryProbe ToWire(HistoryProbe message) => new()
+    {
+        Term = message.Term.Value,
+        Number = message.Number,
+        CommittedIndex = message.Committed.Index.Value,
+        CommittedTerm = message.Committed.Term.Value,
+        DisputedHashIndex = message.DisputedHash.Value,
+    };
+
+    public static HistoryProbe FromWire(Wire.HistoryProbe wire, ref FieldChecks checks)
+    {
+        var term = checks.PositiveTerm(wire.Term);
+        return new HistoryProbe(
+            term,
+            wire.Number,
+            checks.Entry(wire.CommittedIndex, wire.CommittedTerm, term, "the committed entry"),
+            checks.Index(wire.DisputedHashIndex, "the state hash's index"));
+    }
+
+    public static Wire.HistoryAnswer ToWire(HistoryAnswer message) => new()
+    {
+        Term = message.Term.Value,
+        Number = message.Number,
+        AcknowledgedIndex = message.Acknowledged.Index.Value,
+        AcknowledgedTerm = message.Acknowledged.Term.Value,
+        LacksCommitted = message.LacksCommitted,
+        IsHashConfirmed = message.IsHashConfirmed,
+        IsEstablished = message.IsEstablished,
+    };
+
+    public static HistoryAnswer FromWire(Wire.HistoryAnswer wire, ref FieldChecks checks) => new(
+        checks.PositiveTerm(wire.Term),
+        wire.Number,
+        new EntryId(
+            checks.Index(wire.AcknowledgedIndex, "the acknowledged index"),
+            new Term(checks.Number(wire.AcknowledgedTerm, "the acknowledged term"))),
+        wire.LacksCommitted,
+        wire.IsHashConfirmed,
+        wire.IsEstablished);
+
+    public static Wire.QuarantineNotice ToWire(QuarantineNotice message) => new() { Reason = (uint)message.Reason };
+
+    public static QuarantineNotice FromWire(Wire.QuarantineNotice wire, ref FieldChecks checks)
+    {
+        checks.Require(
+            wire.Reason is >= (uint)QuarantineReason.OldDirectory and <= (uint)QuarantineReason.StateDiffers,
+            "it names a reason that this version does not know");
+        return new QuarantineNotice(unchecked((QuarantineReason)wire.Reason));
+    }
+}

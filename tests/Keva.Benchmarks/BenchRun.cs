@@ -14,7 +14,7 @@ internal static class BenchRun
         new RawDiskScenario(), new StartScenario(), new CommandScenario(), new IdleScenario(), new LoadScenario(), new ClientScenario(),
         new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario(), new ScaleScenario(),
         new ScaleScenario(isSpread: true), new FootprintScenario(), new GrpcScenario(), new CheckpointScenario(),
-        new OrderScenario(), new PartsScenario(),
+        new OrderScenario(), new PartsScenario(), new BrokenLinkScenario(), new JoinScenario(), new OverloadScenario(),
     ];
 
     public static IScenario[] ScenariosFor(BenchOptions options) =>

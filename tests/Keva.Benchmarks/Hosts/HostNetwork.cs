@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Keva.Benchmarks.Hosts;
@@ -9,8 +8,6 @@ namespace Keva.Benchmarks.Hosts;
 /// </summary>
 internal sealed class HostNetwork : IDisposable
 {
-    public const string Needs = "the right to create network namespaces (root on Linux, with /dev/net/tun, iproute2 and util-linux)";
-
     private const int ClientNumber = 254;
     private const int IdleMilliseconds = 50;
 
@@ -25,6 +22,7 @@ internal sealed class HostNetwork : IDisposable
     private volatile TestHost[] senders;
     private volatile bool isDisposed;
 
+    /// <exception cref="BenchmarkException">This process cannot create hosts.</exception>
     public HostNetwork()
     {
         Client = hosts[ClientNumber] = new TestHost(ClientNumber);
@@ -35,26 +33,6 @@ internal sealed class HostNetwork : IDisposable
 
     /// <summary>The host for clients and commands. Only faults that name it affect its links.</summary>
     public TestHost Client { get; }
-
-    /// <summary>Whether this process has what <see cref="Needs"/> says.</summary>
-    public static bool IsPossible()
-    {
-        if (!OperatingSystem.IsLinux())
-        {
-            return false;
-        }
-
-        try
-        {
-            using var trial = new TestHost(ClientNumber);
-            return true;
-        }
-        catch (Exception exception) when (
-            exception is Win32Exception or IOException or UnauthorizedAccessException or BenchmarkException)
-        {
-            return false;
-        }
-    }
 
     public TestHost Add()
     {

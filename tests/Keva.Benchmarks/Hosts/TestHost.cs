@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -20,8 +21,16 @@ internal sealed class TestHost : IDisposable
     public TestHost(int number)
     {
         Number = number;
-        (space, Device) = InOtherNamespace(() => Libc.Unshare(NetworkNamespace), () => (File.OpenHandle(NamespaceOfThread), OpenDevice()));
-        Configure();
+        try
+        {
+            (space, Device) = InOtherNamespace(
+                () => Libc.Unshare(NetworkNamespace), () => (File.OpenHandle(NamespaceOfThread), OpenDevice()));
+            Configure();
+        }
+        catch (Exception exception) when (exception is Win32Exception or IOException or UnauthorizedAccessException)
+        {
+            throw new BenchmarkException($"test hosts need root on Linux, {TunFile}, iproute2 and util-linux: {exception.Message}");
+        }
     }
 
     /// <summary>The last byte of the address.</summary>
@@ -110,7 +119,7 @@ internal sealed class TestHost : IDisposable
         if (shell.ExitCode != 0)
         {
             Dispose();
-            throw new BenchmarkException($"the test host {Address} cannot be set up: {errors}");
+            throw new IOException(errors);
         }
     }
 }

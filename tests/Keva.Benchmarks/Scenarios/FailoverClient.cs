@@ -12,15 +12,13 @@ namespace Keva.Benchmarks.Scenarios;
 /// answered. A node may hold a request that it has sent to a dead leader, and a client that waited for this request
 /// would measure that delay.
 /// </summary>
-internal sealed class FailoverClient(DialectName name, ServerNode node) : IDisposable
+internal sealed class FailoverClient(ServerCluster store, ServerNode node, int valueBytes = 100) : IDisposable
 {
-    private static readonly KeySpace Keys = new(valueBytes: 100);
+    private readonly IDialect dialect = JobRunner.DialectOf(store.Dialect, new KeySpace(valueBytes));
+    private readonly HttpClient client = new(store.CreateHandler());
 
-    private readonly IDialect dialect = JobRunner.DialectOf(name, Keys);
-    private readonly HttpClient client = new(new SocketsHttpHandler { EnableMultipleHttp2Connections = true });
-
-    /// <summary>Returns the moment of the first acknowledged write.</summary>
-    public async Task<long> FirstAcknowledgementAsync(TimeSpan interval, TimeSpan deadline, CancellationToken cancellation)
+    /// <summary>Returns the moment of the first acknowledged write; null if there is none before the deadline.</summary>
+    public async Task<long?> FirstAcknowledgementAsync(TimeSpan interval, TimeSpan deadline, CancellationToken cancellation)
     {
         var acknowledged = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -38,8 +36,7 @@ internal sealed class FailoverClient(DialectName name, ServerNode node) : IDispo
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new BenchmarkException(
-                $"{node.Name} acknowledged no write within {deadline.TotalSeconds:0} seconds after its leader was killed");
+            return null;
         }
         finally
         {

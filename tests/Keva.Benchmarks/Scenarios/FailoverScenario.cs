@@ -56,16 +56,19 @@ internal sealed class FailoverScenario : IScenario
     {
         var leader = await store.LeaderAsync(cancellation);
         var survivor = store.Nodes.First(node => node != leader);
-        using var client = new FailoverClient(store.Dialect, survivor);
-        await client.FirstAcknowledgementAsync(RetryInterval, Deadline, cancellation);
+        using var client = new FailoverClient(store, survivor);
+        await WriteAsync();
 
         var killedAt = Stopwatch.GetTimestamp();
         await leader.KillAsync();
-        var acknowledgedAt = await client.FirstAcknowledgementAsync(RetryInterval, Deadline, cancellation);
+        var acknowledgedAt = await WriteAsync();
         var gap = Stopwatch.GetElapsedTime(killedAt, acknowledgedAt).TotalMilliseconds;
 
         store.Start(leader);
         await store.WaitUntilReadyAsync([leader], cancellation);
         return gap;
+
+        async Task<long> WriteAsync() => await client.FirstAcknowledgementAsync(RetryInterval, Deadline, cancellation)
+            ?? throw new BenchmarkException($"{survivor.Name} acknowledged no write within {Deadline.TotalSeconds:0} seconds");
     }
 }

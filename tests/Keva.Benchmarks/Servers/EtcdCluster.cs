@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Keva.Benchmarks.Hosts;
 using Keva.LoadGenerator.Jobs;
 
 namespace Keva.Benchmarks.Servers;
@@ -8,7 +9,8 @@ namespace Keva.Benchmarks.Servers;
 /// A cluster of etcd with default settings, except for a larger quota. etcd needs it because it keeps every value that
 /// was ever written. Only the questions about readiness and the leader use etcd's JSON gateway; all load uses gRPC.
 /// </summary>
-internal sealed class EtcdCluster(string parentDirectory) : ServerCluster(SystemName, SystemName, size: 3, parentDirectory)
+internal sealed class EtcdCluster(string parentDirectory, HostNetwork? hosts = null)
+    : ServerCluster(SystemName, SystemName, size: 3, parentDirectory, hosts)
 {
     public const string SystemName = "etcd";
 
@@ -26,9 +28,8 @@ internal sealed class EtcdCluster(string parentDirectory) : ServerCluster(System
     public override void Start(ServerNode node)
     {
         var program = Program ?? throw new BenchmarkException("there is no etcd on the PATH");
-        var members = string.Join(
-            ',', Nodes.Select(member => FormattableString.Invariant($"{member.Name}=http://127.0.0.1:{member.PeerPort}")));
-        var peerUrl = FormattableString.Invariant($"http://127.0.0.1:{node.PeerPort}");
+        var members = string.Join(',', Nodes.Select(member => $"{member.Name}=http://{member.PeerAddress}"));
+        var peerUrl = $"http://{node.PeerAddress}";
         node.Start(program, [
             "--name", node.Name,
             "--data-dir", node.DataDirectory,

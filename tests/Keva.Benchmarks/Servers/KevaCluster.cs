@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Keva.Benchmarks.Hosts;
 using Keva.LoadGenerator.Jobs;
 using Keva.Tests;
 
@@ -19,10 +20,11 @@ internal sealed class KevaCluster : ServerCluster
     private readonly KevaBuild build;
     private readonly string configFile;
     private readonly Dictionary<ServerNode, int> etcdPorts = [];
+    private SlowDisks? disks;
 
     /// <param name="speaksEtcd">Whether the load uses etcd's gRPC instead of HTTP.</param>
-    public KevaCluster(KevaBuild build, string parentDirectory, int size = 3, bool speaksEtcd = false)
-        : base(build.SystemName, KevaBuild.Name, size, parentDirectory)
+    public KevaCluster(KevaBuild build, string parentDirectory, int size = 3, bool speaksEtcd = false, HostNetwork? hosts = null)
+        : base(build.SystemName, KevaBuild.Name, size, parentDirectory, hosts)
     {
         this.build = build;
         var text = new StringBuilder();
@@ -30,7 +32,7 @@ internal sealed class KevaCluster : ServerCluster
         {
             text.Append(
                 CultureInfo.InvariantCulture,
-                $"[[node]]\nidentity='{node.Name}'\naddress='127.0.0.1'\nkeva_port={node.PeerPort}\nuser_port={node.Port}\n");
+                $"[[node]]\nidentity='{node.Name}'\naddress='{node.Address}'\nkeva_port={node.PeerPort}\nuser_port={node.Port}\n");
             if (speaksEtcd)
             {
                 text.Append(CultureInfo.InvariantCulture, $"etcd_port={etcdPorts[node] = FreePorts.Next()}\n");
@@ -45,10 +47,25 @@ internal sealed class KevaCluster : ServerCluster
 
     public override int PortOf(ServerNode node) => etcdPorts.GetValueOrDefault(node, node.Port);
 
-    public override void Start(ServerNode node) => node.Start(
-        build.Program,
-        ["start", "--config-file", configFile, "--node-identity", node.Name, "--working-directory", node.DataDirectory],
-        StopWithBenchmark);
+    public override void Start(ServerNode node) => Start(node, ["--config-file", configFile]);
+
+    /// <summary>Starts a node from <see cref="ServerCluster.AddNode"/>.</summary>
+    public void Join(ServerNode node) =>
+        Start(node, ["--keva-address", node.PeerAddress, "--user-address", node.UserAddress, "--join", Nodes[0].PeerAddress]);
+
+    /// <summary>Call it before the nodes start.</summary>
+    public async Task<SlowDisks> UseSlowDisksAsync(CancellationToken cancellation) =>
+        disks = await SlowDisks.CreateAsync(ClusterDirectory, cancellation);
+
+    /// <summary>Writes a numbered key, and returns whether the node has acknowledged the write.</summary>
+    public Task<bool> TryWriteAsync(ServerNode node, int key, byte[] value, CancellationToken cancellation) => TryAsync(
+        async () =>
+        {
+            using var body = new ByteArrayContent(value);
+            using var answer = await Client.PutAsync(FormattableString.Invariant($"{node.Url}/v1/storage/key/v{key}"), body, cancellation);
+            return answer.IsSuccessStatusCode;
+        },
+        cancellation);
 
     /// <summary>
     /// Whether the checkpoints contain everything that was written. If not, the nodes write checkpoints some seconds
@@ -71,11 +88,15 @@ internal sealed class KevaCluster : ServerCluster
         MetricAsync(node, "keva_disk_checkpoint_lag_entries", cancellation);
 
     /// <summary>Reads a metric that has one series.</summary>
-    public async Task<double> MetricAsync(ServerNode node, string name, CancellationToken cancellation)
+    public async Task<double> MetricAsync(ServerNode node, string name, CancellationToken cancellation) =>
+        (await SeriesAsync(node, name, cancellation)).Single();
+
+    /// <summary>Reads all series of a metric. There are none if the build lacks the metric.</summary>
+    public async Task<double[]> SeriesAsync(ServerNode node, string name, CancellationToken cancellation)
     {
         var metrics = await Client.GetStringAsync($"{node.Url}/metrics", cancellation);
-        var line = metrics.Split('\n').Single(line => line.StartsWith(name, StringComparison.Ordinal));
-        return double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
+        var lines = metrics.Split('\n').Where(line => line.StartsWith(name, StringComparison.Ordinal));
+        return [.. lines.Select(line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture))];
     }
 
     /// <summary>Deletes the keys of the load generator, which all begin with the same letter.</summary>
@@ -154,7 +175,7 @@ internal sealed class KevaCluster : ServerCluster
         }
 
         var path = etcdPorts.Count > 0 ? "health" : "v1/storage/key/none";
-        using var read = await Client.GetAsync(FormattableString.Invariant($"http://127.0.0.1:{PortOf(node)}/{path}"), cancellation);
+        using var read = await Client.GetAsync(FormattableString.Invariant($"http://{node.Address}:{PortOf(node)}/{path}"), cancellation);
         return read.IsSuccessStatusCode;
     }
 
@@ -169,4 +190,9 @@ internal sealed class KevaCluster : ServerCluster
 
         return names.Count == 1 ? Nodes.SingleOrDefault(node => node.IsRunning && node.Name == names.Single()) : null;
     }
+
+    private void Start(ServerNode node, string[] place) => node.Start(
+        build.Program,
+        ["start", .. place, "--node-identity", node.Name, "--working-directory", node.DataDirectory],
+        StopWithBenchmark.Concat(disks?.EnvironmentOf(node.Name) ?? []).ToDictionary(StringComparer.Ordinal));
 }

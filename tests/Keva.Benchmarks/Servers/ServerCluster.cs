@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using Keva.Benchmarks.Hosts;
 using Keva.LoadGenerator.Jobs;
 using Keva.Tests;
 
@@ -15,34 +16,54 @@ internal abstract class ServerCluster : IAsyncDisposable
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(2);
 
     private readonly string directory;
+    private readonly string nodeName;
+    private readonly HostNetwork? hosts;
 
     /// <param name="name">The name of the system in reports.</param>
     /// <param name="nodeName">The beginning of the names of its nodes.</param>
-    protected ServerCluster(string name, string nodeName, int size, string parentDirectory)
+    /// <param name="hosts">The network in which each node gets a host; null for the loopback interface.</param>
+    protected ServerCluster(string name, string nodeName, int size, string parentDirectory, HostNetwork? hosts = null)
     {
         Name = name;
+        this.nodeName = nodeName;
+        this.hosts = hosts;
+        Client = new HttpClient(CreateHandler()) { Timeout = TimeSpan.FromSeconds(5) };
         directory = Path.Combine(parentDirectory, FormattableString.Invariant($"{nodeName}-{Guid.NewGuid():n}"));
         Directory.CreateDirectory(directory);
-        Nodes = [.. Enumerable.Range(1, size)
-            .Select(number => new ServerNode($"{nodeName}{number}", directory, FreePorts.Next(), FreePorts.Next()))];
+        Nodes = [.. Enumerable.Range(1, size).Select(CreateNode)];
     }
 
     public string Name { get; }
 
     public abstract DialectName Dialect { get; }
 
-    public IReadOnlyList<ServerNode> Nodes { get; }
+    public IReadOnlyList<ServerNode> Nodes { get; private set; }
 
     public IEnumerable<int> ProcessIds => Nodes.Select(node => node.ProcessId);
 
     protected string ClusterDirectory => directory;
 
-    protected HttpClient Client { get; } = new() { Timeout = TimeSpan.FromSeconds(5) };
+    protected HttpClient Client { get; }
 
     /// <summary>The port that gets the load.</summary>
     public virtual int PortOf(ServerNode node) => node.Port;
 
     public abstract void Start(ServerNode node);
+
+    /// <summary>Creates a handler that reaches the nodes.</summary>
+    public SocketsHttpHandler CreateHandler() => new()
+    {
+        EnableMultipleHttp2Connections = true,
+        UseProxy = false,
+        ConnectCallback = hosts is null ? null : hosts.Client.ConnectAsync,
+    };
+
+    /// <summary>Adds a node that the other nodes do not know, without starting it.</summary>
+    public ServerNode AddNode()
+    {
+        Nodes = [.. Nodes, CreateNode(Nodes.Count + 1)];
+        return Nodes[^1];
+    }
 
     public async Task StartAllAsync(CancellationToken cancellation)
     {
@@ -123,7 +144,7 @@ internal abstract class ServerCluster : IAsyncDisposable
         return result!;
     }
 
-    private static async Task<bool> TryAsync(Func<Task<bool>> attempt, CancellationToken cancellation)
+    protected static async Task<bool> TryAsync(Func<Task<bool>> attempt, CancellationToken cancellation)
     {
         try
         {
@@ -135,4 +156,7 @@ internal abstract class ServerCluster : IAsyncDisposable
             return false;
         }
     }
+
+    private ServerNode CreateNode(int number) =>
+        new(FormattableString.Invariant($"{nodeName}{number}"), directory, FreePorts.Next(), FreePorts.Next(), hosts?.Add());
 }

@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using Keva.Benchmarks.Hosts;
 
 namespace Keva.Benchmarks.Servers;
 
-/// <summary>A server with its directory and its ports on the loopback interface. Its process can be started and killed.</summary>
-internal sealed class ServerNode(string name, string directory, int port, int peerPort) : IDisposable
+/// <summary>A server with its directory and its ports. Its process can be started and killed.</summary>
+internal sealed class ServerNode(string name, string directory, int port, int peerPort, TestHost? host = null) : IDisposable
 {
     private const int MaxLogCharacters = 2000;
 
@@ -19,7 +20,16 @@ internal sealed class ServerNode(string name, string directory, int port, int pe
     /// <summary>The port for the other servers.</summary>
     public int PeerPort { get; } = peerPort;
 
-    public string Url { get; } = FormattableString.Invariant($"http://127.0.0.1:{port}");
+    /// <summary>The test host on which it runs, if any.</summary>
+    public TestHost? Host { get; } = host;
+
+    public string Address => Host?.Address ?? "127.0.0.1";
+
+    public string UserAddress => FormattableString.Invariant($"{Address}:{Port}");
+
+    public string PeerAddress => FormattableString.Invariant($"{Address}:{PeerPort}");
+
+    public string Url => $"http://{UserAddress}";
 
     public bool IsRunning => process is { HasExited: false };
 
@@ -53,7 +63,7 @@ internal sealed class ServerNode(string name, string directory, int port, int pe
         }
 
         process?.Dispose();
-        process = Process.Start(start)!;
+        process = Host?.Start(start) ?? Process.Start(start)!;
     }
 
     /// <summary>Kills the process like <c>kill -9</c>, and waits until it has ended.</summary>

@@ -1,3 +1,4 @@
+using Keva.Benchmarks;
 using Keva.Benchmarks.Hosts;
 
 namespace Keva.Cluster.Tests.Harness;
@@ -6,13 +7,20 @@ namespace Keva.Cluster.Tests.Harness;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FactOnHostsAttribute : FactAttribute
 {
-    private static readonly Lazy<bool> IsPossible = new(HostNetwork.IsPossible);
+    private static readonly Lazy<string?> Obstacle = new(FindObstacle);
 
-    public FactOnHostsAttribute()
+    public FactOnHostsAttribute() => Skip = Obstacle.Value;
+
+    private static string? FindObstacle()
     {
-        if (!IsPossible.Value)
+        try
         {
-            Skip = $"needs {HostNetwork.Needs}";
+            using var trial = new TestHost(1);
+            return null;
+        }
+        catch (BenchmarkException exception)
+        {
+            return exception.Message;
         }
     }
 }

@@ -176,6 +176,15 @@ groups:
           summary: "One in a hundred reads of {{ $labels.instance }} waits {{ $value | humanizeDuration }} for the leader"
           action: "Check the round trips between the nodes, and the load of the leader. Reads with ?consistency=stale do not wait."
 
+      # A node never waits for the reader of its log.
+      - alert: KevaLogLinesDropped
+        expr: increase(keva_log_dropped_lines_total[10m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has dropped {{ $value | humanize }} log lines"
+          action: "Check the program that reads the node's standard error. The node serves as usual, and needs no restart."
+
       # Warnings of the node itself that no other alert covers, such as a clock that jumped.
       - alert: KevaWarning
         expr: keva_warning_active == 1

@@ -4,7 +4,6 @@ using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
-using Keva.Node.Platform.Memory;
 using Keva.Node.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -26,6 +25,9 @@ internal static class NodeProcess
     /// <summary>If this variable is set, the node ignores SIGINT. The parent process decides when Ctrl-C ends the node.</summary>
     public const string IgnoreInterruptVariable = "KEVA_IGNORE_INTERRUPT";
 
+    // The console logger's queue has no limit in bytes, so most lines must wait in the node's own queue.
+    private const int ConsoleQueueLines = 64;
+
     public static async Task<int> RunAsync(NodeSettings settings, CancellationToken cancellation)
     {
         if (HeapLimit.ApplyFromEnvironment() is { } problem)
@@ -46,18 +48,18 @@ internal static class NodeProcess
         }
 
         using var host = CreateHost(settings);
-        var logger = host.Services.GetRequiredService<ILoggerFactory>().CreateLogger("Keva");
+        var logger = host.Services.GetRequiredService<KevaNode>().Logger;
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangUp);
         host.Services.GetRequiredService<KevaNode>().CollectGarbage = HeapControl.CollectInBackground;
         host.Services.GetRequiredService<KevaNode>().CreateEtcdFront = setup => new EtcdServer(setup);
-        ExplainOutOfMemory();
+        FatalErrors.HandleCrashes();
         try
         {
             await host.StartAsync(stop.Token);
         }
         catch (Exception exception) when (exception is IOException or WorkingDirectoryException)
         {
-            return Fail(exception);
+            return await FailAsync(exception);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -110,7 +112,7 @@ internal static class NodeProcess
             await stop.CancelAsync();
             await catchUp;
             host.Dispose();
-            return Fail(cause);
+            return await FailAsync(cause);
         }
 
         await host.StopAsync(CancellationToken.None);
@@ -119,25 +121,12 @@ internal static class NodeProcess
 
     // If the node had been removed from its cluster before it started, return the exit code for a usage error, so that a service manager
     // does not restart the node again and again.
-    private static int Fail(Exception cause)
+    private static async Task<int> FailAsync(Exception cause)
     {
-        Terminal.Error(cause.Message);
+        await FatalErrors.PrintAsync(cause.Message);
         return (cause as NodeRemovedException ?? cause.InnerException) is NodeRemovedException { WasReady: false }
             ? ExitCode.Usage
             : ExitCode.Failure;
-    }
-
-    // An actor that runs out of memory ends the node with an explanation. On any other thread, the runtime would only abort the process.
-    private static void ExplainOutOfMemory()
-    {
-        var advice = $"keva: {OutOfMemory.Advice}";
-        AppDomain.CurrentDomain.UnhandledException += (_, report) =>
-        {
-            if (OutOfMemory.IsCauseOf(report.ExceptionObject as Exception))
-            {
-                Console.Error.WriteLine(advice);
-            }
-        };
     }
 
     private static void StopWithInput(CancellationTokenSource stop)
@@ -196,7 +185,11 @@ internal static class NodeProcess
         }
 
         builder.AddKevaOtlp(settings);
-        builder.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        builder.AddConsole(console =>
+        {
+            console.LogToStandardErrorThreshold = LogLevel.Trace;
+            console.MaxQueueLength = ConsoleQueueLines;
+        });
     }
 
     private sealed class NoSignalsLifetime : IHostLifetime

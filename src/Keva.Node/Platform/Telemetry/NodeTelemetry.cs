@@ -12,6 +12,7 @@ using Keva.Node.Journaling;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Telemetry.Instruments;
+using Keva.Node.Platform.Telemetry.Logging;
 using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Node.Platform.Telemetry.Otlp;
 using Keva.Node.Platform.Telemetry.Prometheus;
@@ -62,6 +63,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     private volatile Func<IReadOnlyList<SpaceMeasurements>> spaces = static () => [];
     private volatile Func<Layout?> layout = static () => null;
     private volatile NodeMemory? memory;
+    private volatile LogQueue? log;
     private long largestWrite;
     private int checksUntilDiskQuery;
 
@@ -113,6 +115,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         ProcessInstruments.Add(meter, () => actors, () => deadLetters?.Value ?? 0, () => clock.GetElapsedTime(startedAt));
         SecurityInstruments.Add(meter, () => security?.Measurements, () => anonymous?.Invoke());
         WarningInstruments.Add(meter, registry, clockRule, pauseRule);
+        OutputInstruments.Add(meter, () => log?.Dropped ?? 0, () => export?.Errors ?? 0);
         export = OtlpExport.Start(setup, logger);
     }
 
@@ -148,6 +151,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         memory = source;
         StoreInstruments.Add(meter, source, backlog);
     }
+
+    /// <summary>Adds a warning and a metric about lost log lines.</summary>
+    public void Observe(LogQueue source) => log = source;
 
     /// <summary>Adds warnings and metrics about TLS.</summary>
     public void Observe(SecurityMonitor source) => security = source;
@@ -255,6 +261,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new AnonymousRightsRule(),
         new CertificateExpiryRule(),
         new CertificateFileRule(),
+        new BlockedLogRule(),
+        new TelemetryExportRule(),
     ];
 
     private NodeMeasurements TakeMeasurements()
@@ -287,6 +295,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
             Spaces = views.Current.EvaluateSpaces(),
             Replicas = spaces(),
             Layout = layout(),
+            DroppedLogLines = log?.Dropped ?? 0,
+            LogBlockedFor = log?.BlockedFor ?? TimeSpan.Zero,
+            ExportErrors = export?.Errors ?? 0,
             Capacity = memory?.Capacity,
             EvictPrefixes = memory?.Budgets.EvictPrefixes ?? [],
             Victims = memory?.Victims ?? default,

@@ -46,6 +46,8 @@ internal sealed class OtlpExport : IAsyncDisposable
         traces = tracing.Build();
     }
 
+    public long Errors => problems.Count;
+
     /// <summary>Starts to send telemetry, if the settings contain an address.</summary>
     public static OtlpExport? Start(TelemetrySetup setup, ILogger logger) =>
         setup.Export.OtlpEndpoint is { } endpoint ? new OtlpExport(setup, endpoint, logger) : null;

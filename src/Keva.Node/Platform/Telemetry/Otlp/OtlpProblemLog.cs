@@ -19,6 +19,7 @@ internal sealed class OtlpProblemLog : EventListener
     private readonly Uri endpoint;
     private readonly TimeProvider clock;
     private long? loggedAt;
+    private long count;
 
     public OtlpProblemLog(ILogger logger, Uri endpoint, TimeProvider clock)
     {
@@ -26,6 +27,8 @@ internal sealed class OtlpProblemLog : EventListener
         this.clock = clock;
         this.logger = logger;
     }
+
+    public long Count => Interlocked.Read(ref count);
 
     // The base class calls this in its constructor, too, before the fields of this class are set.
     protected override void OnEventSourceCreated(EventSource eventSource)
@@ -43,6 +46,7 @@ internal sealed class OtlpProblemLog : EventListener
             return;
         }
 
+        Interlocked.Increment(ref count);
         lock (gate)
         {
             if (loggedAt is { } at && clock.GetElapsedTime(at) < Period)

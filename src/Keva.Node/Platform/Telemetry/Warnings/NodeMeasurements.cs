@@ -59,6 +59,14 @@ internal sealed record NodeMeasurements(
     /// <summary>Null if no keys were ever moved.</summary>
     public Layout? Layout { get; init; }
 
+    public long DroppedLogLines { get; init; }
+
+    /// <inheritdoc cref="Logging.LogQueue.BlockedFor"/>
+    public TimeSpan LogBlockedFor { get; init; }
+
+    /// <summary>How often telemetry could not be sent to the collector.</summary>
+    public long ExportErrors { get; init; }
+
     public OverallHealth Health => View.EvaluateAll(Spaces);
 
     /// <summary>The node's use and limit; null before they are known.</summary>

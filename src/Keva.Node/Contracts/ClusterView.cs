@@ -123,6 +123,12 @@ public sealed record ClusterView(
     /// <summary>Whether this node lacks entries that were committed seconds ago, while the group serves without this node.</summary>
     internal bool IsFarBehind { get; init; }
 
+    /// <summary>Whether broken links keep this node from a space that other nodes can serve.</summary>
+    internal bool IsCutOffFromSpace { get; init; }
+
+    /// <summary>Whether keys may be changing without this node hearing of it.</summary>
+    internal bool IsCutOff => Leader.IsNone || IsFarBehind || IsCutOffFromSpace;
+
     /// <summary>
     /// Evaluates the health of the spaces from what this node has last heard of them. The cost grows with the number of spaces.
     /// </summary>

@@ -22,6 +22,8 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     /// <summary>A broken link, or a leader whose release sends no reports, delays readiness by at most this time.</summary>
     private static readonly TimeSpan MaxWaitForReports = TimeSpan.FromSeconds(5);
 
+    private readonly SpaceReach reach = new(directory);
+
     // When the wait for the replicas began. Zero until the rest of the node is ready.
     private long begin;
 
@@ -30,9 +32,14 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     private volatile bool isOver;
 
     /// <param name="view">The cluster as this node sees it.</param>
-    /// <returns>The same view, marked as not ready while any replica on this node is not ready.</returns>
+    /// <returns>The same view, marked as not ready while a replica on this node is not ready, or a space is out of reach.</returns>
     public ClusterView AddTo(ClusterView view)
     {
+        if (view.IsReady && reach.IsCutOff(view))
+        {
+            return view with { IsReady = false, IsCutOffFromSpace = true, NotReadyReason = "the node is cut off from a space or part" };
+        }
+
         // Check the replicas only once the node is otherwise ready, because only then is its table of spaces up to date.
         if (isOver || !view.IsReady)
         {

@@ -141,6 +141,24 @@ public sealed class SpaceReadinessTests
         Assert.True(readiness.AddTo(view).IsReady);
     }
 
+    [Fact]
+    public void A_node_is_not_ready_while_it_is_cut_off_from_a_space_that_others_can_serve()
+    {
+        var whole = WithHealth(isReported: true, MemberStanding.Serves, isCut: false);
+        var cut = WithHealth(isReported: true, MemberStanding.Serves, isCut: true);
+        var space = Create("a/", 1, 2, 3);
+        Publish(space, whole);
+        Assert.True(readiness.AddTo(whole).IsReady);
+        Assert.True(readiness.AddTo(cut).IsReady);
+
+        Publish(space, Leaderless);
+
+        Assert.True(readiness.AddTo(cut) is { IsReady: false, IsCutOff: true });
+        Assert.True(readiness.AddTo(whole).IsReady);
+        MemberView[] noMajority = [cut.Members[0], cut.Members[1] with { Standing = MemberStanding.Silent }, cut.Members[2]];
+        Assert.True(readiness.AddTo(cut with { Members = noMajority }).IsReady);
+    }
+
     private static ClusterView WithHealth(bool isReported, MemberStanding standing, bool isCut)
     {
         var healthy = new ClusterHealthModel(3).View;

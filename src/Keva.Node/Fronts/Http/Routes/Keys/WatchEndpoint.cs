@@ -14,7 +14,7 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 /// events. The last of them has the revision as its event id. If a client reconnects to any node with this id, it misses no change and gets
 /// none twice.
 /// </summary>
-internal sealed class WatchEndpoint(KevaHttpOptions options)
+internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOff)
 {
     public const string Path = "/v1/storage/watch";
 
@@ -77,12 +77,29 @@ internal sealed class WatchEndpoint(KevaHttpOptions options)
             await stream.SendIdAsync(watch.Cursor);
         }
 
-        while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent && (hasSent || await watch.WaitToReadAsync(exchange.Aborted)))
-        {
-            // Sending is a method of its own, so that no changes stay in memory during the wait.
-        }
-
+        await FollowAsync(stream, watch, withPrevious, exchange.Aborted);
         return null;
+    }
+
+    private async Task FollowAsync(ServerSentEvents stream, MergedWatch watch, bool withPrevious, CancellationToken aborted)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        cutOff.Add(end);
+        try
+        {
+            while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent && (hasSent || await watch.WaitToReadAsync(end.Token)))
+            {
+                // Sending is a method of its own, so that no changes stay in memory during the wait.
+            }
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested && !aborted.IsCancellationRequested)
+        {
+            // The stream ends in order, and the client resumes from its last id.
+        }
+        finally
+        {
+            cutOff.Remove(end);
+        }
     }
 
     /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>

@@ -13,9 +13,6 @@ internal sealed class NodeConnection : IDisposable
 {
     private const string HealthPath = "/health/live";
 
-    /// <summary>If there are several nodes, each node has this long to answer before the next one is tried.</summary>
-    private static readonly TimeSpan ChoiceTimeout = TimeSpan.FromSeconds(2);
-
     private readonly SocketsHttpHandler sockets;
     private readonly NodeConnections connections;
     private readonly NodeRing cluster;
@@ -24,7 +21,8 @@ internal sealed class NodeConnection : IDisposable
 
     /// <param name="node">The address of the node.</param>
     /// <param name="timeout">How long the node may take for an answer; the default is 30 s.</param>
-    public NodeConnection(NodeAddress node, TimeSpan? timeout = null)
+    /// <param name="followsMajority">Whether requests move to another of the given addresses if this node cannot serve them.</param>
+    public NodeConnection(NodeAddress node, TimeSpan? timeout = null, bool followsMajority = false)
     {
         Node = node;
         timeLimit = timeout ?? TimeSpan.FromSeconds(30);
@@ -43,9 +41,11 @@ internal sealed class NodeConnection : IDisposable
         connections = new NodeConnections(settings with { Handler = sockets });
         cluster = new NodeRing(settings.Nodes);
         members = new MemberDiscovery(cluster, connections, TimeProvider.System);
-        Requester = new Requester(new NodeRing([node.Url]), connections, new IdempotencyKeySource(), settings.Timeout, TimeProvider.System)
+        var asked = new NodeRing(followsMajority ? settings.Nodes : [node.Url]);
+        Requester = new Requester(asked, connections, new IdempotencyKeySource(), settings.Timeout, TimeProvider.System)
         {
             AsksOnce = true,
+            MovesOnlyToReadyNodes = asked.Count > 1,
         };
         Keys = new KevaClient(Requester);
     }
@@ -58,29 +58,18 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Reads keys from this node.</summary>
     public KevaClient Keys { get; }
 
-    /// <summary>
-    /// Finds the first node that answers, and moves its address to the front of the given addresses. If no node answers, returns the
-    /// addresses unchanged.
-    /// </summary>
-    public static async Task<NodeAddress> ChooseAsync(NodeAddress given)
+    /// <summary>Sends a write of keys. If the write can move to another node, it gets an idempotency key.</summary>
+    public async Task<NodeAnswer> WriteAsync(NodeRequest request, CancellationToken cancellation)
     {
-        Uri[] all = [given.Url, .. given.Others];
-        for (var at = 0; at < all.Length && all.Length > 1; at++)
+        try
         {
-            var node = given with { Url = all[at], Others = [.. all[(at + 1)..], .. all[..at]] };
-            using var connection = new NodeConnection(node, ChoiceTimeout);
-            try
-            {
-                await connection.SendAsync(HttpMethod.Get, HealthPath, CancellationToken.None);
-                return node;
-            }
-            catch (KevaException)
-            {
-                // The next node may answer.
-            }
+            return await Requester.AskAsync(request with { NeedsIdempotencyKey = Requester.MovesOnlyToReadyNodes }, cancellation);
         }
-
-        return given;
+        catch (KevaException refusal) when (Requester.MovesOnlyToReadyNodes && refusal.Code is "store_full" or "busy")
+        {
+            // Nothing was written, and perhaps only the idempotency record lacks room.
+            return await Requester.AskAsync(request, cancellation);
+        }
     }
 
     /// <summary>

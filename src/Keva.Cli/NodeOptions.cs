@@ -23,6 +23,9 @@ internal sealed class NodeOptions
         format = new OutputFormatOption(recursive);
     }
 
+    /// <summary>Whether the command concerns the node that it asks. Such a command must not pass over a node that is cut off.</summary>
+    public bool IsAboutOneNode { get; init; }
+
     public void AddTo(Command command)
     {
         command.Options.Add(address);
@@ -50,8 +53,9 @@ internal sealed class NodeOptions
             return ExitCode.Usage;
         }
 
-        node = await NodeConnection.ChooseAsync(token is null ? node : node with { Token = token });
-        using var connection = new NodeConnection(node, timeout);
+        node = token is null ? node : node with { Token = token };
+        node = await (IsAboutOneNode ? NodeChoice.FirstLiveAsync(node) : NodeChoice.FirstReadyAsync(node));
+        using var connection = new NodeConnection(node, timeout, followsMajority: !IsAboutOneNode);
         try
         {
             return await action(connection, format.Read(parsed));

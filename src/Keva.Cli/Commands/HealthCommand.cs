@@ -20,7 +20,7 @@ internal static class HealthCommand
 
     public static Command Create()
     {
-        var node = new NodeOptions();
+        var node = new NodeOptions { IsAboutOneNode = true };
         var live = new Option<bool>("--live")
         {
             Description = "check only whether the process answers; a supervisor should restart a node that fails this check",

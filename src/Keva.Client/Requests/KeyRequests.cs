@@ -34,12 +34,17 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
 
     public async Task<bool> WaitForChangeAsync(string key, long revision, TimeSpan wait, CancellationToken cancellation)
     {
-        var request = new NodeRequest("wait", HttpMethod.Get, $"{PathOf(key)}?wait={RequestText.FormatDuration(wait)}")
+        var began = requester.Clock.GetTimestamp();
+        var request = new NodeRequest("wait", HttpMethod.Get, PathFor(wait))
         {
             KnownRevision = revision,
             Wait = wait,
+            PathForRetry = () =>
+                PathFor(TimeSpan.FromTicks(Math.Max((wait - requester.Clock.GetElapsedTime(began)).Ticks, TimeSpan.TicksPerMillisecond))),
         };
         return (await requester.AskAsync(request, cancellation).ConfigureAwait(false)).Status != 304;
+
+        string PathFor(TimeSpan time) => $"{PathOf(key)}?wait={RequestText.FormatDuration(time)}";
     }
 
     public async Task<int> DeletePrefixAsync(string prefix, CancellationToken cancellation)

@@ -6,6 +6,7 @@ namespace Keva.Client.Requests;
 /// <summary>Says why a node has not answered a request.</summary>
 internal static class NodeFailure
 {
+    private const int Unavailable = 503;
     private const int OutcomeUnknown = 504;
 
     /// <param name="node">The node.</param>
@@ -17,6 +18,11 @@ internal static class NodeFailure
     /// <summary>Whether the request may have changed something, although no answer came.</summary>
     public static bool MayHaveTakenEffect(NodeRequest request, KevaException failure) =>
         request.Method != HttpMethod.Get && failure.Code == KevaException.NoAnswer && !IsUnsent(failure.InnerException);
+
+    /// <summary>Whether another node may do better, and cannot execute the request a second time.</summary>
+    public static bool IsSafeElsewhere(NodeRequest request, KevaException failure) => request.Upload is null
+        && (failure.Status == Unavailable || IsUnsent(failure.InnerException)
+            || (request.IsRepeatable && failure.Status is 0 or OutcomeUnknown));
 
     /// <summary>Returns the failure that is most informative, when several attempts have failed.</summary>
     /// <param name="earlier">The failure of an earlier attempt; null if there was none.</param>

@@ -33,6 +33,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>How long the request allows the node to wait before it answers.</summary>
     public TimeSpan Wait { get; init; }
 
+    /// <summary>For a long-polling read: returns the path for a retry, which waits only for the rest of the time.</summary>
+    public Func<string>? PathForRetry { get; init; }
+
     /// <summary>For a lock request: whether the session stays in the lock's queue after the wait has timed out.</summary>
     public bool StaysInQueue { get; init; }
 
@@ -63,4 +66,18 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// The idempotency key that makes a write safe to retry. It is set when a write with <see cref="NeedsIdempotencyKey"/> is sent.
     /// </summary>
     public IdempotencyToken? Idempotency { get; init; }
+
+    /// <summary>Whether it does no harm if two nodes execute this request.</summary>
+    public bool IsRepeatable => Method == HttpMethod.Get || Idempotency is not null || BatchSize > 0 || StaysInQueue
+        || Operation is "session.begin" or "session.renew" or "session.end";
+
+    /// <summary>
+    /// Leaves cancelled writes out, because their callers may have written newer values since. Returns null if nothing is left to send.
+    /// </summary>
+    public NodeRequest? ForRetry() => WithoutCancelled?.Invoke() switch
+    {
+        null => this with { Path = PathForRetry?.Invoke() ?? Path },
+        { IsEmpty: true } => null,
+        var body => this with { Body = body },
+    };
 }

@@ -31,6 +31,16 @@ internal sealed class NodeRing(IReadOnlyList<Uri> given)
         }
     }
 
+    /// <summary>Switches from a failed node to a node that is known to be ready, unless the client has left the failed node.</summary>
+    public void FailOver(Uri failed, Uri ready)
+    {
+        var now = Volatile.Read(ref state);
+        if (now.Node == failed && Array.IndexOf(now.Nodes, ready) is >= 0 and var index)
+        {
+            _ = Interlocked.CompareExchange(ref state, now with { Index = index }, now);
+        }
+    }
+
     /// <summary>
     /// Adds other members of the cluster. In the ring, they come after the nodes that the application has configured.
     /// </summary>

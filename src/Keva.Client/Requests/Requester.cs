@@ -57,6 +57,14 @@ internal sealed class Requester(
     public bool AsksOnce { get; init; }
 
     /// <summary>
+    /// With <see cref="AsksOnce"/>: whether a request goes to another node only if the current node cannot serve, the other node is ready,
+    /// and the request cannot be executed twice.
+    /// </summary>
+    public bool MovesOnlyToReadyNodes { get; init; }
+
+    public ReadinessProbes Probes { get; private init; } = new(nodes, connections, clock, members);
+
+    /// <summary>
     /// A requester that does its work on the calling thread, for callers that cannot await. Its methods return tasks that are already
     /// complete.
     /// </summary>
@@ -67,6 +75,7 @@ internal sealed class Requester(
             {
                 AsksOnce = AsksOnce,
                 Background = this,
+                Probes = Probes,
                 Log = Log,
                 Leaders = Leaders,
             };
@@ -98,7 +107,14 @@ internal sealed class Requester(
     /// <summary>Returns a requester that asks the same nodes, but has a different timeout.</summary>
     public Requester ForNodes(TimeSpan time) =>
         background?.ForNodes(time).OnCallingThread
-        ?? new(nodes, connections, idempotencyKeys, time, clock, members) { AsksOnce = AsksOnce, Log = Log, Leaders = Leaders };
+        ?? new(nodes, connections, idempotencyKeys, time, clock, members)
+        {
+            AsksOnce = AsksOnce,
+            MovesOnlyToReadyNodes = MovesOnlyToReadyNodes,
+            Probes = Probes,
+            Log = Log,
+            Leaders = Leaders,
+        };
 
     /// <summary>Switches to another node for the following requests.</summary>
     public void FailOver() => nodes.FailOver(nodes.Current);
@@ -132,8 +148,7 @@ internal sealed class Requester(
     public async ValueTask<Uri> FindNodeAsync(CancellationToken cancellation)
     {
         // This is not an operation of the application, so it does not appear in telemetry.
-        var request = new NodeRequest("ready", HttpMethod.Get, "/health/ready");
-        return await RetryAsync(request, expected: 0, ReadNodeAsync, cancellation).ConfigureAwait(false);
+        return await RetryAsync(ReadinessProbes.Request, expected: 0, ReadNodeAsync, cancellation).ConfigureAwait(false);
     }
 
     private static async ValueTask<Uri> ReadNodeAsync(Uri node, HttpResponseMessage response, CancellationToken cancellation)
@@ -228,7 +243,9 @@ internal sealed class Requester(
             }
 
             RecordFailure(node, direct is null ? null : leader, error, timeLimit);
-            if (AsksOnce ? attempt + 1 >= nodes.Count : clock.GetElapsedTime(began) >= end)
+            var isLast = AsksOnce ? attempt + 1 >= nodes.Count : clock.GetElapsedTime(began) >= end;
+            if (isLast
+                || (MovesOnlyToReadyNodes && !await TryMoveAsync(node, request, error, began, cancellation).ConfigureAwait(false)))
             {
                 throw reason;
             }
@@ -239,12 +256,29 @@ internal sealed class Requester(
                 await DelayAsync(BackoffAfter(attempt, end - clock.GetElapsedTime(began)), cancellation).ConfigureAwait(false);
             }
 
-            // Leave cancelled writes out of the retry: their callers may have written newer values since.
-            if (request.WithoutCancelled is { } rest)
-            {
-                request = rest() is { IsEmpty: false } body ? request with { Body = body } : throw reason;
-            }
+            request = request.ForRetry() ?? throw reason;
         }
+    }
+
+    private async Task<bool> TryMoveAsync(Uri node, NodeRequest request, KevaException error, long began, CancellationToken cancellation)
+    {
+        if (!NodeFailure.IsSafeElsewhere(request, error))
+        {
+            return false;
+        }
+
+        while (nodes.Current == node && !await Probes.TryLeaveAsync(node).ConfigureAwait(false))
+        {
+            // A deposed leader may refuse before the majority has ended its election. But a wrong address must fail at once.
+            if (error.Status == 0 || clock.GetElapsedTime(began) >= MaxFirstTimeout)
+            {
+                return false;
+            }
+
+            await DelayAsync(ReadinessProbes.Interval, cancellation).ConfigureAwait(false);
+        }
+
+        return true;
     }
 
     private KeyGroup? GroupOf(NodeRequest request) => request.Group ?? (request.Key is { } key ? Leaders?.GroupOf(key) : null);
@@ -291,7 +325,10 @@ internal sealed class Requester(
             nodes.Log.OnFailure(node, error);
         }
 
-        nodes.FailOver(node);
+        if (!MovesOnlyToReadyNodes)
+        {
+            nodes.FailOver(node);
+        }
     }
 
     /// <summary>Lets the search for leaders see whether its layout is outdated.</summary>
@@ -334,6 +371,7 @@ internal sealed class Requester(
         Func<Uri, HttpResponseMessage, CancellationToken, ValueTask<T>> read,
         CancellationToken cancellation)
     {
+        var began = clock.GetTimestamp();
         var timer = timers.Rent(timeLimit);
         var link = cancellation.UnsafeRegister(Cancel, timer);
 
@@ -341,6 +379,9 @@ internal sealed class Requester(
         var end = request.Wait > TimeSpan.Zero ? connections.Ended.UnsafeRegister(Cancel, timer) : default;
         try
         {
+            using var monitor = nodes.Count > 1 && timeLimit > ReadinessProbes.Interval
+                ? new AttemptMonitor(Probes, node, request.IsRepeatable ? timer : null, clock)
+                : null;
             var response = await connections.SendAsync(node, request, timeLimit, timer.Token).ConfigureAwait(false);
             var status = (int)response.StatusCode;
             var isRefused = status >= 400 && status != expected;
@@ -359,7 +400,8 @@ internal sealed class Requester(
             when (exception is HttpRequestException or IOException
                 || (exception is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
-            return (default, NodeFailure.ToException(node, exception, timeLimit));
+            var waited = clock.GetElapsedTime(began);
+            return (default, NodeFailure.ToException(node, exception, waited < timeLimit ? waited : timeLimit));
         }
         catch (OperationCanceledException exception)
         {

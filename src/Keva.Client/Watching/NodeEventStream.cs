@@ -16,9 +16,6 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
     /// <summary>A node sends something every ten seconds, even if there is no event.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(25);
 
-    /// <summary>If the node sends nothing for this long, the client checks whether the node can still serve requests.</summary>
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(3);
-
     private readonly Requester requester = asker.Background;
     private HttpResponseMessage? response;
     private SseParser<T>? parser;
@@ -91,7 +88,7 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
 
     /// <summary>
     /// Ends a quiet stream if its node cannot serve requests and another node can. An open connection does not prove that the node can
-    /// serve requests: a node that hangs keeps its connections open, and a node that is cut off from the cluster keeps sending keep-alives.
+    /// serve requests: a node that hangs keeps its connections open, and so does a node of release 0.5 that is cut off.
     /// </summary>
     private async Task MonitorAsync(Uri node, IdleTimeoutStream stream, CancellationTokenSource end)
     {
@@ -100,7 +97,7 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
         var isOver = end.Token;
         while (true)
         {
-            await Task.Delay(ProbeInterval, requester.Clock, isOver).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(ReadinessProbes.Interval, requester.Clock, isOver).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (isOver.IsCancellationRequested)
             {
                 return;
@@ -108,16 +105,12 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
 
             try
             {
-                if (stream.IdleTime >= ProbeInterval && await requester.FindNodeAsync(isOver).ConfigureAwait(false) != node)
+                if (stream.IdleTime >= ReadinessProbes.Interval && await requester.Probes.TryLeaveAsync(node).ConfigureAwait(false))
                 {
                     await end.CancelAsync().ConfigureAwait(false);
                 }
             }
-            catch (KevaException)
-            {
-                // No other node can serve requests either, so keep the stream.
-            }
-            catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
+            catch (ObjectDisposedException)
             {
                 return;
             }

@@ -22,7 +22,7 @@ internal static class ClusterJoinCommand
 
     public static Command Create()
     {
-        var node = new NodeOptions();
+        var node = new NodeOptions { IsAboutOneNode = true };
         var address = new Argument<string>("address") { Description = "the --keva-address of the other node, as host:port" };
         var command = new Command("join", Description) { address };
         node.AddTo(command);

@@ -216,7 +216,7 @@ internal static class ClusterMemberCommands
         IEnumerable<Symbol> symbols,
         Func<ParseResult, ClusterClient, CommandOutput, CancellationToken, Task<int>> change)
     {
-        var node = new NodeOptions();
+        var node = new NodeOptions { IsAboutOneNode = name is "leave" };
         var command = new Command(name, description);
         foreach (var symbol in symbols)
         {

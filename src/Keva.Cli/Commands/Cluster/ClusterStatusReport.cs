@@ -79,8 +79,8 @@ internal sealed class ClusterStatusReport
     {
         var seen = await new ClusterClient(node).GetAsync(cancellation);
         var spread = SpreadClient.TryGetAsync(node.Requester, cancellation);
-        return new ClusterStatusReport(
-            seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await SpaceSurvey.CollectAsync(node, cancellation))
+        var spaces = SpaceSurvey.CollectAsync(node, cancellation);
+        return new ClusterStatusReport(seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await spaces)
         {
             Spread = await spread is { Parts: > 0 } or { Move: not null } ? await spread : null,
         };

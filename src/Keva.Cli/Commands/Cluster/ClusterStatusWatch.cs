@@ -6,14 +6,14 @@ namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
 /// Shows the state of the cluster repeatedly. On a terminal, each report replaces the one before; in a pipe, the reports follow each other.
-/// If the queried node does not answer, the next request goes to another member.
+/// If the queried node is not ready, the next request goes to another member.
 /// </summary>
 internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly List<NodeAddress> known = [first];
+    private readonly List<NodeAddress> known = [first, .. first.Others.Select(url => first with { Url = url })];
 
     /// <summary>Shows reports until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => output.IsTable
@@ -49,7 +49,8 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
     private async Task<(ClusterStatusReport? Report, string Problem)> AskAnyAsync(CancellationToken cancellation)
     {
         var problem = "";
-        foreach (var address in known.ToArray())
+        var ready = await NodeChoice.FirstReadyAsync(known[0] with { Others = [.. known.Skip(1).Select(other => other.Url)] });
+        foreach (var address in known.OrderBy(one => one.Url != ready.Url).ToArray())
         {
             using var connection = new NodeConnection(address, Timeout);
             try

@@ -176,7 +176,7 @@ internal static class KvCommand
                 Body = KevaJson.Write(new TransactionMessage([], [step], []), KevaJson.Default.TransactionMessage),
                 IsJson = true,
             };
-            var answer = await connection.Requester.AskAsync(request, cancellation);
+            var answer = await connection.WriteAsync(request, cancellation);
             var result = KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage);
             var value = result.Results is [{ Val: { } digits }] ? Encoding.ASCII.GetString(digits) : throw KevaJson.NotReadable(null);
             output.Print(new CounterOutput(step.Key, value, result.Revision), CliJson.Default.CounterOutput, value);
@@ -227,7 +227,12 @@ internal static class KvCommand
             if (parsed.GetValue(prefix) is { } begin)
             {
                 var path = SpreadClient.DeletePath(begin, isAtomic: !parsed.GetValue(noAtomic));
-                var (deleted, last) = await connection.AskAsync(HttpMethod.Delete, path, KevaJson.Default.DeletedMessage, cancellation);
+
+                // No idempotency key covers a deletion in several groups.
+                var answer = parsed.GetValue(noAtomic)
+                    ? await connection.SendAsync(HttpMethod.Delete, path, cancellation)
+                    : await connection.WriteAsync(new NodeRequest("write", HttpMethod.Delete, path), cancellation);
+                var (deleted, last) = KevaJson.Read(answer.Body.Span, KevaJson.Default.DeletedMessage);
                 output.Print(
                     new PrefixDeletionOutput(begin, deleted, last),
                     CliJson.Default.PrefixDeletionOutput,
@@ -257,7 +262,7 @@ internal static class KvCommand
     private static async Task<int> WriteAsync(
         NodeConnection connection, NodeRequest request, string key, CommandOutput output, CancellationToken cancellation)
     {
-        var answer = await connection.Requester.AskAsync(request, cancellation);
+        var answer = await connection.WriteAsync(request, cancellation);
         if (answer.Status == NoSuchKey)
         {
             Terminal.Error($"there is no key '{key}'");

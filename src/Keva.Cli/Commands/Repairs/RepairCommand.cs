@@ -38,7 +38,7 @@ internal static class RepairCommand
             Description = "let the backup of this other cluster replace the replicas of groups without a majority",
         };
         var yes = new Option<bool>("--yes") { Description = "confirm that the lost nodes are stopped, and repair without asking" };
-        var node = new NodeOptions(printsNothing: true);
+        var node = new NodeOptions(printsNothing: true) { IsAboutOneNode = true };
         var command = new Command("repair", Description) { directories, backup, preferred, yes };
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(

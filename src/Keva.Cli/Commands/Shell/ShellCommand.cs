@@ -38,7 +38,7 @@ internal static class ShellCommand
             var shell = new ShellSession(KevaCommands.CreateForShell());
             return Console.IsInputRedirected
                 ? await shell.RunScriptAsync(CommandInput.ReadLinesAsync(cancellation), cancellation)
-                : await shell.RunPromptAsync(await NodeConnection.ChooseAsync(node), cancellation);
+                : await shell.RunPromptAsync(await NodeChoice.FirstLiveAsync(node), cancellation);
         });
         return command;
     }

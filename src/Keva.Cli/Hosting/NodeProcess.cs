@@ -105,7 +105,13 @@ internal static class NodeProcess
         var catchUp = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Token.Register(() => stopRequested.TrySetResult());
-        if (await Task.WhenAny(node.Ended, stopRequested.Task) == node.Ended && await node.Ended is { } cause)
+        if (await Task.WhenAny(node.Ended, stopRequested.Task) != node.Ended)
+        {
+            await host.StopAsync(CancellationToken.None);
+        }
+
+        // A node can also fail while it stops.
+        if (await node.Ended is { } cause)
         {
             // The error must be the last line that the operator sees. So end the progress messages first. Then dispose of the host, which
             // makes the console logger write the lines that are still in its queue.
@@ -115,7 +121,6 @@ internal static class NodeProcess
             return await FailAsync(cause);
         }
 
-        await host.StopAsync(CancellationToken.None);
         return ExitCode.Ok;
     }
 

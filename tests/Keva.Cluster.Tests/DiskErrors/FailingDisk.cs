@@ -82,6 +82,7 @@ internal sealed class FailingDisk : IDisposable
         }
         else
         {
+            Assert.DoesNotContain("crit: ", result.Errors, StringComparison.Ordinal);
             AssertRenamesAreDurable(Calls);
         }
     }

@@ -22,6 +22,9 @@ internal sealed class SpaceClient(NodeConnection node)
     /// <summary>The extra time that a node gets to found a Raft group.</summary>
     private static readonly TimeSpan FoundingTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a repair waits for new replicas. The cluster goes on adding them afterwards.</summary>
+    private static readonly TimeSpan ReplicasTimeout = TimeSpan.FromMinutes(10);
+
     /// <summary>Says on the standard error which replicas do not serve, if any.</summary>
     public static void WarnOfProblems(KevaSpace space)
     {
@@ -120,9 +123,27 @@ internal sealed class SpaceClient(NodeConnection node)
     public async Task AwaitAllReplicasAsync(CancellationToken cancellation)
     {
         var sinceLastMove = Stopwatch.StartNew();
-        await Progress.ShowAsync("waiting for new replicas", () => Polling.UntilAsync(
-            () => node.Keys.Operations.GetSpacesAsync(cancellation), AreDone, TimeSpan.MaxValue, TimeProvider.System, cancellation));
-        await AwaitCatchUpAsync(_ => true, cancellation);
+        await using var cluster = new KevaClient(node.ForCluster(ElectionTimeout));
+        try
+        {
+            var areDone = await Progress.ShowAsync("waiting for new replicas", () => Polling.UntilAsync(
+                async () => AreDone(await cluster.Operations.GetSpacesAsync(cancellation)),
+                done => done,
+                ReplicasTimeout,
+                TimeProvider.System,
+                cancellation));
+            if (!areDone)
+            {
+                Terminal.Error("warning: some replicas are still being copied; keva space list shows them");
+            }
+
+            await AwaitCatchUpAsync(_ => true, cancellation);
+        }
+        catch (KevaException exception)
+        {
+            // The repair itself is done, so the command must not fail.
+            Terminal.Error($"warning: some replicas may not serve yet: {exception.Message}");
+        }
 
         // A group reports its size only while it has a leader. Without one, its move cannot end.
         bool AreDone(IReadOnlyList<KevaSpace> spaces) =>

@@ -56,7 +56,7 @@ internal sealed class DiskSweep(ITestOutputHelper output, bool isWhole)
     private static bool IsInSample(DiskFault fault) =>
         fault is (DiskCall.Sync, _, 1, DiskFault.InputOutput) or (DiskCall.Rename, _, 1, DiskFault.NoSpace);
 
-    private static async Task<string> CompileAsync(TemporaryDirectory build)
+    public static async Task<string> CompileAsync(TemporaryDirectory build)
     {
         var source = Repository.PathOf("tests/Keva.Cluster.Tests/DiskErrors/failing-disk.c");
         var library = build.Sub("failing-disk.so");

@@ -44,6 +44,9 @@ internal sealed class KevaProcess : IAsyncDisposable
 
     public int Id => process.Id;
 
+    /// <summary>Nobody reads the standard error until this task is complete.</summary>
+    public Task ReadErrorsAfter { get; set; } = Task.CompletedTask;
+
     public bool HasExited => process.HasExited;
 
     /// <summary>The CPU time that the process has used so far.</summary>
@@ -216,6 +219,8 @@ internal sealed class KevaProcess : IAsyncDisposable
             {
                 errors.Append(buffer, 0, count);
             }
+
+            await ReadErrorsAfter;
         }
     }
 

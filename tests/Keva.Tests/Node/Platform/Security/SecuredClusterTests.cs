@@ -146,7 +146,8 @@ public sealed class SecuredClusterTests : IDisposable
         Assert.Equal(
             """{"error":"This node takes only HTTPS: use its address with https://.","code":"bad_request"}""",
             await answer.Content.ReadAsStringAsync());
-        Assert.True(cluster.Log.Has("host1", "it uses HTTP without TLS, and this node takes only HTTPS"));
+        await cluster.EventuallyAsync(
+            () => cluster.Log.Has("host1", "it uses HTTP without TLS, and this node takes only HTTPS"), "host1 logs the refusal");
     }
 
     [Theory]

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.DiskErrors;
 using Keva.Cluster.Tests.Harness;
@@ -5,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Monitoring;
 
-/// <summary>The standard error of a node is a full pipe.</summary>
+/// <summary>The standard error of a node is a full pipe, or its collector hangs.</summary>
 public sealed class UnreadLogTests(ITestOutputHelper output)
 {
     private readonly TaskCompletionSource reader = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -56,6 +58,27 @@ public sealed class UnreadLogTests(ITestOutputHelper output)
         reader.SetResult();
 
         Assert.Contains("Stopped", (await node.StopAsync()).ErrorLines[^1], StringComparison.Ordinal);
+    }
+
+    [FactOnLinux]
+    public async Task A_node_serves_and_warns_while_its_collector_hangs()
+    {
+        using var collector = new TcpListener(IPAddress.Loopback, 0);
+        collector.Start();
+        await using var cluster = new ClusterUnderTest(output, size: 1);
+        var node = cluster.Nodes[0];
+        node.Environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["OTEL_EXPORTER_OTLP_TIMEOUT"] = "200",
+            ["OTEL_METRIC_EXPORT_INTERVAL"] = "1000",
+        };
+        node.Start($"telemetry.otlp-endpoint=http://{collector.LocalEndpoint}");
+        await node.WaitUntilReadyAsync();
+
+        await node.WaitForLogAsync("telemetry_not_sent");
+
+        Assert.True(await node.MetricAsync("keva_telemetry_export_errors_total") > 0);
+        Assert.True((await node.Client.SetAsync("a", "1")).IsSuccess);
     }
 
     private Task OverfillLogAsync(NodeUnderTest node)

@@ -35,13 +35,13 @@ internal sealed class OtlpProblemLog : EventListener
     {
         if (eventSource.Name == ExporterSource)
         {
-            EnableEvents(eventSource, EventLevel.Error);
+            EnableEvents(eventSource, EventLevel.Warning);
         }
     }
 
     protected override void OnEventWritten(EventWrittenEventArgs eventData)
     {
-        if (logger is null || eventData.EventSource.Name != ExporterSource)
+        if (logger is null || eventData.EventSource.Name != ExporterSource || !IsFailure(eventData))
         {
             return;
         }
@@ -59,6 +59,10 @@ internal sealed class OtlpProblemLog : EventListener
 
         NodeLog.TelemetryNotSent(logger, endpoint.ToString(), TextOf(eventData));
     }
+
+    // For a collector that hangs, the exporter raises only warnings.
+    private static bool IsFailure(EventWrittenEventArgs eventData) => eventData.Level <= EventLevel.Error
+        || eventData.EventName is "RequestTimedOut" or "OperationUnexpectedlyCanceled" or "TransientHttpError";
 
     private static string TextOf(EventWrittenEventArgs eventData)
     {

@@ -35,6 +35,8 @@ internal sealed record ClusterModel(
 /// <param name="Tls">The member's TLS mode: off, accept, send or required.</param>
 /// <param name="Standing">Says that the member serves requests, or gives the reason why it does not, such as <c>disk_full</c>.</param>
 /// <param name="UsedBytes">What the member's data counts towards its limit; null if the member has no limit.</param>
+/// <param name="Handicap">Why the member should not lead, such as <c>slow_disk</c>.</param>
+/// <param name="SyncMs">With <c>slow_disk</c>: how long a write to the member's disk takes.</param>
 internal sealed record ClusterMemberModel(
     string Id,
     string Name,
@@ -50,7 +52,9 @@ internal sealed record ClusterMemberModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Tls = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Standing = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? UsedBytes = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? MaxBytes = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? MaxBytes = null,
+    string? Handicap = null,
+    long? SyncMs = null)
 {
     [JsonIgnore]
     public bool IsVoter => Role is "leader" or "voter";
@@ -71,7 +75,7 @@ internal sealed record ClusterEventModel(
 /// <summary>What a node writes for an event of the kind <c>lost</c>.</summary>
 internal sealed record LostEventsModel(string Sentence);
 
-/// <summary>The body of <c>POST /v1/cluster/leave</c>, <c>remove</c>, <c>down</c> and <c>transfer</c>.</summary>
+/// <summary>The body of <c>POST /v1/cluster/leave</c>, <c>remove</c>, <c>down</c>, <c>transfer</c> and <c>step-down</c>.</summary>
 internal sealed record MemberChangeRequest(
     string? Member,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Force = false,

@@ -230,6 +230,9 @@ public sealed class RaftCore : IRoleTransitions
     /// <inheritdoc cref="RaftState.HoldsReads"/>
     internal Func<bool> HoldsReads { get => state.HoldsReads; init => state.HoldsReads = value; }
 
+    /// <inheritdoc cref="RaftState.Abstains"/>
+    internal bool Abstains { get => state.Abstains; set => state.Abstains = value; }
+
     /// <summary>Whether this server is about to shut down.</summary>
     public bool IsStopping => state.IsStopping;
 
@@ -251,6 +254,13 @@ public sealed class RaftCore : IRoleTransitions
     /// that is not possible.
     /// </summary>
     public bool TransferLeadership(NodeId? target) => role is LeaderRole leader && leader.BeginTransfer(target);
+
+    /// <summary>Stops leading without a successor, like a leader that has lost its quorum (§6.2).</summary>
+    internal void Resign()
+    {
+        Invariant.Check(role is LeaderRole, "only a leader resigns");
+        BecomeFollower(state.Term, NodeId.None);
+    }
 
     /// <summary>
     /// Begins a change of the configuration, if this server leads and no other change is in progress. The change is complete when

@@ -93,6 +93,9 @@ internal sealed class RaftState
     /// <summary>Says whether a leader must not confirm reads yet, because its state machine first needs more entries.</summary>
     public Func<bool> HoldsReads { get; set; } = static () => false;
 
+    /// <summary>Whether this server leaves elections to the others, because it would not serve as a leader. It still votes.</summary>
+    public bool Abstains { get; set; }
+
     /// <summary>Whether this server is about to shut down. If so, it does not campaign.</summary>
     public bool IsStopping { get; set; }
 
@@ -172,6 +175,7 @@ internal sealed class RaftState
     public bool CanCampaign =>
         CanPersist
         && !IsStopping
+        && !Abstains
         && (Configuration.IsVoter(Self) || (!IsConfigurationCommitted && Configurations.BeforeLatest.IsVoter(Self)));
 
     /// <summary>

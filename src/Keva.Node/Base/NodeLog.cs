@@ -53,6 +53,12 @@ internal static partial class NodeLog
     [LoggerMessage(201, LogLevel.Warning, "Dropped proposals that {Name} forwarded: one of them is not a command")]
     public static partial void MalformedProposals(ILogger logger, string name);
 
+    [LoggerMessage(230, LogLevel.Information, "Giving up the leadership of group {Group}, because of the handicap {Handicap}")]
+    public static partial void GivingWay(ILogger logger, uint group, string? handicap);
+
+    [LoggerMessage(231, LogLevel.Warning, "The node's files did not close within {Timeout}. The node stops anyway")]
+    public static partial void FilesNotClosed(ILogger logger, string timeout);
+
     [LoggerMessage(300, LogLevel.Information, "Connected to {Name} at {Address}")]
     public static partial void PeerUp(ILogger logger, string name, string address);
 

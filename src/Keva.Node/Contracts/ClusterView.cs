@@ -60,8 +60,10 @@ public sealed record MemberView(
     /// <summary>Whether the member has stored the present configuration. Only the leader knows this, and only of others.</summary>
     internal bool HasConfiguration { get; init; }
 
-    /// <summary>Whether the member's clock differs by seconds from the leader's time. Only the leader knows this.</summary>
-    internal bool HasClockSkew { get; init; }
+    /// <summary>Whether another voter is fitter to lead, or the member's clock is wrong. Only the leader knows about the clock.</summary>
+    internal bool IsLastResort { get; init; }
+
+    internal MemberFitness Fitness { get; init; }
 
     /// <summary>The member's zone; empty if it has none, or if gossip does not know the member.</summary>
     internal string Zone { get; init; } = "";

@@ -108,6 +108,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node can read how many bytes of a snapshot a follower takes at a time.</summary>
     SnapshotWindow = 512,
 
+    /// <summary>The node reports how fit it is to lead, and takes part in the probes of large messages.</summary>
+    Fitness = 8192,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

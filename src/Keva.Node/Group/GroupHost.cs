@@ -5,6 +5,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
+using Keva.Node.Platform.Fitness;
 using Keva.Node.Platform.Memory;
 using Keva.Node.State;
 using Keva.Raft;
@@ -26,7 +27,9 @@ internal sealed class GroupHost : IDisposable
     private readonly ICheckpointStore checkpoints;
     private readonly NodeStatistics statistics;
     private readonly NodeMemory.Account memory;
+    private readonly ClusterViewHolder views;
     private IActorRef journal = ActorRefs.Nobody;
+    private WatchedReplica? watched;
 
     /// <summary>Starts only the gateway, which refuses requests until <see cref="Start"/>.</summary>
     public GroupHost(
@@ -43,6 +46,7 @@ internal sealed class GroupHost : IDisposable
         this.group = group;
         this.checkpoints = checkpoints;
         this.statistics = statistics;
+        this.views = views;
         session = options.Session;
         memory = setup.Memory.Open(group);
         Gateway = parent.ActorOf(
@@ -106,6 +110,7 @@ internal sealed class GroupHost : IDisposable
             Memory = memory,
             Revisions = setup.Revisions,
             Guard = members.Guard,
+            Fitness = setup.Fitness,
         };
         var state = new StoreActorSetup(
             Checkpoint!.State,
@@ -127,9 +132,21 @@ internal sealed class GroupHost : IDisposable
         // The list would keep its entries in memory after the log is trimmed.
         Log = null;
         Checkpoint = null;
-        return Actors = GroupActors.Start(parent, raft, state, setup.SnapshotChunkBytes, journal, Gateway, members.Listener);
+        Actors = GroupActors.Start(parent, raft, state, setup.SnapshotChunkBytes, journal, Gateway, members.Listener);
+        watched = new WatchedReplica(
+            () => views.Current.Leader == identity.Self,
+            [new(Actors.Store, () => statistics.Store.Received), new(Gateway, () => statistics.Gateway.Received)]);
+        setup.Fitness.Add(watched);
+        return Actors;
     }
 
     /// <summary>Gives the group's share of memory to the node's other groups.</summary>
-    public void Dispose() => memory.Dispose();
+    public void Dispose()
+    {
+        memory.Dispose();
+        if (watched is not null)
+        {
+            setup.Fitness.Remove(watched);
+        }
+    }
 }

@@ -4,6 +4,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.Membership;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Fitness;
 using Keva.Node.Platform.Memory;
 using Keva.Node.State;
 using Keva.Raft.Membership;
@@ -26,6 +27,8 @@ internal sealed record GroupSetup(
     public GatewayStatistics? Requests { get; init; }
 
     public RevisionClock Revisions { get; init; } = new(Clock);
+
+    public required NodeFitness Fitness { get; init; }
 
     /// <summary>The monotonic time.</summary>
     public TimeSpan Now() => Clock.GetElapsedTime(0);

@@ -33,7 +33,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
     public IEnumerable<string> Problems =>
     [
         .. health.HasLeader || health.Voters == 0 ? [] : new[] { "no leader is known" },
-        .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves })
+        .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves } or { Fitness.Fault: not null })
             .Select(member => member.Problem),
         .. health.BrokenLinks.Select(link => $"{NameOf(link.One)} and {NameOf(link.Other)} do not reach each other"),
         .. health.UnusableCertificates.Select(name => $"{name} has an unusable certificate"),
@@ -114,13 +114,13 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 + (spaces.WithoutQuorum > spaces.Lost ? "" : $"; if a disk is lost for good: keva cluster down {gone[0]}");
         }
 
-        foreach (var remedy in DiskRemedies().Concat(SpaceAdvice.RepairsOf(spaces)))
+        foreach (var remedy in DiskRemedies().Concat(FitnessRemedies()).Concat(SpaceAdvice.RepairsOf(spaces)))
         {
             yield return remedy;
         }
 
-        if (Names(member =>
-            member.Standing == MemberStanding.LagsBehind || member is { Standing: MemberStanding.Unknown, Answered: not false })
+        if (Names(member => member.Fitness.Fault is null
+            && member is { Standing: MemberStanding.LagsBehind } or { Standing: MemberStanding.Unknown, Answered: not false })
             is { Length: > 0 } behind)
         {
             yield return $"wait until {List(behind)} {Verb(behind, "is", "are")} ready";
@@ -166,6 +166,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
             yield return $"give {List(owners)} valid files for TLS (keva config check), or nodes cannot reconnect after a restart";
         }
     }
+
+    private IEnumerable<string> FitnessRemedies() =>
+        health.Members.Select(member => member.Fitness.RemedyFor(member.Name)).OfType<string>();
 
     private IEnumerable<string> DiskRemedies()
     {

@@ -23,6 +23,8 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
     /// </summary>
     public bool HasUnusableCertificate { get; init; }
 
+    public MemberFitness Fitness { get; init; }
+
     public bool IsVoter => Part != VotingPart.None;
 
     /// <summary>Why the member does not count as healthy, for people.</summary>
@@ -31,6 +33,7 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
         MemberStanding.Silent => "does not answer",
         MemberStanding.DiskFull => "takes no writes: its disk is full or read-only",
         MemberStanding.DiskStalls => "takes no writes: its disk does not finish them",
+        _ when Fitness.Fault is { } fault => fault,
         MemberStanding.LagsBehind => "lags behind",
         _ => Answered switch { true => "is not ready", false => "does not answer this command", _ => "is not known to serve" },
     };

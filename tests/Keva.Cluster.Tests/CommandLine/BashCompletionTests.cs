@@ -14,7 +14,7 @@ public sealed class BashCompletionTests
         [
             ("keva cl", "cluster"),
             ("keva c", "cert cluster completion config"),
-            ("keva cluster st", "status"),
+            ("keva cluster st", "status step-down"),
             ("keva cluster down", "down down-unreachable"),
             ("keva cluster show --for", "--format"),
             ("keva cluster show --format ", "json table text"),

@@ -16,6 +16,7 @@ internal static class Examples
     public static readonly string[] Disruptive =
     [
         "keva cluster leave", "keva cluster remove", "keva cluster down", "keva cluster down-unreachable", "keva cluster transfer",
+        "keva cluster step-down",
         "keva cluster recover", "keva cluster repair", "keva force-leave",
     ];
 

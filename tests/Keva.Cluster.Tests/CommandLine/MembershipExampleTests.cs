@@ -19,6 +19,8 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
         await runner.RunAsync("keva cluster transfer host1");
         await AllOfAsync("keva cluster transfer");
         await Examples.AssertPrintsJsonAsync(runner, "keva cluster transfer host1 --format json");
+        await AllOfAsync("keva cluster step-down");
+        await Examples.AssertPrintsJsonAsync(runner, "keva cluster step-down host2 --cancel --format json");
 
         await AllOfAsync("keva cluster leave");
         await ComeBackAsync();

@@ -12,7 +12,7 @@ public sealed class ShellCompleterTests
     [Theory]
     [InlineData("cl", 0, "cluster")]
     [InlineData("keva cl", 5, "cluster")]
-    [InlineData("cluster s", 8, "show status")]
+    [InlineData("cluster s", 8, "show status step-down")]
     [InlineData("cluster show --fo", 13, "--format")]
     [InlineData("cluster show --format ", 22, "json table text")]
     [InlineData("cluster show --format j", 22, "json")]

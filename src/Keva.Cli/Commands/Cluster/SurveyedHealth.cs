@@ -32,9 +32,11 @@ internal static class SurveyedHealth
             var answer = answers.FirstOrDefault(answer => answer.Name == member.Name);
             var reported = evaluated is null ? LegacyStandingOf(member) : StandingOf(evaluated.Find(member.Name)?.Standing);
             var byLeader = hasLeader ? reported : MemberStanding.Unknown;
+            var line = evaluated?.Find(member.Name) ?? member;
             var part = member.IsVoter ? VotingPart.Voter : VotingPart.None;
             return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, Combine(byLeader, answer, hasLeader))
             {
+                Fitness = MemberFitness.Parse(line.Handicap, line.SyncMs),
                 Answered = answer?.View is not null,
                 HasUnusableCertificate = answer is not null && HasUnusableCertificate(answer),
             };

@@ -69,12 +69,7 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     public ImmutableArray<string> Prefixes(string key)
     {
         var value = binder.TakeText($"{name}.{key}");
-        var prefixes = value switch
-        {
-            { NotSimple: not null } => value.Items,
-            { Text.Length: 0 } => [],
-            _ => value.Text.Split(',', StringSplitOptions.TrimEntries),
-        };
+        var prefixes = ItemsOf(value);
 
         // A shell or an environment variable passes an array on as text. Its brackets and quotes would match no key.
         if (prefixes is null || value is { NotSimple: null, Text: ['[' or '"' or '\'', ..] })
@@ -192,6 +187,15 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
             : Refuse(value, $"must be empty, or {NodeName.Rule}", "");
     }
 
+    /// <summary>Reads an array of names, or names with commas between them.</summary>
+    public ImmutableArray<string> Names(string key)
+    {
+        var value = binder.TakeText($"{name}.{key}");
+        return ItemsOf(value) is { } names && names.All(one => NodeName.Validate(one) is null)
+            ? [.. names]
+            : Refuse<ImmutableArray<string>>(value, "must be names with commas between them, such as east,west", []);
+    }
+
     /// <summary>Reads any text. The caller checks it.</summary>
     public string Text(string key)
     {
@@ -230,6 +234,13 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     }
 
     private SettingValue Take(string key) => binder.Take($"{name}.{key}");
+
+    private static IReadOnlyList<string>? ItemsOf(SettingValue value) => value switch
+    {
+        { NotSimple: not null } => value.Items,
+        { Text.Length: 0 } => [],
+        _ => value.Text.Split(',', StringSplitOptions.TrimEntries),
+    };
 
     private T RefuseRange<T>(SettingValue value, string min, string max, T fallback) =>
         Refuse(value, $"must be from {min} to {max}", fallback);

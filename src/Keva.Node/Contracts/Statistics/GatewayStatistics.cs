@@ -12,6 +12,10 @@ public sealed class GatewayStatistics
     private long pendingWrites;
     private long pendingReads;
     private long queuedBytes;
+    private long received;
+
+    /// <summary>How many messages the gateway has taken from its mailbox. Only the gateway sets this.</summary>
+    internal long Received { get => Volatile.Read(ref received); set => Volatile.Write(ref received, value); }
 
     /// <summary>The number of writes that are waiting for their answer.</summary>
     public long PendingWrites => Volatile.Read(ref pendingWrites);

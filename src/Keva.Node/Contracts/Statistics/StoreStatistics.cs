@@ -19,6 +19,10 @@ public sealed class StoreStatistics
     private long watchers;
     private long history;
     private long historyBytes;
+    private long received;
+
+    /// <summary>How many messages the store has taken from its mailbox. Only the store sets this.</summary>
+    internal long Received { get => Volatile.Read(ref received); set => Volatile.Write(ref received, value); }
 
     public long Keys => Volatile.Read(ref keys);
 

@@ -118,7 +118,8 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
                 Health = health,
 
                 // The leader's health report takes a moment to arrive. A node that has all committed entries by then can serve.
-                IsFarBehind = LagsWhileOthersServe(health) && core.LeaderCommitIndex > core.Log.LastIndex,
+                IsFarBehind = LagsWhileOthersServe(health)
+                    && (core.LeaderCommitIndex > core.Log.LastIndex || FitnessOf(identity.Self, health).IsStalled),
                 GroupSizes = Capacity?.Groups ?? [],
             },
             leaderContact,
@@ -190,7 +191,8 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
         // Reads through a node that lags by seconds run into their timeout.
         if (LagsWhileOthersServe(health))
         {
-            return "the node is catching up: its log lags seconds behind the leader's; other nodes serve";
+            var cause = FitnessOf(identity.Self, health).Fault ?? "is catching up: its log lags seconds behind the leader's";
+            return $"the node {cause}; other nodes serve";
         }
 
         if (hasCaughtUp)
@@ -202,6 +204,9 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             ? $"the node is catching up: it has applied {driver.AppliedIndex} of {committed} entries"
             : $"the node is catching up: it has applied {driver.AppliedIndex} entries, and waits for more from the leader";
     }
+
+    private static MemberFitness FitnessOf(NodeId id, ClusterHealth health) =>
+        health.Members.FirstOrDefault(member => member.Id == id)?.Fitness ?? default;
 
     private bool LagsWhileOthersServe(ClusterHealth health) =>
         health.Members.Any(member => member.Id == identity.Self && member.Standing == MemberStanding.LagsBehind)
@@ -271,7 +276,8 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             ActorSystem = StatusIn(actorCluster, member.Id),
             Standing = standing,
             HasConfiguration = follower?.MatchIndex >= core.ConfigurationIndex,
-            HasClockSkew = core.IsLastResort(member.Id),
+            IsLastResort = core.IsLastResort(member.Id),
+            Fitness = FitnessOf(member.Id, health),
             Zone = gossiped?.Zone ?? "",
             EtcdUrl = gossiped?.EtcdUrl ?? "",
             Tls = isSelf ? identity.Tls : connected.GetValueOrDefault(member.Id)?.Tls,

@@ -8,9 +8,11 @@ using Keva.Node.Gossip;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Consensus;
 using Keva.Node.Group.FailureDetection;
+using Keva.Node.Group.Handover;
 using Keva.Node.Group.Membership;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Fitness;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Remoting;
 using Keva.Node.State;
@@ -46,6 +48,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private readonly SuspendDetector suspendDetector;
     private readonly HealthMonitor health;
     private readonly JournalMonitor journal;
+    private readonly LeaderHandover handover;
     private readonly SortedDictionary<NodeId, PeerConnected> connected = [];
     private readonly SortedDictionary<long, IActorRef> changeRequesters = [];
     private readonly TickCounter ticks;
@@ -77,7 +80,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         // A new leader takes its time from its own clock, and keys expire by that time.
         var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random)
         {
-            IsLastResort = health.IsClockOff,
+            IsLastResort = member => health.IsClockOff(member) || handover!.HasFitterRival(member),
             HoldsReads = () => admission!.IsExpiring,
         };
         stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
@@ -90,6 +93,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             CheckChange = change => setup.Guard?.CheckChange(driver!, change),
         };
         setup.Observer?.OnConsensusStarted(driver);
+        handover = new LeaderHandover(core, setup, health, ports, connected);
         journal = new JournalMonitor(setup.JournalBusyFor);
         admission = new WriteAdmission(driver, ports, setup, journal, connected);
         views = new ClusterViewBuilder(setup.Identity, core, setup.Now) { Capacity = admission.Capacity };
@@ -152,7 +156,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
                 driver.RequestRead(message.ReadId, message.Lease && suspendDetector.CanTrustLeases(), setup.Now());
                 break;
             case TickDue: armedFor = null; break;
-            case RequestBarrier message: driver.RequestBarrier(message.Term, message.Last); break;
+            case RequestBarrier message:
+                handover.Deliveries.OnBarrierRequested(setup.Now());
+                driver.RequestBarrier(message.Term, message.Last);
+                break;
             case EndDueRecords: admission.ExpireRecords(commands: 1); break;
             case OverdueCounted message: admission.OnOverdueCounted(message); break;
             case WritesMeasured message: admission.OnMeasured(message); break;
@@ -277,7 +284,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         // The view of the cluster must be published regularly. Usually the flush after a heartbeat publishes it. The timer has to wake the
         // node for this purpose only if there are no heartbeats.
-        var isUrgent = stopRequester is not null || admission.IsWaiting;
+        var isUrgent = stopRequester is not null || admission.IsWaiting || handover.IsUrgent;
         ticks.Schedule(isUrgent ? 1 : Math.Min(driver.TicksUntilDue, options.ElectionTicks - ticksSinceView));
 
         // Only move the timer to an earlier time. A timer that fires too early does no harm, and costs less than resetting the timer for
@@ -380,6 +387,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case ForwardBarrier message: admission.Submit(new Submission(from, message.Term, []) { Barrier = message }); break;
             case ForwardRefused { Reason: ProposalRefusal.StoreFull } message: ports.NotifyClients(message); break;
             case AppendEntriesRequest message when admission.LacksCapacityFor(message.Entries): break;
+            case ForwardBarrierSet:
+                handover.Deliveries.OnBarrierSet();
+                driver.Receive(from, received, setup.Now());
+                break;
             case HeartbeatResponse message:
                 driver.Receive(from, message, setup.Now());
                 admission.OnFollowerDisk(message.CanPersist);
@@ -431,6 +442,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         driver.Tick(setup.Now());
         suspendDetector.Check();
+        handover.Tick(setup.Now());
         ticksSinceView++;
         var hasSuccessor = !driver.IsLeader && !(awaitsSuccessor && driver.Core.Leader.IsNone);
         if (stopRequester is not null && (hasSuccessor || --ticksUntilStopped <= 0))
@@ -486,6 +498,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         {
             LogTime = driver.IsLeader ? admission.Clock.NowIn(core.Term) : 0,
             WallClock = setup.Clock.GetUtcNow(),
+            FitnessOf = setup.Fitness.Of,
             AddCapacity = admission.Capacity.AddTo,
         };
         admission.Capacity.OnLeader(core.Leader, measurements.Now);
@@ -537,6 +550,9 @@ public sealed record RaftActorSetup(
 
     /// <summary>Protects the spaces; null in the group of a space.</summary>
     internal IPlacementGuard? Guard { get; init; }
+
+    /// <summary>How fit the members are to lead.</summary>
+    internal NodeFitness Fitness { get; init; } = new(Identity.Self, Now);
 
     /// <summary>The node's counter of revisions.</summary>
     internal RevisionClock Revisions { get; init; } = new(Clock);

@@ -1,3 +1,4 @@
+using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
@@ -31,6 +32,9 @@ internal sealed record HealthMeasurements(
 
     /// <summary>The time of day on this node's clock; null if it need not be compared with the leader's time.</summary>
     public DateTimeOffset? WallClock { get; init; }
+
+    /// <summary>Returns what a member has reported about its fitness to lead.</summary>
+    public Func<NodeId, MemberFitness> FitnessOf { get; init; } = static _ => default;
 
     /// <summary>Adds capacity figures to a report that this node is about to send.</summary>
     public Func<RaftMessage, RaftMessage> AddCapacity { get; init; } = static report => report;

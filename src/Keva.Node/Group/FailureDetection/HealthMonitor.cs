@@ -100,6 +100,13 @@ internal sealed class HealthMonitor(NodeId self)
         var standings = measured.Followers.ToDictionary(follower => follower.Id, follower => followers.Evaluate(
             follower, measured.IsConnected(follower.Id), ConditionOf(follower.Id, measured.Now)?.Journal, measured.Now));
         standings[self] = StandingOf(measured.Journal);
+
+        // A stalled member may have all entries, but it would not serve the next request.
+        foreach (var id in standings.Keys.Where(id => standings[id] == MemberStanding.Serves && measured.FitnessOf(id).IsStalled).ToArray())
+        {
+            standings[id] = MemberStanding.LagsBehind;
+        }
+
         var links =
             standings.Keys.Where(IsLiveVoter).SelectMany(BrokenLinksOf).Distinct().OrderBy(link => link.One).ThenBy(link => link.Other);
         return Report(measured, id => standings.GetValueOrDefault(id), [.. links]);
@@ -171,7 +178,10 @@ internal sealed class HealthMonitor(NodeId self)
         // The leader may already know a new member that this node does not know yet.
         var member = measured.Configuration.Find(report.Member);
         var name = member?.Name ?? report.Member.ToString();
-        return new MemberHealth(report.Member, name, member?.PeerAddress ?? "", report.Part, report.Standing);
+        return new MemberHealth(report.Member, name, member?.PeerAddress ?? "", report.Part, report.Standing)
+        {
+            Fitness = report.Standing == MemberStanding.Silent ? default : measured.FitnessOf(report.Member),
+        };
     }
 
     private void SendIfDue(HealthMeasurements measured, RaftMessage report, IEnumerable<NodeId> to, Action<NodeId, RaftMessage> send)

@@ -78,6 +78,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object received)
     {
+        statistics.Received++;
         switch (received)
         {
             case ClientWrite message: OnWrite(message); break;

@@ -108,6 +108,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object received)
     {
+        setup.Statistics.Received++;
         switch (received)
         {
             case ApplyEntries message: OnApply(message); break;

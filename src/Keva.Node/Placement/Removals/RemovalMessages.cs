@@ -29,4 +29,7 @@ internal sealed record RemovalEnded(KevaFailure? Failure)
 internal interface IClusterOperations : IClusterService
 {
     Task<RemovalEnded> RemoveAsync(RemoveMember request);
+
+    /// <summary>Moves all leaders off this node, and keeps them away until a restart or a call that cancels.</summary>
+    Task<KevaFailure?> StepDownAsync(bool cancels);
 }

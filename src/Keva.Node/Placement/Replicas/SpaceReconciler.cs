@@ -214,7 +214,7 @@ internal sealed class SpaceReconciler(
     {
         Removed = removed,
         HasConfiguration = member => views.Current.FindMember(member)?.HasConfiguration == true,
-        IsClockOff = member => views.Current.FindMember(member)?.HasClockSkew == true,
+        IsLastResort = member => views.Current.FindMember(member)?.IsLastResort == true,
         CommandVersion = setup.Views.Current.CommandVersion,
     };
 

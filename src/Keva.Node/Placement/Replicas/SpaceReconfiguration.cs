@@ -29,8 +29,8 @@ internal sealed record SpaceLeaderState(
     /// </summary>
     public Func<NodeId, bool> HasConfiguration { get; init; } = static _ => true;
 
-    /// <summary>Whether a member's clock is wrong. If such a member led, keys would expire too early or too late.</summary>
-    public Func<NodeId, bool> IsClockOff { get; init; } = static _ => false;
+    /// <summary>Whether a member should lead only if no other can, because of a handicap or a wrong clock.</summary>
+    public Func<NodeId, bool> IsLastResort { get; init; } = static _ => false;
 
     /// <summary>The command version of the main Raft group.</summary>
     public int CommandVersion { get; init; }
@@ -93,7 +93,7 @@ internal static class SpaceReconfiguration
             if (state.PreferredLeader != state.Self
                 && current.IsVoter(state.PreferredLeader)
                 && state.Serves(state.PreferredLeader)
-                && !state.IsClockOff(state.PreferredLeader))
+                && !state.IsLastResort(state.PreferredLeader))
             {
                 return new SpaceAction.TransferLeader(state.PreferredLeader);
             }
@@ -112,7 +112,7 @@ internal static class SpaceReconfiguration
         var successor = current.Voters
             .Where(voter => voter != state.Self && state.Serves(voter))
             .OrderBy(voter => wanted.Find(voter) is null)
-            .ThenBy(state.IsClockOff)
+            .ThenBy(state.IsLastResort)
             .FirstOrDefault();
         if (!missing.IsEmpty || !unwanted.IsEmpty)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Membership;
@@ -32,6 +33,11 @@ public sealed record MembershipSettings
     /// </summary>
     public string Zone { get; init; } = "";
 
+    /// <summary>The zones whose nodes should lead; empty for all zones.</summary>
+    public ImmutableArray<string> LeaderZones { get; init; } = [];
+
+    internal bool IsInOtherZone => !LeaderZones.IsEmpty && !LeaderZones.Contains(Zone, StringComparer.Ordinal);
+
     internal static MembershipSettings Bind(SettingsSection section) => new()
     {
         Voters = (int)section.Count("voters", 1, 9),
@@ -39,5 +45,6 @@ public sealed record MembershipSettings
         DeadServerCleanup = section.Duration("dead-server-cleanup", "0s", "365d"),
         FixedAddresses = section.Switch("fixed-addresses"),
         Zone = section.OptionalName("zone"),
+        LeaderZones = section.Names("leader-zones"),
     };
 }

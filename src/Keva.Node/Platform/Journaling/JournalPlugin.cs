@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
+using Keva.Journal;
 using Keva.Raft;
 
 namespace Keva.Node.Journaling;
@@ -18,6 +19,9 @@ public sealed record JournalPlugin(string Name, Props Props)
 {
     /// <summary>Returns how long the present disk operation has lasted. Can be called from any thread.</summary>
     public Func<TimeSpan> BusyFor { get; init; } = () => TimeSpan.Zero;
+
+    /// <summary>Can be called from any thread.</summary>
+    internal Func<JournalStatistics> Statistics { get; init; } = static () => default;
 
     private const string Prefix = "keva-log-";
 

@@ -4,6 +4,7 @@ using Keva.Node.Base.Network;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Fitness;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
@@ -34,6 +35,9 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     /// <summary>Gets the readings of other nodes. They pass no mailbox, because any delay makes them less exact.</summary>
     internal RevisionClock? Revisions { get; set; }
+
+    /// <summary>Sees the messages of all groups, because they share their links.</summary>
+    internal NodeFitness? Fitness { get; set; }
 
     /// <summary>
     /// From now on, this node answers each peer's handshake with its own, and passes the peer's handshake on to the membership
@@ -98,6 +102,11 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     public void OnMessage(NodeId from, GroupId group, RaftMessage message)
     {
+        if (Fitness?.TryHandle(from, message) == true)
+        {
+            return;
+        }
+
         if (ReadingOf(message) is > 0 and var reading)
         {
             Revisions?.AdvanceTo(reading);

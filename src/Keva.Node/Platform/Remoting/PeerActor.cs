@@ -106,7 +106,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
     }
 
     private static bool IsBulk(RaftMessage message) => message is AppendEntriesRequest or InstallSnapshotRequest or ForwardProposals
-        or ForwardBarrier or ClientRequest or ClientAnswer;
+        or ForwardBarrier or ClientRequest or ClientAnswer or FitnessProbe;
 
     private void OnSend(SendToPeer message)
     {

@@ -249,6 +249,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new LaggingPeerRule(settings.PeerLagEntries),
         new MissingMemberRule(),
         new QuorumRule(),
+        new FitnessRule(),
         new SpaceRule(),
         new MoveRule(),
         new PartsRule(),

@@ -1,9 +1,12 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Removals;
+using Keva.Node.Platform.Fitness;
 using Keva.Raft;
+using Keva.Raft.Messages;
 
 namespace Keva.Node.Service.Operations;
 
@@ -20,6 +23,12 @@ internal sealed class ClusterService(
     IActorRef node, IReadOnlyActorRegistry actors, ClusterViewHolder views, TimeSpan timeout, Action hasLeft) : IClusterOperations
 {
     public static readonly KevaFailure NotInCluster = new(KevaError.Joining, "This node is not yet part of a cluster.");
+
+    private static readonly TimeSpan StepDownTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly KevaFailure StillLeads = new(
+        KevaError.ChangeUnderWay,
+        "This node still leads a group in which no fitter voter serves. The node keeps trying; see keva cluster status.");
 
     private static readonly KevaFailure NoAnswer = new(KevaError.OutcomeUnknown, "There was no answer in time; check the list of members.");
 
@@ -61,6 +70,12 @@ internal sealed class ClusterService(
             return null;
         }
 
+        if (found is { Fitness.Handicap: >= Handicap.SteppedDown, Role: not MemberRole.Leader })
+        {
+            var reason = found.Fitness.Fault ?? $"has stepped down; run keva cluster step-down {member} --cancel";
+            return new KevaFailure(KevaError.BadRequest, $"'{member}' cannot lead: it {reason}.");
+        }
+
         if (!actors.TryGet<RaftActor>(out var consensus))
         {
             return NotInCluster;
@@ -72,6 +87,24 @@ internal sealed class ClusterService(
             { IsUnderWay: true } => null,
             _ => new KevaFailure(KevaError.NoLeader, isLeader ? "No other member could take over the lead." : "There is no leader."),
         };
+    }
+
+    public async Task<KevaFailure?> StepDownAsync(bool cancels)
+    {
+        if (!cancels && views.Current.IsAlone)
+        {
+            return new KevaFailure(KevaError.BadRequest, "This node is the only member, so no other node could lead.");
+        }
+
+        if (await AskAsync<NodeFitness>(node, GetFitness.Instance) is not { } fitness)
+        {
+            return NoAnswer;
+        }
+
+        fitness.HasSteppedDown = !cancels;
+        return await Polling.UntilAsync(IsDone, StepDownTimeout, TimeProvider.System) || cancels ? null : StillLeads;
+
+        bool IsDone() => cancels ? fitness.Of(views.Current.Self).Handicap != Handicap.SteppedDown : fitness.LedGroups == 0;
     }
 
     /// <summary>Returns null if the actor does not answer in time.</summary>

@@ -141,8 +141,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 19 settings without a range: six switches, three choices, three names, a key, two addresses, three files and a list.
-        Assert.Equal(Defaults().Count - 19, checkedRanges);
+        // The 20 settings without a range: six switches, three choices, three names, a key, two addresses, three files and two lists.
+        Assert.Equal(Defaults().Count - 20, checkedRanges);
     }
 
     [Fact]

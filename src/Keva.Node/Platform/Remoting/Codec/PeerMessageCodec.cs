@@ -50,6 +50,8 @@ internal static class PeerMessageCodec
         Create(45, firstVersion: 3, Wire.HistoryProbe.Parser, HistoryCodec.ToWire, HistoryCodec.FromWire),
         Create(46, firstVersion: 3, Wire.HistoryAnswer.Parser, HistoryCodec.ToWire, HistoryCodec.FromWire),
         Create(47, firstVersion: 3, Wire.QuarantineNotice.Parser, HistoryCodec.ToWire, HistoryCodec.FromWire),
+        Create(52, firstVersion: 3, Wire.FitnessReport.Parser, FitnessCodec.ToWire, FitnessCodec.FromWire),
+        Create(53, firstVersion: 3, Wire.FitnessProbe.Parser, FitnessCodec.ToWire, FitnessCodec.FromWire),
     ];
 
     private static readonly FrozenDictionary<Type, PeerMessageType> ByRecord = Types.ToFrozenDictionary(type => type.Record);

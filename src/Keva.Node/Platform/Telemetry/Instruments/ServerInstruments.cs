@@ -48,6 +48,8 @@ internal static class ServerInstruments
             "keva_server_is_ready",
             () => Measure.Flag(views.Current.IsReady),
             description: "1 if /health/ready returns 200: the node knows a leader and has caught up.");
+        meter.CreateObservableGauge(
+            "keva_server_handicap", () => Handicaps(views.Current), description: "1 for the reason why this node should not lead.");
         meter.CreateObservableGauge("keva_server_term", () => views.Current.Term.Value, description: "The current term of Raft.");
         meter.CreateObservableCounter(
             "keva_server_leader_changes_seen_total",
@@ -66,6 +68,11 @@ internal static class ServerInstruments
             () => Spaces(SpaceSummaries.Summarize(views.Current.EvaluateSpaces())),
             description: "All spaces by their health.");
     }
+
+    private static IEnumerable<Measurement<long>> Handicaps(ClusterView view) => Enum.GetValues<Handicap>()
+        .Select(handicap => new MemberFitness(handicap).Label)
+        .OfType<string>()
+        .Select(label => Measure.Tagged(Measure.Flag(view.FindMember(view.Self)?.Fitness.Label == label), "reason", label));
 
     private static IEnumerable<Measurement<long>> Spaces(SpaceSummary spaces) =>
     [

@@ -22,7 +22,7 @@ internal sealed class SlowDiskRule(TimeSpan slow) : IWarningRule
 
     private const string Hint =
         "Every write waits for this disk. Look for another program that uses it, a failing device or a throttled volume (iostat -x 1); "
-        + "keep the working directory on a local SSD. If this node leads, move leadership to another node: keva cluster transfer.";
+        + "keep the working directory on a local SSD. If only this disk is slow, move the leaders away: keva cluster step-down NODE.";
 
     private TimeSpan? firstCheck;
     private (TimeSpan At, TimeSpan Took)? lastSlow;

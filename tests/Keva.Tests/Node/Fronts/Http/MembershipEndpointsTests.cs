@@ -16,6 +16,7 @@ public sealed class MembershipEndpointsTests
     [InlineData("transfer", """{"member":"host2"}""", "transfer host2")]
     [InlineData("transfer", """{"member":null}""", "transfer ")]
     [InlineData("transfer", "", "transfer ")]
+    [InlineData("step-down", """{"cancel":true}""", "step-down cancel=True")]
     public async Task Each_membership_route_calls_its_cluster_operation(string path, string body, string expected)
     {
         await using var gateway = await StartAsync();
@@ -85,6 +86,8 @@ public sealed class MembershipEndpointsTests
             };
 
         public Task<KevaFailure?> TransferAsync(string? member) => Record($"transfer {member}");
+
+        public Task<KevaFailure?> StepDownAsync(bool cancels) => Record($"step-down cancel={cancels}");
 
         private Task<KevaFailure?> Record(string call)
         {

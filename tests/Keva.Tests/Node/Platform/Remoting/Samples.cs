@@ -84,6 +84,8 @@ internal static class Samples
             Capacities = [new MemberCapacity(Host2.Id, new NodeCapacity(1000, 1024))],
             Groups = [new GroupSize(new GroupId(3), 400)],
         }),
+        ("FitnessReport", new FitnessReport(Handicap.SlowDisk, Inquiry.Reports, TimeSpan.FromMilliseconds(1), IsStuck: true, [Host2.Id])),
+        ("FitnessProbe", new FitnessProbe(new byte[3])),
         ("ClientRequest", new ClientRequest(5, "question"u8.ToArray())),
         ("ClientAnswer", new ClientAnswer(5, default)),
         ("RevisionReading", new RevisionReading(500)),
@@ -171,6 +173,13 @@ internal static class Samples
             case (HealthReport left, HealthReport right):
                 Assert.Equal(left.Members.ToArray(), right.Members.ToArray());
                 Assert.Equal(left.BrokenLinks.ToArray(), right.BrokenLinks.ToArray());
+                break;
+            case (FitnessReport left, FitnessReport right):
+                Assert.Equal(left with { Hears = [] }, right with { Hears = [] });
+                Assert.Equal(left.Hears.ToArray(), right.Hears.ToArray());
+                break;
+            case (FitnessProbe left, FitnessProbe right):
+                Assert.Equal(left.Padding.ToArray(), right.Padding.ToArray());
                 break;
             case (ClientRequest left, ClientRequest right):
                 Assert.Equal(left with { Content = default }, right with { Content = default });

@@ -5,6 +5,7 @@ const toleratedEntries = 1000;
 
 // The problems that a responding member can have.
 const shortcomings = { disk_full: 'disk full', disk_stalls: 'disk stalls', lags_behind: 'lags behind' };
+const faults = { slow_disk: 'slow disk', stuck: 'stuck', links_stall: 'links stall' };
 
 // The fallback for nodes of older releases, which do not report health.
 const unknownHealth = { voters: 0, serving: 0, needed: 0, survives: 0, has_quorum: null, sentence: 'Nobody could find out how the voters do', problems: [], to_do: ['ask all nodes: keva cluster status'] };
@@ -64,7 +65,7 @@ function memberOf(member, pictures, leading, judging, commitIndex) {
     id: member.id,
     name: member.name,
     role: member.role,
-    status: own && status === 'failed' ? 'cut off' : (status === 'up' && shortcomings[judgedLine.standing]) || status,
+    status: own && status === 'failed' ? 'cut off' : (status === 'up' && (faults[judgedLine.handicap] ?? shortcomings[judgedLine.standing])) || status,
     serves: judgedLine.standing === 'serves',
     isUp: status === 'up' || status === 'leaving',
     applied,

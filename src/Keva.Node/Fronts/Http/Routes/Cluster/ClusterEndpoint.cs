@@ -35,7 +35,9 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         Tls: member.Tls?.NameOf(),
         Standing: HealthModels.NameOf(member.Standing),
         UsedBytes: member.Capacity?.UsedBytes,
-        MaxBytes: member.Capacity?.MaxBytes);
+        MaxBytes: member.Capacity?.MaxBytes,
+        Handicap: member.Fitness.Label,
+        SyncMs: member.Fitness.SyncMilliseconds);
 
     private static ClusterModel ToModel(ClusterView view) => new(
         Cluster: view.ClusterName,

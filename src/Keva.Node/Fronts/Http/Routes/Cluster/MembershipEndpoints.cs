@@ -8,8 +8,8 @@ using Keva.Node.Placement.Removals;
 namespace Keva.Node.Fronts.Http.Routes.Cluster;
 
 /// <summary>
-/// Serves <c>POST /v1/cluster/leave|remove|down|transfer</c>, which change the members or the leader. The body is a JSON object or empty.
-/// Unknown fields are refused.
+/// Serves <c>POST /v1/cluster/leave|remove|down|transfer|step-down</c>, which change the members or the leaders. The body is a JSON object
+/// or empty. Unknown fields are refused.
 /// </summary>
 internal sealed class MembershipEndpoints(IClusterOperations cluster)
 {
@@ -27,6 +27,7 @@ internal sealed class MembershipEndpoints(IClusterOperations cluster)
         CreateRoute("/v1/cluster/remove", ["member", "force", "cancel", "drain"], request => RemoveAsync(request, onlyIfFailed: false)),
         CreateRoute("/v1/cluster/down", ["member", "force", "abandon_spaces"], request => RemoveAsync(request, onlyIfFailed: true)),
         CreateRoute("/v1/cluster/transfer", ["member"], async request => new RemovalEnded(await cluster.TransferAsync(request.Member))),
+        CreateRoute("/v1/cluster/step-down", ["cancel"], async request => new RemovalEnded(await cluster.StepDownAsync(request.Cancel))),
     ];
 
     private static HttpRoute CreateRoute(string path, string[] fields, Func<MemberChangeRequest, Task<RemovalEnded>> execute) =>

@@ -158,6 +158,8 @@ internal static class DescribedRequests
         new("POST", "/v1/cluster/down", 409, $$"""{"member":"{{SingleNode.Name}}"}"""),
         new("POST", "/v1/cluster/transfer", 404, """{"member":"none"}"""),
         new("POST", "/v1/cluster/transfer", 503),
+        new("POST", "/v1/cluster/step-down", 400),
+        new("POST", "/v1/cluster/step-down", 200, """{"cancel":true}"""),
         new("POST", "/v1/cluster/upgrade", 200),
         new("GET", "/v1/replicas", 200),
         new("GET", "/v1/actors", 200),

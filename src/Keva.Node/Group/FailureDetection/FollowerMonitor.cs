@@ -1,6 +1,5 @@
 using Keva.Raft;
 using Keva.Raft.Messages;
-using Keva.Raft.Progress;
 
 namespace Keva.Node.Group.FailureDetection;
 
@@ -21,7 +20,7 @@ internal sealed class FollowerMonitor
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly SortedDictionary<NodeId, Track> tracks = [];
+    private readonly SortedDictionary<NodeId, TimeSpan> heardAt = [];
 
     // Samples of the leader's last log index, each with its time, oldest first. The first item was recorded about MaxLag ago. If this
     // node has not led for that long, the first item is from the moment when it became leader.
@@ -31,7 +30,7 @@ internal sealed class FollowerMonitor
     /// <summary>Called when this node does not lead.</summary>
     public void Reset()
     {
-        tracks.Clear();
+        heardAt.Clear();
         samples.Clear();
     }
 
@@ -62,18 +61,7 @@ internal sealed class FollowerMonitor
     /// <param name="now">The monotonic time.</param>
     public MemberStanding Evaluate(FollowerStatus follower, bool isConnected, JournalCondition? reported, TimeSpan now)
     {
-        if (!tracks.TryGetValue(follower.Id, out var track))
-        {
-            tracks.Add(follower.Id, track = new Track { HeardAt = now, AdvancedAt = now });
-        }
-
-        track.HeardAt = follower.IsActive ? now : track.HeardAt;
-        if (follower.MatchIndex > track.MatchIndex)
-        {
-            track.MatchIndex = follower.MatchIndex;
-            track.AdvancedAt = now;
-        }
-
+        heardAt[follower.Id] = follower.IsActive ? now : heardAt.GetValueOrDefault(follower.Id, now);
         return (isConnected, reported) switch
         {
             (false, _) => MemberStanding.Silent,
@@ -82,23 +70,13 @@ internal sealed class FollowerMonitor
             // So check what the follower has reported about its disk before marking it as not answering.
             (_, JournalCondition.DiskFull) => MemberStanding.DiskFull,
             (_, JournalCondition.DiskStalls) => MemberStanding.DiskStalls,
-            _ when now - track.HeardAt >= MaxSilence => MemberStanding.Silent,
+            _ when now - heardAt[follower.Id] >= MaxSilence => MemberStanding.Silent,
             _ when !follower.CanPersist => MemberStanding.DiskFull,
             _ when follower.MatchIndex >= samples[0].End => MemberStanding.Serves,
             _ when now - startedAt < MaxLag => MemberStanding.Unknown,
-            _ when follower.State == ReplicationState.Snapshot || now - track.AdvancedAt < MaxLag => MemberStanding.LagsBehind,
-            _ => MemberStanding.DiskStalls,
+
+            // From here, a disk that stalls and entries that do not arrive look the same. Only the follower can measure its disk.
+            _ => MemberStanding.LagsBehind,
         };
-    }
-
-    private sealed class Track
-    {
-        /// <summary>When the follower was last known to answer.</summary>
-        public TimeSpan HeardAt { get; set; }
-
-        public LogIndex MatchIndex { get; set; }
-
-        /// <summary>When the follower's match index last grew.</summary>
-        public TimeSpan AdvancedAt { get; set; }
     }
 }

@@ -82,13 +82,13 @@ public sealed class FollowerMonitorTests
     }
 
     [Fact]
-    public void A_follower_that_answers_heartbeats_but_stores_no_entries_counts_as_having_a_stalled_disk()
+    public void A_follower_that_answers_heartbeats_but_stores_no_entries_lags_unless_it_reports_its_disk()
     {
         After(TimeSpan.FromSeconds(10));
         logEnd++;
 
         Assert.Equal(MemberStanding.Serves, After(FollowerMonitor.MaxLag - Step));
-        Assert.Equal(MemberStanding.DiskStalls, After(TimeSpan.FromSeconds(1)));
+        Assert.Equal(MemberStanding.LagsBehind, After(TimeSpan.FromSeconds(1)));
     }
 
     [Fact]

@@ -193,6 +193,9 @@ internal sealed class WriteAdmission : IGatedLog
     public void Refuse(Submission submission, ProposalRefusal reason)
     {
         var (from, term, proposals) = submission;
+
+        // If only the leader's disk fails, the leader is handing over. The gateway keeps the writes for the next leader.
+        reason = reason == ProposalRefusal.DiskFull && !driver.CanPersist && OthersTakeWrites() ? ProposalRefusal.Stopping : reason;
         var refusal = new ForwardRefused(term, term, [.. proposals.Select(proposal => proposal.Id)], reason)
         {
             Fullest = reason == ProposalRefusal.StoreFull ? Fullest : null,
@@ -241,6 +244,10 @@ internal sealed class WriteAdmission : IGatedLog
 
         return proposals;
     }
+
+    private bool OthersTakeWrites() =>
+        Majority.Count(Core.Configuration, id => Core.Followers.Any(one => one.Id == id && one is { IsActive: true, CanPersist: true }))
+        == VoteResult.Won;
 
     private bool KnowsStoreLimit(NodeId peer) => LocalCapabilities.SupportsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);
 

@@ -207,7 +207,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                     break;
                 case ProposalRefusal.DiskFull:
                     answers.Add(Finish(
-                        write, Failed(KevaError.DiskFull, "the disks of too many voters are full; free space, or delete keys")));
+                        write, Failed(KevaError.DiskFull, "the disks of too many voters are full or hang; see keva cluster status")));
                     break;
                 case ProposalRefusal.StoreFull:
                     answers.Add(Finish(write, new WriteOutcome(storeFull ?? StoreFullErrors.OnUnknownNode, 0, false, default)));

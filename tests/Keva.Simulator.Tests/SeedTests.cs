@@ -10,6 +10,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     private const int Seeds = 40;
     private const int MoreMoves = 5;
     private const int MoreRepairs = 15;
+    private const int WithStalls = 3;
     private const int WithRanges = 3;
     private const int WithOneOrder = 4;
 
@@ -20,6 +21,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         MovePlan.SeedsFrom(1).First(),
         LossPlan.SeedsFrom(1).First(),
         CachePlan.SeedsFrom(1).First(),
+        StallPlan.SeedsFrom(1).First(),
         RangePlan.SeedsFrom(1).First(),
         OrderPlan.SeedsFrom(1).First(),
         .. Enumerable.Range(1, 5),
@@ -35,6 +37,7 @@ public sealed class SeedTests(ITestOutputHelper output)
             .. Enumerable.Range(1, Seeds),
             .. MovePlan.SeedsFrom(Seeds + 1).Take(MoreMoves),
             .. LossPlan.SeedsFrom(Seeds + 1).Take(MoreRepairs),
+            .. StallPlan.SeedsFrom(Seeds + 1).Take(WithStalls),
             .. RangePlan.SeedsFrom(Seeds + 1).Take(WithRanges),
             .. OrderPlan.SeedsFrom(Seeds + 1).Take(WithOneOrder),
         ];

@@ -7,7 +7,7 @@ namespace Keva.Simulator.Actors;
 /// <summary>
 /// Runs the actors of several systems on one thread, in an order that depends only on a seed. In each turn, the seed chooses one of the
 /// mailboxes with work to do, and its actor handles one message. Time is virtual. It stands still while any mailbox has work, and then
-/// jumps to the next timer. Only <see cref="DelayOfTurn"/> can make an actor wait while time passes. The same seed and the same calls give
+/// jumps to the next timer. Only a delay or a block can make an actor wait while time passes. The same seed and the same calls give
 /// the same run in every process.
 /// </summary>
 /// <remarks>
@@ -59,6 +59,9 @@ public sealed class DeterministicDispatcher
     /// network.
     /// </summary>
     public Func<bool, TimeSpan>? DelayOfTurn { get; set; }
+
+    /// <summary>Says whether the actor with the given path is stuck, while the other actors of its host continue.</summary>
+    public Func<DeterministicHost, string, bool>? IsBlocked { get; set; }
 
     /// <summary>
     /// The most turns without any progress of time. A run that exceeds this would never end, so it fails. The default is 10 million.
@@ -203,6 +206,9 @@ public sealed class DeterministicDispatcher
         }
     }
 
+    private TimeSpan? DelayOf(DeterministicHost host, HostQueue queue) =>
+        IsBlocked?.Invoke(host, queue.Owner) == true ? TimeSpan.FromMilliseconds(100) : DelayOfTurn?.Invoke(!queue.HasHadTurn);
+
     private void TakeTurn()
     {
         var index = random.Next(ready.Count);
@@ -211,7 +217,7 @@ public sealed class DeterministicDispatcher
         ready.RemoveAt(ready.Count - 1);
         var before = ready.Count;
         var queue = (chosen.Turn as Mailbox)?.MessageQueue as HostQueue;
-        if (chosen.Host is { } host && queue is not null && DelayOfTurn?.Invoke(!queue.HasHadTurn) is { Ticks: > 0 } delay)
+        if (chosen.Host is { } host && queue is not null && DelayOf(host, queue) is { Ticks: > 0 } delay)
         {
             host.ScheduleAt(host.Elapsed + delay, () => host.Run(chosen.Turn));
             return;

@@ -19,6 +19,7 @@ internal static class SimulatorCommand
         var moves = new Option<bool>("--moves") { Description = "Take only seeds in which live keys move between Raft groups." };
         var repairs = new Option<bool>("--repairs") { Description = "Take only seeds with a repair, or with a removal at a bad moment." };
         var caches = new Option<bool>("--caches") { Description = "Take only seeds with a cache and counters on several Raft groups." };
+        var stalls = new Option<bool>("--stalls") { Description = "Take only seeds with links, disks and actors that half work." };
         var order = new Option<bool>("--order") { Description = "Take only seeds that test the one order of revisions." };
         var ranges = new Option<bool>("--ranges") { Description = "Take only seeds with etcd's transactions and leases." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
@@ -47,7 +48,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            awake,
+            stalls, awake,
         };
         root.SetAction(result =>
         {
@@ -59,6 +60,7 @@ internal static class SimulatorCommand
             var (from, count) = (result.GetValue(first), result.GetValue(seeds));
             var all = result.GetValue(moves) ? MovePlan.SeedsFrom(from) : Enumerable.Range(from, count);
             all = result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all;
+            all = result.GetValue(stalls) ? StallPlan.SeedsFrom(from) : all;
             all = result.GetValue(order) ? OrderPlan.SeedsFrom(from) : all;
             all = result.GetValue(ranges) ? RangePlan.SeedsFrom(from) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
@@ -112,6 +114,7 @@ internal static class SimulatorCommand
 
         // Seeds of one kind leave out the situations of the other kinds.
         var isOneKind = seeds.All(MovePlan.OwnsSeed) || seeds.All(LossPlan.OwnsSeed) || seeds.All(CachePlan.OwnsSeed)
+            || seeds.All(StallPlan.OwnsSeed)
             || seeds.All(RangePlan.OwnsSeed)
             || seeds.All(OrderPlan.OwnsSeed);
         var missing = isOneKind ? [] : Report.Missing(totals);

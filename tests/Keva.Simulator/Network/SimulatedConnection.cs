@@ -207,7 +207,8 @@ internal sealed class SimulatedConnection(
 
     private void ScheduleArrival()
     {
-        lastArrival = TimeSpan.FromTicks(Math.Max(lastArrival.Ticks, (Cluster.World.Now + network.DrawDelay()).Ticks));
+        var delay = network.DrawDelay() + network.DrawRetransmission(from.Machine, to);
+        lastArrival = TimeSpan.FromTicks(Math.Max(lastArrival.Ticks, (Cluster.World.Now + delay).Ticks));
         Cluster.After(lastArrival - Cluster.World.Now, Arrive);
     }
 
@@ -218,7 +219,7 @@ internal sealed class SimulatedConnection(
             return;
         }
 
-        if (network.IsCut(from.Machine, to))
+        if (network.IsCut(from.Machine, to) || network.IsTooLarge(from.Machine, to, inOrder.Peek().Length))
         {
             Stall();
             return;
@@ -289,7 +290,7 @@ internal sealed class SimulatedConnection(
     {
         var arriving = network.Random.Chance(network.Plan.StragglerRate) ? network.Random.Below(inOrder.Count + 1) : 0;
         var at = TimeSpan.Zero;
-        foreach (var frame in inOrder.Take(arriving))
+        foreach (var frame in inOrder.Take(arriving).TakeWhile(frame => !network.IsTooLarge(from.Machine, to, frame.Length)))
         {
             at += network.DrawDelay();
             Cluster.After(at, () => Deliver(frame));

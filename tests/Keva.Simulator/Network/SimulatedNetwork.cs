@@ -8,6 +8,11 @@ namespace Keva.Simulator.Network;
 /// <summary>The network between the machines. It knows which directions are cut, how long messages take, and all connections.</summary>
 internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan plan, SeededRandom random)
 {
+    private const int NarrowBytes = 1_400;
+    private const double LossRate = 0.05;
+
+    private static readonly TimeSpan Retransmission = TimeSpan.FromMilliseconds(200);
+
     private readonly List<SimulatedConnection> connections = [];
     private readonly bool[,] isCut = new bool[cluster.Plan.Nodes + 1, cluster.Plan.Nodes + 1];
 
@@ -21,6 +26,11 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
     /// <summary>How unreliable the network is at present.</summary>
     public NetworkPlan Plan { get; private set; } = plan;
 
+    /// <summary>The machines whose links drop large packets. A large message stalls its connection.</summary>
+    public HashSet<SimulatedMachine> Narrow { get; } = [];
+
+    /// <summary>The machines whose links lose packets, which TCP sends again.</summary>
+    public HashSet<SimulatedMachine> Lossy { get; } = [];
 
     public IReadOnlyList<SimulatedConnection> Connections => connections;
 
@@ -42,12 +52,20 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
 
     public bool IsCut(SimulatedMachine from, SimulatedMachine to) => isCut[from.Number, to.Number];
 
+    public bool IsTooLarge(SimulatedMachine from, SimulatedMachine to, int bytes) =>
+        bytes > NarrowBytes && (Narrow.Contains(from) || Narrow.Contains(to));
+
+    public TimeSpan DrawRetransmission(SimulatedMachine from, SimulatedMachine to) =>
+        (Lossy.Contains(from) || Lossy.Contains(to)) && random.Chance(LossRate) ? Retransmission : TimeSpan.Zero;
+
     public void Cut(SimulatedMachine from, SimulatedMachine to) => isCut[from.Number, to.Number] = from != to;
 
     /// <summary>Repairs the network in all directions. Waiting messages continue.</summary>
     public void Restore()
     {
         Array.Clear(isCut);
+        Narrow.Clear();
+        Lossy.Clear();
         foreach (var connection in connections.ToArray())
         {
             connection.OnLinkRestored();

@@ -49,6 +49,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if the run does not test a cache on several groups.</summary>
     public CachePlan? Cache { get; private init; }
 
+    /// <summary>Null if the run does not concentrate on leaders that half work.</summary>
+    public StallPlan? Stalls { get; private init; }
+
     /// <summary>Null if the run does not use etcd's transactions and leases.</summary>
     public RangePlan? Ranges { get; private init; }
 
@@ -137,6 +140,8 @@ internal sealed record SimulationPlan
     };
 
     public SimulationPlan With(LossPlan loss) => WithHealthy(loss.Nodes, loss.MaxAppendBytes) with { Loss = loss };
+
+    public SimulationPlan With(StallPlan stalls) => WithHealthy(stalls.Nodes, int.MaxValue) with { Stalls = stalls };
 
     public SimulationPlan With(RangePlan ranges) => WithHealthy(ranges.Nodes, int.MaxValue) with { Ranges = ranges };
 

@@ -6,6 +6,7 @@ using Keva.Simulator.Orders;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Ranges;
 using Keva.Simulator.Rules;
+using Keva.Simulator.Stalls;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
 
@@ -64,6 +65,10 @@ internal static class SeedRun
         else if (cluster.Plan.Cache is { } cache)
         {
             new CacheRun(cluster, cache, random).Run();
+        }
+        else if (cluster.Plan.Stalls is { } stalls)
+        {
+            new StallRun(cluster, stalls, random).Run();
         }
         else if (cluster.Plan.Ranges is { } ranges)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration;
 using Keva.Raft.Membership;
+using Keva.Simulator.Plans;
 using Keva.Store.Commands;
 
 namespace Keva.Simulator.World;
@@ -30,6 +31,9 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             InitialMembers = mustJoin ? [] : FoundersNow(),
             JoinAddresses = mustJoin ? [(cluster.JoinTarget ?? JoinTargetFor(machine)).PeerAddress] : [],
             Clustering = plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
+            Membership = plan.Stalls is { HasZones: true } stalls
+                ? plan.Settings.Membership with { Zone = stalls.ZoneOf(machine), LeaderZones = [StallPlan.LeaderZone] }
+                : plan.Settings.Membership,
             Raft = plan.Settings.Raft with
             {
                 SnapshotChunkBytes = plan.Settings.Raft.SnapshotChunkBytes + (machine.Number * plan.ChunkBytesStep),

@@ -53,6 +53,7 @@ internal sealed class SimulatedCluster
         Plan = SimulationPlan.Draw(Random, new SeededRandom(~seed));
         Plan = MovePlan.OwnsSeed(seed) ? Plan.With(MovePlan.Draw(new SeededRandom(seed ^ 0x30fe))) : Plan;
         Plan = LossPlan.OwnsSeed(seed) ? Plan.With(LossPlan.Draw(new SeededRandom(seed ^ 0x1055))) : Plan;
+        Plan = StallPlan.OwnsSeed(seed) ? Plan.With(StallPlan.Draw(seed)) : Plan;
         Plan = CachePlan.OwnsSeed(seed) ? Plan.With(CachePlan.Draw(new SeededRandom(seed ^ 0xcac4e))) : Plan;
         Plan = RangePlan.OwnsSeed(seed) ? Plan.With(RangePlan.Draw(new SeededRandom(seed ^ 0xe7cd))) : Plan;
         Plan = OrderPlan.OwnsSeed(seed)
@@ -91,7 +92,7 @@ internal sealed class SimulatedCluster
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
             {
-                HasNumberedValues = Plan is { Cache: null, Ranges: null, Order: null },
+                HasNumberedValues = Plan is { Cache: null, Ranges: null, Order: null, Stalls: null },
                 OnEnded = key => History.RecordOpen(OperationKind.Delete, key, null, World.Now.Ticks),
                 OnOther = () => History.RecordOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },

@@ -20,6 +20,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     private const int BytesPerWrite = 512;
 
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OverdueAfter = TimeSpan.FromSeconds(1);
     private static readonly byte[] LeaderProbe = SpaceRequests.Encode(AskSpaceStatus.Instance);
 
     private static readonly KevaFailure NobodyAnswers =
@@ -135,6 +136,11 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
 
     public void OnTick(TimeSpan now)
     {
+        if (pending.Values.Any(request => request.IsWrite && now - request.Arrived >= OverdueAfter))
+        {
+            setup.OnWriteOverdue();
+        }
+
         foreach (var request in InOrder(request => request.SentTo.IsNone || IsLate(request, now) || HasTimedOut(request, now)))
         {
             if (HasTimedOut(request, now))

@@ -14,6 +14,9 @@ internal sealed record ForwardingSetup(
     // The bytes reserved for the other fields of the message that carries an answer.
     private const int FrameAllowance = 1024;
 
+    /// <summary>Called while a write has waited for a second. The leader may be unable to receive large messages.</summary>
+    public Action OnWriteOverdue { get; init; } = static () => { };
+
     public int MaxAnswerBytes => Transport.MaxFrameBytes - FrameAllowance;
 
     /// <summary>Once this much is queued for a peer's connection, that peer gets no further requests and no long answers.</summary>

@@ -104,7 +104,9 @@ internal sealed class ClusterService(
         fitness.HasSteppedDown = !cancels;
         return await Polling.UntilAsync(IsDone, StepDownTimeout, TimeProvider.System) || cancels ? null : StillLeads;
 
-        bool IsDone() => cancels ? fitness.Of(views.Current.Self).Handicap != Handicap.SteppedDown : fitness.LedGroups == 0;
+        bool IsDone() => cancels
+            ? views.Current.FindMember(views.Current.Self)?.Fitness.Handicap != Handicap.SteppedDown
+            : fitness.LedGroups == 0;
     }
 
     /// <summary>Returns null if the actor does not answer in time.</summary>

@@ -84,7 +84,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "One in a hundred writes to the journal of {{ $labels.instance }} takes {{ $value | humanizeDuration }}"
-          action: "Look for another program that uses the disk, a failing device or a throttled volume. Meanwhile, make another node the leader: keva cluster transfer."
+          action: "Look for another program that uses the disk, a failing device or a throttled volume. If only this disk is slow, move the leaders away: keva cluster step-down NODE."
+
+      # The node has compared itself with its peers, so load on the whole cluster does not raise this alert.
+      - alert: KevaNodeUnfit
+        expr: keva_server_handicap{reason=~"links_stall|stuck|slow_disk"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is unfit to lead: {{ $labels.reason }}"
+          action: "The leaders move to healthy nodes by themselves. keva cluster status names the cause, and the nodes that must keep running."
 
       # A node with a full disk can neither vote nor write. Four hours are enough time to act.
       - alert: KevaDiskFillsUp

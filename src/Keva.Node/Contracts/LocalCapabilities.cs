@@ -9,7 +9,7 @@ namespace Keva.Node.Contracts;
 internal static class LocalCapabilities
 {
     public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
-        | NodeAbilities.Fitness
+        | NodeAbilities.Relay | NodeAbilities.Fitness
         | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
         | NodeAbilities.BriefDeletions;
 

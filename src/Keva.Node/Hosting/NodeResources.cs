@@ -43,7 +43,7 @@ internal sealed class NodeResources : IAsyncDisposable
         directory = foundation.Directory;
         network = foundation.Network;
         network.AdoptGossip = gossipNetwork.TryAdopt;
-        Inbound = new InboundPeers(logger, TimeProvider.System);
+        Inbound = new InboundPeers(logger, TimeProvider.System) { OnMembers = network.SetMembers };
         Views = new ClusterViewHolder(InitialView());
         Telemetry = new NodeTelemetry(
             TelemetrySetupFactory.Create(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);

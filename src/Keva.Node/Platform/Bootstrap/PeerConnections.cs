@@ -74,7 +74,9 @@ internal sealed class PeerConnections
     public void ConnectToCluster()
     {
         NotifyInbound();
-        if (peers.Reconcile(directory.Targets(), Handshake))
+        var targets = directory.Targets();
+        setup.Inbound.OnMembers?.Invoke([.. targets.Where(target => directory.Configuration.Find(target.Node) is not null)]);
+        if (peers.Reconcile(targets, Handshake))
         {
             JoinGossip();
             NotifyWatchers(CurrentPeers());

@@ -5,6 +5,7 @@ using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Membership;
 using Keva.Node.Platform.Fitness;
+using Keva.Node.Platform.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
@@ -38,6 +39,9 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     /// <summary>Sees the messages of all groups, because they share their links.</summary>
     internal NodeFitness? Fitness { get; set; }
+
+    /// <summary>Tells the network who the other members are, because only members may use relays.</summary>
+    internal Action<IReadOnlyList<PeerTarget>>? OnMembers { get; set; }
 
     /// <summary>
     /// From now on, this node answers each peer's handshake with its own, and passes the peer's handshake on to the membership

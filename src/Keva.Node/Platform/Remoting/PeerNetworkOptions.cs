@@ -25,4 +25,10 @@ internal sealed record PeerNetworkOptions(TransportSettings Settings)
 
     /// <summary>How many incoming connections that have completed the handshake may be open at a time.</summary>
     public int MaxConnections { get; init; } = 1024;
+
+    /// <summary>How many connections this node relays at a time. Each has three buffers of 64 KiB.</summary>
+    public int MaxSplices { get; init; } = 128;
+
+    /// <summary>How many of those one member may ask for. A member needs three for each of its broken links, and some for probes.</summary>
+    public int MaxSplicesPerMember { get; init; } = 32;
 }

@@ -16,6 +16,9 @@ public sealed class PeerTraffic
     /// <summary>The counters of all peers so far, by name.</summary>
     public IEnumerable<KeyValuePair<string, PeerCounters>> All => peers;
 
+    /// <summary>The number of connections that this node relays for other members.</summary>
+    internal int Splices { get; set; }
+
     /// <summary>The counters of the peer of this name.</summary>
     public PeerCounters Of(string name)
     {
@@ -35,6 +38,7 @@ public sealed class PeerCounters
     private long sentBytes;
     private long receivedBytes;
     private long droppedMessages;
+    private long laneMoves;
 
     public long SentBytes => Volatile.Read(ref sentBytes);
 
@@ -42,6 +46,14 @@ public sealed class PeerCounters
 
     /// <summary>The number of messages that were dropped because too many bytes were waiting.</summary>
     public long DroppedMessages => Volatile.Read(ref droppedMessages);
+
+    /// <summary>The name of the member through which this node reaches the peer; null if there is no detour.</summary>
+    internal string? Relay { get; set; }
+
+    /// <summary>How often a lane to the peer has moved to a new connection.</summary>
+    internal long LaneMoves => Volatile.Read(ref laneMoves);
+
+    internal void LaneMoved() => Interlocked.Increment(ref laneMoves);
 
     internal void Sent(long bytes) => Interlocked.Add(ref sentBytes, bytes);
 

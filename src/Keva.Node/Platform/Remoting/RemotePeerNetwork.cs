@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Keva.Node.Dispatch;
 using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Platform.Remoting.Links;
 using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Remoting;
 using Keva.Raft;
@@ -26,11 +28,16 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     private readonly PeerTls? tls;
     private readonly Dictionary<PeerLane, AssociationLane> lanes;
     private readonly PeerAddressCache addressCache;
+    private readonly LinkMonitor links;
+    private readonly Relay relay;
+    private readonly InboundLinks inboundLinks;
+    private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
     private readonly Dictionary<OutboundConnection, Task> outbound = [];
     private InboundListener? listener;
     private IInboundPeers? receiving;
     private ActorSystem? actors;
+    private ThreadTimer? timer;
     private bool isDisposed;
 
     /// <param name="name">This node's name.</param>
@@ -41,14 +48,17 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     {
         this.tls = tls;
         this.options = options;
-        addressCache = new PeerAddressCache(options, tls);
+        links = new LinkMonitor(options.Settings, new RouteDialer(options, tls), Traffic, stopping.Token);
+        relay = new Relay(options, links, Traffic, stopping.Token);
+        addressCache = new PeerAddressCache(links);
         var host = AkkaAddress.HostOf(name, node);
         lanes = new Dictionary<PeerLane, AssociationLane>
         {
             [PeerLane.Control] = Lane("raft"),
             [PeerLane.Bulk] = Lane("bulk"),
-            [PeerLane.Actors] = new("tcp", host, MaxActorMessageBytes, Traffic, remote => addressCache.DialAsync(remote, PeerLane.Actors)),
+            [PeerLane.Actors] = new("tcp", host, MaxActorMessageBytes, Traffic, addressCache.DialAsync),
         };
+        inboundLinks = new InboundLinks(options.Settings, lanes, links, relay);
         Setup = new RemotingSetup(lanes.Values.ToDictionary(lane => lane.Scheme, StringComparer.Ordinal));
 
         AssociationLane Lane(string scheme) => new(scheme, host, options.Settings.MaxFrameBytes + EnvelopeBytes, Traffic);
@@ -94,11 +104,16 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     public void Attach(ActorSystem system)
     {
         actors = system;
+        timer = new ThreadTimer(Tick, TimeProvider.System, "keva-links");
+        timer.Change(RoutePolicy.TickInterval, Timeout.InfiniteTimeSpan);
         if (receiving is not null)
         {
             PeerMessageReceiver.Register(system, receiving);
         }
     }
+
+    /// <inheritdoc cref="LinkMonitor.SetMembers"/>
+    public void SetMembers(IReadOnlyList<PeerTarget> members) => links.SetMembers(members);
 
     /// <inheritdoc/>
     public void Listen(string host, int port, IInboundPeers inbound)
@@ -112,7 +127,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
             }
 
             receiving = inbound;
-            listener = InboundListener.Start(host, port, options, inbound, lanes, AdoptGossip, tls);
+            listener = InboundListener.Start(host, port, options, inbound, inboundLinks, AdoptGossip, tls);
         }
     }
 
@@ -125,7 +140,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
             lanes[lane],
             handshake,
             options,
-            tls,
+            links,
             Traffic,
             addressCache,
             node => PeerMessageReceiver.Resolve(actors!, node),
@@ -158,11 +173,23 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
             connection.Close("this node is stopping");
         }
 
+        await (timer?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await stopping.CancelAsync();
         await Task.WhenAll(last.Select(static entry => entry.Value));
         if (listener is not null)
         {
             await listener.StopAsync();
         }
+    }
+
+    private void Tick()
+    {
+        inboundLinks.Tick();
+        links.Tick();
+        relay.Tick();
+
+        // Missed ticks are not made up for, so a pause of this process does not count as the silence of a peer.
+        timer!.Change(RoutePolicy.TickInterval, Timeout.InfiniteTimeSpan);
     }
 
     private async Task RunAsync(OutboundConnection connection)

@@ -33,6 +33,9 @@ public sealed record TransportSettings
     /// </summary>
     public required long SendBufferBytes { get; init; }
 
+    /// <summary>Whether this node uses other members as relays, and serves as theirs.</summary>
+    internal bool Relay { get; init; } = true;
+
     internal static TransportSettings Bind(SettingsSection section) => new()
     {
         ConnectTimeout = section.Duration("connect-timeout", "10ms", "1m"),
@@ -42,5 +45,6 @@ public sealed record TransportSettings
         ReconnectBackoffMax = section.Duration("reconnect-backoff-max", "1ms", "10m"),
         MaxFrameBytes = (int)section.ByteSize("max-frame-bytes", "128KiB", "256MiB"),
         SendBufferBytes = section.ByteSize("send-buffer-bytes", "128KiB", "1GiB"),
+        Relay = section.Switch("relay"),
     };
 }

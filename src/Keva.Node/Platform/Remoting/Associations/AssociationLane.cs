@@ -21,7 +21,11 @@ namespace Keva.Node.Platform.Remoting.Associations;
 /// Connects to a node when Akka asks for a connection; null if the lane gets its connections through <see cref="Offer"/>.
 /// </param>
 internal sealed class AssociationLane(
-    string scheme, string ownHost, int maxPayloadBytes, PeerTraffic traffic, Func<Address, Task<EstablishedSocket>>? dial = null)
+    string scheme,
+    string ownHost,
+    int maxPayloadBytes,
+    PeerTraffic traffic,
+    Func<Address, Func<EstablishedSocket, SocketAssociation>, Task<SocketAssociation>>? dial = null)
 {
     private readonly ConcurrentDictionary<string, SocketAssociation> offered = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, SocketAssociation> taken = new(StringComparer.Ordinal);
@@ -65,7 +69,7 @@ internal sealed class AssociationLane(
     {
         if (dial is not null)
         {
-            return Associate(await dial(remote));
+            return await dial(remote, connection => Associate(connection));
         }
 
         var host = remote.Host ?? "";

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Keva.Node.Base.Network;
+using Keva.Node.Platform.Remoting.Links;
 using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Remoting;
 
@@ -11,7 +12,7 @@ namespace Keva.Node.Platform.Remoting.Associations;
 /// Remembers at which network address each node answered last. Akka.Remote addresses nodes by identity only, so when Akka asks for a
 /// connection, this class looks up the network address.
 /// </summary>
-internal sealed class PeerAddressCache(PeerNetworkOptions options, PeerTls? tls)
+internal sealed class PeerAddressCache(LinkMonitor links)
 {
     private readonly ConcurrentDictionary<string, CachedAddress> entries = new(StringComparer.Ordinal);
 
@@ -22,30 +23,32 @@ internal sealed class PeerAddressCache(PeerNetworkOptions options, PeerTls? tls)
         entries[AkkaAddress.HostOf(remote.Name, remote.Node)] = new CachedAddress(address, handshake);
 
     /// <exception cref="InvalidAssociationException">The node has not answered yet, or another node answers at its address.</exception>
-    public async Task<EstablishedSocket> DialAsync(Address node, PeerLane lane)
+    public async Task<SocketAssociation> DialAsync(Address node, Func<EstablishedSocket, SocketAssociation> associate)
     {
         if (node.Host is not { } host || !entries.TryGetValue(host, out var entry))
         {
             throw new InvalidAssociationException($"{node.Host} has not been met yet");
         }
 
-        EstablishedSocket connection;
         try
         {
-            connection = await OutboundHandshake.DialAsync(entry.Address, lane, entry.Handshake, options, tls, CancellationToken.None);
+            return await links.OpenAsync(entry.Address, PeerLane.Actors, entry.Handshake, AssociateIfExpected, CancellationToken.None);
         }
         catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             throw new InvalidAssociationException(exception.Message, exception);
         }
 
-        if (AkkaAddress.HostOf(connection.Remote.Name, connection.Remote.Node) == host)
+        SocketAssociation AssociateIfExpected(EstablishedSocket connection)
         {
-            return connection;
-        }
+            if (AkkaAddress.HostOf(connection.Remote.Name, connection.Remote.Node) == host)
+            {
+                return associate(connection);
+            }
 
-        connection.Dispose();
-        throw new InvalidAssociationException($"{host} is not at {entry.Address} any more");
+            connection.Dispose();
+            throw new InvalidAssociationException($"{host} is not at {entry.Address} any more");
+        }
     }
 
     private sealed record CachedAddress(string Address, PeerHello Handshake);

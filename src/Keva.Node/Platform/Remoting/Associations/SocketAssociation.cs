@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -20,16 +21,33 @@ internal readonly record struct AssociationEnd(string Reason, bool IsMalformed, 
 /// Outgoing payloads wait in a queue. One loop takes all waiting payloads and passes them to the socket in one call. So under load many
 /// payloads share a system call, and on an idle connection each payload is sent at once.
 /// </summary>
+/// <remarks>
+/// If both nodes acknowledge payloads, the association can move to another connection. Akka notices only a delay.
+/// </remarks>
 internal sealed class SocketAssociation : AssociationHandle
 {
     private const string ReleaseReason = "Akka.Remote has let go of it";
 
-    private readonly EstablishedSocket connection;
+    // More than the sockets between two nodes can hold. Only a peer that reads and never acknowledges reaches this limit.
+    private const long MaxBytesInFlight = 128 * 1024 * 1024;
+
+    private static readonly AssociationEnd ClosedHere = new("closed by this node", IsMalformed: false);
+
+    private readonly LaneLedger? ledger;
     private readonly PeerCounters counters;
     private readonly int maxPayloadBytes;
     private readonly DisassociateInfo endInfo;
     private readonly SendQueue queue = new();
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Protects the change from one connection to the next.
+    private readonly Lock gate = new();
+    private volatile EstablishedSocket connection;
+    private TaskCompletionSource? move;
+    private EstablishedSocket? successor;
+    private volatile bool isLeavingConnection;
+    private volatile bool isAcknowledgementDue;
+    private long acknowledgedProgress;
     private string? closeReason;
     private long unsentBytes;
 
@@ -47,11 +65,23 @@ internal sealed class SocketAssociation : AssociationHandle
         this.counters = counters;
         this.maxPayloadBytes = maxPayloadBytes;
         this.endInfo = endInfo;
+        Remote = connection.Remote;
+        Version = connection.Version;
+        LaneId = Remote.Abilities.HasFlag(NodeAbilities.Relay) ? connection.Purpose.LaneId : 0;
+        ledger = LaneId == 0 ? null : new LaneLedger();
 
         // Akka completes this source while an actor handles a message. The read loop must not start inside that actor's handler.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
         Ended = RunAsync();
     }
+
+    public PeerHello Remote { get; }
+
+    /// <summary>The protocol version that both sides use.</summary>
+    public byte Version { get; }
+
+    /// <summary>The number by which both nodes know this lane; 0 if the lane has no acknowledgements, and so cannot move.</summary>
+    public ulong LaneId { get; }
 
     /// <summary>Completes when Akka.Remote has taken the association. From then on, Akka is notified when the association ends.</summary>
     public Task Taken => ReadHandlerSource.Task;
@@ -85,41 +115,153 @@ internal sealed class SocketAssociation : AssociationHandle
     public void Close(string reason)
     {
         Interlocked.CompareExchange(ref closeReason, reason, comparand: null);
-        closed.TrySetResult();
+        lock (gate)
+        {
+            closed.TrySetResult();
+        }
+
         connection.Channel.Close();
+    }
+
+    /// <summary>Call this once in each tick. Unread input may be an acknowledgement, so it shows that this node is the slow one.</summary>
+    public int CountStalledTicks() =>
+        ledger?.Tick() is > 0 and var ticks && !connection.Channel.HasUnreadBytes ? ticks : 0;
+
+    /// <summary>
+    /// Sends an acknowledgement if any bytes have arrived since the last call, or wait to be read. So neither a slow link nor a busy
+    /// receiver looks like a broken link.
+    /// </summary>
+    public void AcknowledgeProgress()
+    {
+        if (ledger is null)
+        {
+            return;
+        }
+
+        var progress = ledger.Received + connection.Reader.PayloadBytes;
+        if (progress != acknowledgedProgress || connection.Channel.HasUnreadBytes)
+        {
+            acknowledgedProgress = progress;
+            Acknowledge();
+        }
+    }
+
+    /// <summary>
+    /// Continues on another connection. Returns false if there is none, or if the association has ended or is already moving.
+    /// </summary>
+    /// <param name="open">Returns that connection, or null. The peer closes the old connection meanwhile, which ends nothing.</param>
+    public async Task<bool> MoveAsync(Func<Task<EstablishedSocket?>> open)
+    {
+        var attempt = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        EstablishedSocket old;
+        lock (gate)
+        {
+            if (closed.Task.IsCompleted || successor is not null || move is { Task.IsCompleted: false })
+            {
+                return false;
+            }
+
+            (move, old) = (attempt, connection);
+        }
+
+        try
+        {
+            var next = await open();
+            if (next is null || !TrySetSuccessor(next))
+            {
+                next?.Dispose();
+                return false;
+            }
+
+            old.Channel.Close();
+            return true;
+        }
+        finally
+        {
+            attempt.SetResult();
+        }
+    }
+
+    private bool TrySetSuccessor(EstablishedSocket next)
+    {
+        lock (gate)
+        {
+            successor = closed.Task.IsCompleted ? null : next;
+            return successor is not null;
+        }
     }
 
     private async Task<AssociationEnd> RunAsync()
     {
-        using var batch = new FrameBatch();
-        var reading = ReadAsync();
-        var writing = WriteAsync(batch);
-        var first = await Task.WhenAny(reading, writing);
+        await Task.WhenAny(Taken, closed.Task);
+        var end = await UseConnectionAsync(isSuccessor: false);
+        while (await TakeSuccessorAsync())
+        {
+            end = await UseConnectionAsync(isSuccessor: true);
+        }
 
-        // All users of the pooled buffers must stop before the buffers are returned. If a write hangs, closing the socket ends it.
         queue.Complete();
-        closed.TrySetResult();
-        connection.Channel.Close();
-        await Task.WhenAll(reading, writing);
-        connection.Dispose();
         _ = NotifyEndAsync();
-        var end = await first;
         return Volatile.Read(ref closeReason) is { } reason
             ? new AssociationEnd(reason, IsMalformed: false, IsReleased: ReferenceEquals(reason, ReleaseReason))
             : end;
     }
+
+    private async Task<AssociationEnd> UseConnectionAsync(bool isSuccessor)
+    {
+        using var current = connection;
+        if (closed.Task.IsCompleted)
+        {
+            return ClosedHere;
+        }
+
+        using var batch = new FrameBatch();
+        isLeavingConnection = false;
+        var writing = WriteAsync(batch, isSuccessor);
+        var reading = ReadAsync();
+        var first = await Task.WhenAny(reading, writing);
+
+        // All users of the pooled buffers must stop before the buffers are returned. If a write hangs, closing the socket ends it.
+        isLeavingConnection = true;
+        WakeWriter();
+        current.Channel.Close();
+        await Task.WhenAll(reading, writing);
+        return await first;
+    }
+
+    private async Task<bool> TakeSuccessorAsync()
+    {
+        await Task.WhenAny(Volatile.Read(ref move)?.Task ?? Task.CompletedTask, closed.Task);
+        lock (gate)
+        {
+            if (successor is null)
+            {
+                closed.TrySetResult();
+                return false;
+            }
+
+            (connection, successor) = (successor, null);
+            return true;
+        }
+    }
+
+    private void Acknowledge()
+    {
+        if (!isAcknowledgementDue)
+        {
+            isAcknowledgementDue = true;
+            WakeWriter();
+        }
+    }
+
+    // Akka's payloads are never empty.
+    private void WakeWriter() => queue.TryAdd(ReadOnlyMemory<byte>.Empty);
 
     // Akka may take the association after it has already ended. Akka must be notified of the end in that case, too.
     private async Task NotifyEndAsync() => (await ReadHandlerSource.Task).Notify(new Disassociated(endInfo));
 
     private async Task<AssociationEnd> ReadAsync()
     {
-        await Task.WhenAny(ReadHandlerSource.Task, closed.Task);
-        if (!ReadHandlerSource.Task.IsCompletedSuccessfully)
-        {
-            return new AssociationEnd("closed by this node", IsMalformed: false);
-        }
-
         var listener = await ReadHandlerSource.Task;
         var reader = connection.Reader;
         try
@@ -132,12 +274,16 @@ internal sealed class SocketAssociation : AssociationHandle
                     return new AssociationEnd($"closed by {connection.Remote.Name}", IsMalformed: false);
                 }
 
-                if ((frame.Problem ?? (frame.Type == FrameType.Payload ? null : "a greeting came where it has no place")) is { } problem)
+                if ((frame.Problem ?? (frame.Type == FrameType.Payload ? null : ApplyCount(frame))) is { } problem)
                 {
                     return new AssociationEnd(problem, IsMalformed: true);
                 }
 
                 counters.Received(FrameHeader.Size + frame.Body.Length);
+                if (frame.Type != FrameType.Payload || !IsNew(frame.Body.Length))
+                {
+                    continue;
+                }
 
                 // If no more input is buffered, this thread goes on to run the actors that receive the message.
                 using (reader.HasMore ? default : Turns.BeginTurn())
@@ -152,31 +298,120 @@ internal sealed class SocketAssociation : AssociationHandle
         }
     }
 
-    private async Task<AssociationEnd> WriteAsync(FrameBatch batch)
+    /// <summary>Handles a frame that is no payload. Returns the problem if the frame is invalid.</summary>
+    private string? ApplyCount(FrameResult frame)
+    {
+        if (ledger is null || frame.Type is not (FrameType.Acknowledgement or FrameType.Resumption))
+        {
+            return "a greeting came where it has no place";
+        }
+
+        var count = frame.Body.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(frame.Body.Span) : -1;
+        var isValid = frame.Type == FrameType.Acknowledgement ? ledger.OnAcknowledged(count) : ledger.OnResumed(count);
+        return isValid ? null : "a frame has an impossible count of payloads";
+    }
+
+    private bool IsNew(int length)
+    {
+        if (ledger is null)
+        {
+            return true;
+        }
+
+        var isNew = ledger.OnArrived(length, out var isDue);
+        if (isDue)
+        {
+            Acknowledge();
+        }
+
+        return isNew;
+    }
+
+    private async Task<AssociationEnd> WriteAsync(FrameBatch batch, bool isSuccessor)
     {
         try
         {
-            while (await queue.WaitAsync())
+            if (isSuccessor)
             {
-                var taken = 0L;
-                batch.Clear();
-                while (!batch.IsFull && queue.TryTake(out var payload))
-                {
-                    batch.Append(connection.Version, FrameType.Payload, payload);
-                    taken += payload.Length;
-                }
-
-                await connection.Channel.SendAsync(batch);
-                counters.Sent(batch.ByteCount);
-                Interlocked.Add(ref unsentBytes, -taken);
+                await RepeatUnacknowledgedAsync(batch);
             }
 
-            return new AssociationEnd("closed by this node", IsMalformed: false);
+            while (!isLeavingConnection && await queue.WaitAsync())
+            {
+                if (ledger?.KeptBytes > MaxBytesInFlight + maxPayloadBytes)
+                {
+                    return new AssociationEnd($"{Remote.Name} does not acknowledge what it reads", IsMalformed: true);
+                }
+
+                var taken = Fill(batch);
+                try
+                {
+                    await (batch.ByteCount > 0 ? connection.Channel.SendAsync(batch) : ValueTask.CompletedTask);
+                    counters.Sent(batch.ByteCount);
+                }
+                finally
+                {
+                    Interlocked.Add(ref unsentBytes, -taken);
+                }
+            }
+
+            return ClosedHere;
         }
         catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
             return Lost(exception);
         }
+    }
+
+    /// <summary>Returns the number of bytes that were taken from the queue.</summary>
+    private long Fill(FrameBatch batch)
+    {
+        var taken = 0L;
+        batch.Clear();
+        while (!batch.IsFull && queue.TryTake(out var payload))
+        {
+            if (!payload.IsEmpty)
+            {
+                ledger?.OnSending(payload);
+                batch.Append(Version, FrameType.Payload, payload);
+                taken += payload.Length;
+            }
+        }
+
+        if (isAcknowledgementDue)
+        {
+            // A full fence: the count must include every payload whose request for an acknowledgement is erased here.
+            Interlocked.Exchange(ref isAcknowledgementDue, false);
+            AppendCount(batch, FrameType.Acknowledgement, ledger!.Received);
+        }
+
+        return taken;
+    }
+
+    private async Task RepeatUnacknowledgedAsync(FrameBatch batch)
+    {
+        var (before, payloads) = ledger!.Unacknowledged();
+        AppendCount(batch, FrameType.Resumption, before);
+        AppendCount(batch, FrameType.Acknowledgement, ledger.Received);
+        foreach (var payload in payloads)
+        {
+            if (batch.IsFull)
+            {
+                await connection.Channel.SendAsync(batch);
+                batch.Clear();
+            }
+
+            batch.Append(Version, FrameType.Payload, payload);
+        }
+
+        await connection.Channel.SendAsync(batch);
+    }
+
+    private void AppendCount(FrameBatch batch, FrameType type, long count)
+    {
+        var body = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(body, count);
+        batch.Append(Version, type, body);
     }
 
     private AssociationEnd Lost(Exception exception) =>

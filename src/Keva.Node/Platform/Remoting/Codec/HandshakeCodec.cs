@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
+using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Raft;
@@ -19,7 +20,7 @@ internal static class HandshakeCodec
     private static readonly MessageParser<Wire.Greeting> HandshakeParser = Wire.Greeting.Parser.WithDiscardUnknownFields(true);
     private static readonly MessageParser<Wire.Refusal> RefusalParser = Wire.Refusal.Parser.WithDiscardUnknownFields(true);
 
-    public static byte[] Encode(PeerHello hello, PeerLane lane)
+    public static byte[] Encode(PeerHello hello, PeerLane lane, ConnectionPurpose purpose = default)
     {
         var wire = new Wire.Greeting
         {
@@ -36,6 +37,10 @@ internal static class HandshakeCodec
             WantedCommandVersion = (uint)(hello.WantedCommandVersion ?? 0),
             Tls = (uint)hello.Tls,
             Abilities = (ulong)hello.Abilities,
+            Purpose = (uint)purpose.Kind,
+            LaneId = purpose.LaneId,
+            RelayId = purpose.Relay.Value,
+            TargetId = purpose.Target.Value,
         };
         if (hello.FirstConfiguration is { } configuration)
         {
@@ -45,8 +50,18 @@ internal static class HandshakeCodec
         return wire.ToByteArray();
     }
 
-    public static bool TryDecode(ReadOnlySpan<byte> body, [NotNullWhen(true)] out PeerHello? hello, out PeerLane lane, out string problem)
+    public static bool TryDecode(
+        ReadOnlySpan<byte> body, [NotNullWhen(true)] out PeerHello? hello, out PeerLane lane, out string problem) =>
+        TryDecode(body, out hello, out lane, out _, out problem);
+
+    public static bool TryDecode(
+        ReadOnlySpan<byte> body,
+        [NotNullWhen(true)] out PeerHello? hello,
+        out PeerLane lane,
+        out ConnectionPurpose purpose,
+        out string problem)
     {
+        purpose = default;
         hello = null;
         lane = PeerLane.Control;
         Wire.Greeting wire;
@@ -73,6 +88,7 @@ internal static class HandshakeCodec
         checks.Require(wire.CommandVersion <= ushort.MaxValue, "the version of commands is out of range");
         checks.Require(wire.WantedCommandVersion <= wire.CommandVersion, "the node wants a command version that it cannot read");
         checks.Require(wire.Lane is Wire.Lane.Control or Wire.Lane.Bulk or Wire.Lane.Actors, "the lane is missing or unknown");
+        checks.Require(wire.Purpose <= (uint)PurposeKind.Splice, "the purpose is unknown");
         var configuration = wire.HasFirstConfiguration ? checks.Configuration(wire.FirstConfiguration.Span) : null;
         if (checks.Problem is not null)
         {
@@ -82,6 +98,7 @@ internal static class HandshakeCodec
 
         problem = "";
         lane = (PeerLane)(wire.Lane - 1);
+        purpose = new ConnectionPurpose((PurposeKind)wire.Purpose, wire.LaneId, new NodeId(wire.RelayId), new NodeId(wire.TargetId));
         hello = new PeerHello(
             wire.ClusterName,
             new ClusterId(wire.ClusterId),

@@ -32,11 +32,15 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
     private byte[] buffer = ArrayPool<byte>.Shared.Rent(Math.Max(bufferBytes, FrameHeader.Size));
     private int start;
     private int end;
+    private long payloadBytes;
 
     private int Buffered => end - start;
 
     /// <summary>Whether bytes have arrived that were not read yet.</summary>
     public bool HasMore => Buffered > 0;
+
+    /// <summary>The bytes of payloads that were read so far, including those of an incomplete one. Any thread may read this.</summary>
+    public long PayloadBytes => Volatile.Read(ref payloadBytes);
 
     /// <summary>
     /// Reads the peer's preface. If the connection ended before the first byte, both the preface and the problem are null.
@@ -177,6 +181,7 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
         var filled = Math.Min(Buffered, own.Length);
         buffer.AsSpan(start, filled).CopyTo(own);
         start += filled;
+        Volatile.Write(ref payloadBytes, payloadBytes + filled);
         while (filled < length)
         {
             if (filled == own.Length)
@@ -193,6 +198,7 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
             }
 
             filled += read;
+            Volatile.Write(ref payloadBytes, payloadBytes + read);
         }
 
         return own;

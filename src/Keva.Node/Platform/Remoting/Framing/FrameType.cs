@@ -8,4 +8,13 @@ internal enum FrameType : byte
 
     /// <summary>A payload of Akka.Remote.</summary>
     Payload = 3,
+
+    /// <summary>How many payloads of the lane have arrived.</summary>
+    Acknowledgement = 4,
+
+    /// <summary>The first frame after a lane has moved: how many payloads come before those that follow.</summary>
+    Resumption = 5,
+
+    /// <summary>Padding that shows whether large packets arrive.</summary>
+    Probe = 6,
 }

@@ -10,10 +10,18 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 /// <param name="Remote">The other side's handshake.</param>
 internal sealed record EstablishedSocket(PeerChannel Channel, FrameReader Reader, byte Version, PeerHello Remote) : IDisposable
 {
+    private readonly TaskCompletionSource disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>What the dialling side has asked for.</summary>
+    public ConnectionPurpose Purpose { get; init; }
+
+    public Task Disposed => disposed.Task;
+
     /// <summary>Call this only when nobody reads from the connection any more.</summary>
     public void Dispose()
     {
         Channel.Dispose();
         Reader.Dispose();
+        disposed.TrySetResult();
     }
 }

@@ -4,6 +4,7 @@ using Keva.Node.Base.Network;
 using Keva.Node.Platform.Remoting.Associations;
 using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Platform.Remoting.Framing;
+using Keva.Node.Platform.Remoting.Links;
 using Keva.Node.Remoting;
 
 namespace Keva.Node.Platform.Remoting.Tcp;
@@ -17,7 +18,7 @@ internal sealed class InboundConnection
     private readonly Socket socket;
     private readonly PeerNetworkOptions options;
     private readonly IInboundPeers inbound;
-    private readonly IReadOnlyDictionary<PeerLane, AssociationLane> lanes;
+    private readonly InboundLinks links;
     private readonly Func<InboundConnection, bool> tryAdmit;
     private readonly Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip;
     private readonly PeerTls? tls;
@@ -28,7 +29,7 @@ internal sealed class InboundConnection
     /// <param name="socket">Owned by the connection from now on.</param>
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="inbound">Decides whether to accept the peer, and is notified of rejections.</param>
-    /// <param name="lanes">Akka.Remote's transports for each kind of traffic. One of them gets the connection after the handshake.</param>
+    /// <param name="links">Gets the connection after the handshake.</param>
     /// <param name="tryAdmit">
     /// Called after the handshake. From then on, the connection counts towards the limit for peers, and no longer towards the limit for
     /// connections without a handshake. Returns false if there are too many peers.
@@ -41,7 +42,7 @@ internal sealed class InboundConnection
         Socket socket,
         PeerNetworkOptions options,
         IInboundPeers inbound,
-        IReadOnlyDictionary<PeerLane, AssociationLane> lanes,
+        InboundLinks links,
         Func<InboundConnection, bool> tryAdmit,
         Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
         PeerTls? tls)
@@ -51,7 +52,7 @@ internal sealed class InboundConnection
         this.socket = socket;
         this.options = options;
         this.inbound = inbound;
-        this.lanes = lanes;
+        this.links = links;
         this.tryAdmit = tryAdmit;
         RemoteName = PeerSockets.RemoteName(socket);
     }
@@ -135,15 +136,17 @@ internal sealed class InboundConnection
             return result.Rejection;
         }
 
-        var accepted = await lanes[result.Lane].AcceptAsync(new EstablishedSocket(channel, reader, result.Version, remote));
+        var connection = new EstablishedSocket(channel, reader, result.Version, remote) { Purpose = result.Purpose };
+        return await links.ServeAsync(connection, result.Lane, OnAssociated);
+    }
+
+    private void OnAssociated(SocketAssociation accepted)
+    {
         Volatile.Write(ref association, accepted);
         if (Volatile.Read(ref closeReason) is { } closed)
         {
             accepted.Close(closed);
         }
-
-        var end = await accepted.Ended;
-        return end.IsMalformed ? end.Reason : null;
     }
 
     // This is a separate method because its catch clauses name exception types from the TLS assembly. This way, only nodes with TLS load
@@ -237,7 +240,7 @@ internal sealed class InboundConnection
             return new HandshakeResult(reason);
         }
 
-        if (!HandshakeCodec.TryDecode(frame.Body.Span, out var remote, out var lane, out var problem))
+        if (!HandshakeCodec.TryDecode(frame.Body.Span, out var remote, out var lane, out var purpose, out var problem))
         {
             return new HandshakeResult(problem);
         }
@@ -258,7 +261,7 @@ internal sealed class InboundConnection
         }
 
         batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, HandshakeCodec.Encode(answer, lane));
-        return new HandshakeResult(remote, version, lane, Rejection: null);
+        return new HandshakeResult(remote, version, lane, Rejection: null) { Purpose = purpose };
     }
 
     /// <summary>
@@ -286,5 +289,7 @@ internal sealed class InboundConnection
             : this(Remote: null, Version: 0, PeerLane.Control, rejection)
         {
         }
+
+        public ConnectionPurpose Purpose { get; init; }
     }
 }

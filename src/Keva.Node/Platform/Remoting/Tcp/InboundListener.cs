@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Keva.Node.Base.Network;
-using Keva.Node.Platform.Remoting.Associations;
+using Keva.Node.Platform.Remoting.Links;
 using Keva.Node.Remoting;
 
 namespace Keva.Node.Platform.Remoting.Tcp;
@@ -16,7 +16,7 @@ internal sealed class InboundListener
 
     private readonly PeerNetworkOptions options;
     private readonly IInboundPeers inbound;
-    private readonly IReadOnlyDictionary<PeerLane, AssociationLane> lanes;
+    private readonly InboundLinks links;
     private readonly Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip;
     private readonly PeerTls? tls;
     private readonly List<Socket> sockets;
@@ -31,11 +31,11 @@ internal sealed class InboundListener
         List<Socket> sockets,
         PeerNetworkOptions options,
         IInboundPeers inbound,
-        IReadOnlyDictionary<PeerLane, AssociationLane> lanes,
+        InboundLinks links,
         Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
         PeerTls? tls)
     {
-        this.lanes = lanes;
+        this.links = links;
         this.tls = tls;
         this.adoptGossip = adoptGossip;
         this.sockets = sockets;
@@ -63,11 +63,11 @@ internal sealed class InboundListener
         int port,
         PeerNetworkOptions options,
         IInboundPeers inbound,
-        IReadOnlyDictionary<PeerLane, AssociationLane> lanes,
+        InboundLinks links,
         Func<Socket, ReadOnlyMemory<byte>, bool>? adoptGossip,
         PeerTls? tls)
     {
-        var listener = new InboundListener(ListeningSockets.Bind(host, port), options, inbound, lanes, adoptGossip, tls);
+        var listener = new InboundListener(ListeningSockets.Bind(host, port), options, inbound, links, adoptGossip, tls);
         foreach (var socket in listener.sockets)
         {
             listener.accepting.Add(Task.Run(() => listener.AcceptAsync(socket)));
@@ -126,7 +126,7 @@ internal sealed class InboundListener
             return;
         }
 
-        var connection = new InboundConnection(socket, options, inbound, lanes, TryAdmitPeer, adoptGossip, tls);
+        var connection = new InboundConnection(socket, options, inbound, links, TryAdmitPeer, adoptGossip, tls);
         InboundConnection? displaced = null;
         lock (gate)
         {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Node.Base.Network;
 using Keva.Node.Platform.Remoting.Associations;
 using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Platform.Remoting.Links;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;
@@ -26,7 +27,7 @@ internal sealed class OutboundConnection : IPeerConnection
     private readonly AssociationLane lane;
     private readonly PeerHello handshake;
     private readonly PeerNetworkOptions options;
-    private readonly PeerTls? tls;
+    private readonly LinkMonitor links;
     private readonly PeerTraffic traffic;
     private readonly PeerAddressCache addressCache;
     private readonly Func<Address, IActorRef> findReceiver;
@@ -42,7 +43,7 @@ internal sealed class OutboundConnection : IPeerConnection
     /// <param name="lane">The transport through which Akka.Remote takes the connection.</param>
     /// <param name="handshake">This node's handshake.</param>
     /// <param name="options">Limits and timeouts.</param>
-    /// <param name="tls">Secures the connections; null for plain connections only.</param>
+    /// <param name="links">Opens the connection, and moves it if its link breaks.</param>
     /// <param name="traffic">Counts the messages that are dropped.</param>
     /// <param name="addressCache">Remembers which node answers at which address.</param>
     /// <param name="findReceiver">Returns the actor that receives messages at another node.</param>
@@ -53,7 +54,7 @@ internal sealed class OutboundConnection : IPeerConnection
         AssociationLane lane,
         PeerHello handshake,
         PeerNetworkOptions options,
-        PeerTls? tls,
+        LinkMonitor links,
         PeerTraffic traffic,
         PeerAddressCache addressCache,
         Func<Address, IActorRef> findReceiver,
@@ -64,7 +65,7 @@ internal sealed class OutboundConnection : IPeerConnection
         this.lane = lane;
         this.handshake = handshake;
         this.options = options;
-        this.tls = tls;
+        this.links = links;
         this.traffic = traffic;
         this.addressCache = addressCache;
         this.findReceiver = findReceiver;
@@ -170,22 +171,14 @@ internal sealed class OutboundConnection : IPeerConnection
     /// <param name="known">The peer that answered before; null if no connection has been reported yet.</param>
     private async Task<(AssociationEnd End, PeerHello Remote)> ConnectAndRunAsync(PeerHello? known)
     {
-        var connection = await OutboundHandshake.DialAsync(address, name, handshake, options, tls, closing.Token);
-        var remote = connection.Remote;
-        if (known is not null && (known.Node, known.Cluster, known.FounderSet) != (remote.Node, remote.Cluster, remote.FounderSet))
-        {
-            connection.Dispose();
-            return (new AssociationEnd($"another node answers at {address} now", IsMalformed: false), remote);
-        }
-
-        addressCache.Record(remote, address, handshake);
-        var association = lane.Offer(connection);
+        var association = await links.OpenAsync(address, name, handshake, connection => Offer(connection, known), closing.Token);
+        var remote = association.Remote;
         await using var registration = closing.Token.Register(() => association.Close("closed by this node"));
         var receiver = findReceiver(lane.AddressOf(remote));
         if (await IsTakenAsync(association, receiver))
         {
             var readsBundles = remote.Abilities.HasFlag(NodeAbilities.Bundles);
-            peer = new Peer(association, receiver, connection.Version, traffic.Of(remote.Name), readsBundles);
+            peer = new Peer(association, receiver, association.Version, traffic.Of(remote.Name), readsBundles);
             if (known is null)
             {
                 events.OnConnected(remote);
@@ -197,6 +190,19 @@ internal sealed class OutboundConnection : IPeerConnection
         }
 
         return (await association.Ended, remote);
+    }
+
+    private SocketAssociation Offer(EstablishedSocket connection, PeerHello? known)
+    {
+        var remote = connection.Remote;
+        if (known is not null && (known.Node, known.Cluster, known.FounderSet) != (remote.Node, remote.Cluster, remote.FounderSet))
+        {
+            connection.Dispose();
+            throw new HandshakeException($"another node answers at {address} now");
+        }
+
+        addressCache.Record(remote, address, handshake);
+        return lane.Offer(connection);
     }
 
     private async Task<bool> IsTakenAsync(SocketAssociation association, IActorRef receiver)

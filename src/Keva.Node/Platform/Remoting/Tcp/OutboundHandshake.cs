@@ -13,27 +13,36 @@ internal sealed class HandshakeException(string message) : IOException(message);
 /// <summary>Connects to another node and exchanges handshakes with it. <see cref="InboundConnection"/> is the other side.</summary>
 internal static class OutboundHandshake
 {
+    /// <param name="tunnel">A relay's splice to the peer, which this method takes over; null to connect to the address.</param>
     /// <exception cref="HandshakeException">
     /// There is no connection, because the peer refused it, sent a wrong answer, or did not answer.
     /// </exception>
     public static async Task<EstablishedSocket> DialAsync(
-        string address, PeerLane lane, PeerHello handshake, PeerNetworkOptions options, PeerTls? tls, CancellationToken closing)
+        string address,
+        PeerLane lane,
+        PeerHello handshake,
+        ConnectionPurpose purpose,
+        PeerChannel? tunnel,
+        PeerNetworkOptions options,
+        PeerTls? tls,
+        CancellationToken closing)
     {
         if (!PeerAddress.TryParse(address, out var host, out var port))
         {
+            tunnel?.Dispose();
             throw new HandshakeException($"'{address}' is not an address of the form host:port");
         }
 
-        var socket = await PeerDialer.ConnectAsync(host, port, options, closing);
-        PeerChannel? channel = null;
+        var socket = tunnel?.Socket ?? await PeerDialer.ConnectAsync(host, port, options, closing);
+        var channel = tunnel;
         FrameReader? reader = null;
         try
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(closing);
             deadline.CancelAfter(options.Settings.HandshakeTimeout);
             channel = tls is { DialsTls: true }
-                ? await SecureAsync(tls, socket, address, host, deadline.Token)
-                : new PeerChannel(socket);
+                ? await SecureAsync(tls, socket, tunnel, address, host, deadline.Token)
+                : tunnel ?? new PeerChannel(socket);
             reader = new FrameReader(channel.Input);
             if (channel.RefusalReason is { } problem)
             {
@@ -41,11 +50,11 @@ internal static class OutboundHandshake
                 throw new HandshakeException($"{address} is not trusted: {problem}");
             }
 
-            await SendAsync(channel, lane, handshake, deadline.Token);
+            await SendAsync(channel, HandshakeCodec.Encode(handshake, lane, purpose), deadline.Token);
             var (version, remote) = await ReadAnswerAsync(reader, address, options, deadline.Token);
             return channel.ValidateName(remote.Name) is { } another
                 ? throw new HandshakeException($"{address} is not trusted: {another}")
-                : new EstablishedSocket(channel, reader, version, remote);
+                : new EstablishedSocket(channel, reader, version, remote) { Purpose = purpose };
         }
         catch (Exception exception)
         {
@@ -63,11 +72,11 @@ internal static class OutboundHandshake
     }
 
     private static async Task<PeerChannel> SecureAsync(
-        PeerTls tls, Socket socket, string address, string host, CancellationToken cancellation)
+        PeerTls tls, Socket socket, PeerChannel? tunnel, string address, string host, CancellationToken cancellation)
     {
         try
         {
-            return await tls.DialAsync(socket, host, cancellation);
+            return await tls.DialAsync(socket, tunnel, host, cancellation);
         }
         catch (Exception exception)
             when (exception is AuthenticationException || (exception is IOException && !cancellation.IsCancellationRequested))
@@ -88,11 +97,11 @@ internal static class OutboundHandshake
         await channel.ShutdownSendAsync();
     }
 
-    private static async Task SendAsync(PeerChannel channel, PeerLane lane, PeerHello handshake, CancellationToken cancellation)
+    private static async Task SendAsync(PeerChannel channel, byte[] greeting, CancellationToken cancellation)
     {
         using var batch = new FrameBatch();
         batch.Append(Preface.Own);
-        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, HandshakeCodec.Encode(handshake, lane));
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, greeting);
         await channel.SendAsync(batch, cancellation);
     }
 

@@ -25,7 +25,28 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
     /// <summary>The other side's certificate; null without TLS.</summary>
     public X509Certificate2? Certificate { get; init; }
 
+    /// <summary>The channel to the relay, if this channel's TLS runs inside it. Owned by this channel.</summary>
+    public PeerChannel? Tunnel { get; init; }
+
+    public Socket Socket => socket;
+
     public bool IsSecured => secured is not null;
+
+    /// <summary>Whether the operating system holds bytes that this node has not read. Can be called from any thread.</summary>
+    public bool HasUnreadBytes
+    {
+        get
+        {
+            try
+            {
+                return socket.Available > 0;
+            }
+            catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+            {
+                return false;
+            }
+        }
+    }
 
     /// <summary>The data that arrives.</summary>
     public Stream Input { get; } = secured ?? new NetworkStream(socket, ownsSocket: false);
@@ -68,6 +89,7 @@ internal sealed class PeerChannel(Socket socket, Stream? secured = null) : IDisp
         OnAuthorityRemoved.Unregister();
         socket.Dispose();
         Input.Dispose();
+        Tunnel?.Dispose();
     }
 
     private static Task EndAsync(Stream stream) => ((SslStream)stream).ShutdownAsync();

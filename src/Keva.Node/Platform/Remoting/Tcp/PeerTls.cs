@@ -34,7 +34,7 @@ internal sealed class PeerTls(CertificateStore certificates)
             return new PeerChannel(socket) { RefusalReason = certificates.Mode.AcceptsPlaintext() ? null : PlaintextRefused };
         }
 
-        return await SecureAsync(socket, (stream, validator) => stream.AuthenticateAsServerAsync(
+        return await SecureAsync(socket, tunnel: null, (stream, validator) => stream.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = certificates.Current.Context,
@@ -50,10 +50,10 @@ internal sealed class PeerTls(CertificateStore certificates)
             cancellation));
     }
 
-    /// <summary>Secures a connection that this node has opened.</summary>
+    /// <summary>Secures a connection that this node has opened, or the splice inside <paramref name="tunnel"/>.</summary>
     /// <exception cref="AuthenticationException">The TLS handshake failed.</exception>
-    public Task<PeerChannel> DialAsync(Socket socket, string host, CancellationToken cancellation) =>
-        SecureAsync(socket, (stream, validator) => stream.AuthenticateAsClientAsync(
+    public Task<PeerChannel> DialAsync(Socket socket, PeerChannel? tunnel, string host, CancellationToken cancellation) =>
+        SecureAsync(socket, tunnel, (stream, validator) => stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {
                 TargetHost = IPAddress.TryParse(host, out _) ? "" : host,
@@ -65,15 +65,16 @@ internal sealed class PeerTls(CertificateStore certificates)
             },
             cancellation));
 
-    private async Task<PeerChannel> SecureAsync(Socket socket, Func<SslStream, PeerValidator, Task> authenticate)
+    private async Task<PeerChannel> SecureAsync(Socket socket, PeerChannel? tunnel, Func<SslStream, PeerValidator, Task> authenticate)
     {
-        var stream = new SslStream(new NetworkStream(socket, ownsSocket: false));
+        var stream = new SslStream(tunnel?.Input ?? new NetworkStream(socket, ownsSocket: false));
         try
         {
             var validator = new PeerValidator(certificates.Lifetimes);
             await authenticate(stream, validator);
             return new PeerChannel(socket, stream)
             {
+                Tunnel = tunnel,
                 RefusalReason = validator.Problem,
                 Certificate = stream.RemoteCertificate as X509Certificate2,
                 OnAuthorityRemoved = validator.AuthorityRemoved.Register(socket.Dispose),

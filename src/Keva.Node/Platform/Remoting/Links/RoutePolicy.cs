@@ -1,0 +1,208 @@
+using Keva.Raft;
+
+namespace Keva.Node.Platform.Remoting.Links;
+
+/// <summary>An attempt to send a large frame to the peer and back, on a new connection.</summary>
+/// <param name="Relay">The member to go through; none for the direct link.</param>
+/// <param name="StartedAt">The tick in which the probe began.</param>
+internal readonly record struct RouteProbe(NodeId Relay, long StartedAt);
+
+/// <summary>
+/// Decides whether the lanes to one peer use the direct link or a relay. A stalled lane proves nothing, because the peer may be busy,
+/// paused or dead. So a stall only starts probes. The lanes move to a relay if the peer answers twice through that relay, and meanwhile
+/// answers neither on the lanes nor on a new direct connection. Time is counted in ticks, so a pause of this node counts for nothing.
+/// </summary>
+/// <param name="deadPeerTimeout">A lane is stalled after an eighth of this time.</param>
+/// <param name="startProbe">Starts a probe. If the probe succeeds, the owner calls <see cref="OnAnswered"/> later.</param>
+internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> startProbe)
+{
+    public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>While bytes arrive on a lane, the receiver acknowledges them at this interval.</summary>
+    public const int AcknowledgementTicks = 2;
+
+    private const int MinStallTicks = 2 * AcknowledgementTicks + 1;
+    private const int RelaysPerSearch = 3;
+    private const int MaxSearchPauseInStalls = 3;
+    private const int MinProbesToReturn = 4;
+    private const int MaxProbesToReturn = 256;
+
+    // Five minutes on the direct link make up for its earlier failures.
+    private const int TicksToForgive = 1200;
+
+    private readonly int stallTicks = Math.Max(MinStallTicks, (int)(deadPeerTimeout / 8 / TickInterval));
+    private long now;
+    private long movedAt;
+    private int nextRelay;
+    private Search? search;
+    private int probesToReturn = MinProbesToReturn;
+    private int answersInARow;
+    private long returnProbeAt;
+    private bool isReturnProbeAnswered;
+
+    /// <summary>The member through which the lanes should go; none for the direct link.</summary>
+    public NodeId Relay { get; private set; }
+
+    /// <summary>Grows whenever all lanes should move to new connections.</summary>
+    public int Generation { get; private set; }
+
+    public bool IsStalled => search is not null;
+
+    /// <param name="stalledTicks">For how long the worst lane has made no progress, or has had no connection.</param>
+    /// <param name="relays">The other members that this node reaches directly.</param>
+    public void Tick(int stalledTicks, IEnumerable<NodeId> relays)
+    {
+        now++;
+        if (Math.Min(stalledTicks, now - movedAt) >= stallTicks)
+        {
+            Continue(search ??= new Search(now), relays);
+            return;
+        }
+
+        search = null;
+        if (!Relay.IsNone)
+        {
+            TryToReturn();
+        }
+        else if (now - movedAt >= TicksToForgive)
+        {
+            probesToReturn = MinProbesToReturn;
+        }
+    }
+
+    public void OnAnswered(RouteProbe probe)
+    {
+        if (search is null || probe.StartedAt < search.StartedAt)
+        {
+            isReturnProbeAnswered |= probe == new RouteProbe(NodeId.None, returnProbeAt);
+        }
+        else if (probe.Relay.IsNone)
+        {
+            search.DirectAnsweredAt ??= now;
+        }
+        else if (search.Confirmation is null)
+        {
+            // The network may have healed just now. So the direct link gets a new probe, and more time than the relay has needed.
+            search.GraceTicks = AcknowledgementTicks + now - probe.StartedAt;
+            search.Confirmation = probe with { StartedAt = now + search.GraceTicks };
+            startProbe(new RouteProbe(NodeId.None, now));
+        }
+        else if (probe == search.Confirmation)
+        {
+            search.IsConfirmed = true;
+        }
+    }
+
+    /// <summary>The peer has found the link broken. If this node follows at once, its answers need not stall first.</summary>
+    public void OnPeerUses(NodeId relay)
+    {
+        if (Relay.IsNone)
+        {
+            MoveTo(relay);
+        }
+    }
+
+    /// <summary>No lane is open, and an attempt to open one has failed.</summary>
+    public void OnUnreachable()
+    {
+        if (!Relay.IsNone)
+        {
+            MoveTo(NodeId.None);
+        }
+    }
+
+    private void Continue(Search current, IEnumerable<NodeId> relays)
+    {
+        if (current.DirectAnsweredAt is { } answeredAt)
+        {
+            // Either the peer was slow, and the lanes are about to recover, or a firewall has forgotten their connections.
+            if (now - answeredAt > AcknowledgementTicks)
+            {
+                MoveTo(NodeId.None);
+            }
+        }
+        else if (current.Confirmation is { } confirmation)
+        {
+            Confirm(current, confirmation);
+        }
+        else if (now >= current.NextRoundAt)
+        {
+            current.NextRoundAt = now + stallTicks * Math.Min(++current.Rounds, MaxSearchPauseInStalls);
+            ProbeRoutes([.. relays]);
+        }
+    }
+
+    private void Confirm(Search current, RouteProbe confirmation)
+    {
+        if (current.IsConfirmed)
+        {
+            MoveTo(confirmation.Relay);
+        }
+        else if (now == confirmation.StartedAt)
+        {
+            startProbe(confirmation);
+        }
+        else if (now >= confirmation.StartedAt + current.GraceTicks)
+        {
+            // The peer may have paused since its first answer. Then the silence of the direct link means nothing.
+            current.Confirmation = null;
+        }
+    }
+
+    private void ProbeRoutes(NodeId[] relays)
+    {
+        startProbe(new RouteProbe(NodeId.None, now));
+        for (var i = 0; i < Math.Min(relays.Length, RelaysPerSearch); i++)
+        {
+            nextRelay = (nextRelay + 1) % relays.Length;
+            startProbe(new RouteProbe(relays[nextRelay], now));
+        }
+    }
+
+    private void TryToReturn()
+    {
+        if (now - returnProbeAt < stallTicks)
+        {
+            return;
+        }
+
+        answersInARow = isReturnProbeAnswered ? answersInARow + 1 : 0;
+        if (answersInARow >= probesToReturn)
+        {
+            probesToReturn = Math.Min(2 * probesToReturn, MaxProbesToReturn);
+            MoveTo(NodeId.None);
+            return;
+        }
+
+        (returnProbeAt, isReturnProbeAnswered) = (now, false);
+        startProbe(new RouteProbe(NodeId.None, now));
+    }
+
+    private void MoveTo(NodeId relay)
+    {
+        Relay = relay;
+        Generation++;
+        movedAt = now;
+        search = null;
+        isReturnProbeAnswered = false;
+    }
+
+    /// <summary>What the probes have shown since the lanes stalled.</summary>
+    private sealed class Search(long startedAt)
+    {
+        public long StartedAt => startedAt;
+
+        public int Rounds { get; set; }
+
+        public long NextRoundAt { get; set; }
+
+        public long? DirectAnsweredAt { get; set; }
+
+        /// <summary>The second probe through the relay that answered first. Its start may lie in the future.</summary>
+        public RouteProbe? Confirmation { get; set; }
+
+        public long GraceTicks { get; set; }
+
+        public bool IsConfirmed { get; set; }
+    }
+}

@@ -37,4 +37,8 @@ internal sealed record WarningModel(
     string Code,
     DateTime? Since,
     string Text,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Hint);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Hint,
+    IReadOnlyList<DetourModel>? Detours = null);
+
+/// <summary>A node reaches the member <paramref name="Peer"/> through the member <paramref name="Relay"/>.</summary>
+internal sealed record DetourModel(string Peer, string Relay);

@@ -33,7 +33,8 @@ internal sealed record MemberStatusLine(
     long? MaxBytes);
 
 /// <summary>A warning, together with the name of the node that reported it.</summary>
-internal sealed record NodeWarning(string Node, string Code, DateTime? Since, string Text, string? Hint);
+internal sealed record NodeWarning(
+    string Node, string Code, DateTime? Since, string Text, string? Hint, IReadOnlyList<DetourModel>? Detours = null);
 
 /// <summary>
 /// The state of a cluster: what is wrong, how many failures the cluster still tolerates, and what is safe to do. It combines what one node
@@ -70,8 +71,8 @@ internal sealed class ClusterStatusReport
         Overall = new OverallHealth(Health, summary ?? spaces.Summarize());
         advice = new HealthAdvice(Overall);
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)))];
-        Warnings = [.. answers.SelectMany(answer =>
-            answer.Warnings.Select(warning => new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint)))];
+        Warnings = [.. answers.SelectMany(answer => answer.Warnings.Select(warning =>
+            new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint, warning.Detours)))];
     }
 
     /// <summary>Builds the report by querying the given node, and then every member that this node knows.</summary>

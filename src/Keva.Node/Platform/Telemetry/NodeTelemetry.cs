@@ -97,7 +97,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         registry = new WarningRegistry(logger);
         var clockRule = new ClockJumpRule();
         var pauseRule = new PauseRule();
-        monitor = new WarningMonitor(TakeMeasurements, [.. CreateRules(setup.Warnings), clockRule, pauseRule], registry, logger);
+        monitor = new WarningMonitor(TakeMeasurements, [.. CreateRules(setup.Warnings, traffic), clockRule, pauseRule], registry, logger);
         journalSpans = new JournalSpans(Statistics.TracedWrites);
         peerSpans = new PeerSpans(Statistics.TracedWrites);
         Requests = new RequestMetrics(meter);
@@ -233,7 +233,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         meter.Dispose();
     }
 
-    private static IEnumerable<IWarningRule> CreateRules(WarningSettings settings) =>
+    private static IEnumerable<IWarningRule> CreateRules(WarningSettings settings, PeerTraffic traffic) =>
     [
         new SlowDiskRule(settings.SlowSync),
         new FullDiskRule(),
@@ -257,6 +257,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new LeaderRule(),
         new ClockSkewRule(),
         new IsolationRule(),
+        new BrokenLinkRule(traffic),
         new OtherClusterRule(),
         new OpenNodeRule(),
         new AnonymousRightsRule(),

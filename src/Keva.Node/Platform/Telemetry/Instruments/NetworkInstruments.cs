@@ -37,6 +37,16 @@ internal static class NetworkInstruments
         meter.CreateObservableGauge(
             "keva_network_peer_connected", () => Connected(views.Current), description: "1 if this node has connections to the peer.");
         meter.CreateObservableGauge(
+            "keva_network_peer_relayed",
+            () => PerPeer(traffic, counters => Measure.Flag(counters.Relay is not null)),
+            description: "1 if this node reaches the peer through a third member, because the direct link has failed.");
+        meter.CreateObservableCounter(
+            "keva_network_peer_lane_moves_total",
+            () => PerPeer(traffic, counters => counters.LaneMoves),
+            description: "Connections to the peer that this node replaced after a stall, or to return from a relay.");
+        meter.CreateObservableGauge(
+            "keva_network_relayed_connections", () => (long)traffic.Splices, description: "Connections that this node relays for others.");
+        meter.CreateObservableGauge(
             "keva_network_peer_lag_entries",
             () => Lags(views.Current, views.Statistics),
             description: "On the leader: log entries that the peer has not stored yet.");

@@ -48,13 +48,14 @@ internal sealed class WarningRegistry(ILogger logger)
 
     private void Record(string code, Finding finding, TimeSpan now, DateTimeOffset wallClock)
     {
+        var warning = new Warning(code, wallClock, finding.Text, finding.Hint) { Detours = finding.Detours };
         if (entries.TryGetValue(code, out var entry))
         {
-            entries[code] = entry with { LastFound = now, Warning = entry.Warning with { Text = finding.Text, Hint = finding.Hint } };
+            entries[code] = entry with { LastFound = now, Warning = warning with { Since = entry.Warning.Since } };
             return;
         }
 
-        entries.Add(code, new Entry(new Warning(code, wallClock, finding.Text, finding.Hint), now, now));
+        entries.Add(code, new Entry(warning, now, now));
         raised[code]++;
         NodeLog.WarningRaised(logger, code, finding.Text, finding.Hint);
     }

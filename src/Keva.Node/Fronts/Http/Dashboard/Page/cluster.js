@@ -34,6 +34,7 @@ export function clusterOf(pictures, preferred) {
     seenBy: preferred.node,
     notReadyReason: preferred.ready ? null : preferred.not_ready_reason,
     differing: differingStates(members),
+    detours: detoursOf(members),
   };
 }
 
@@ -79,6 +80,15 @@ function memberOf(member, pictures, leading, judging, commitIndex) {
     maxBytes: ownLine?.max_bytes ?? leadersLine?.max_bytes ?? member.max_bytes,
     own,
   };
+}
+
+/** The broken links, each with the members at its ends and its relay. Both ends report a link, and it is listed once. */
+function detoursOf(members) {
+  const named = (name) => members.find((member) => member.name === name);
+  const reported = members.flatMap((member) => (member.own?.warnings ?? [])
+    .flatMap((warning) => warning.detours ?? [])
+    .map(({ peer, relay }) => ({ key: `${[member.name, peer].sort()} ${relay}`, ends: [member, named(peer)], relay: named(relay) })));
+  return [...new Map(reported.filter(({ ends, relay }) => ends[1] && relay).map((detour) => [detour.key, detour])).values()];
 }
 
 /** Members whose states differ at the same log index. Correct replicas never differ. */

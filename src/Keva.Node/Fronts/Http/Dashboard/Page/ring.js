@@ -35,18 +35,30 @@ export class Ring {
     const places = cluster.members.map((member, index) => ({ member, ...placeOf(index, cluster.members.length) }));
     const leading = places.find(({ member }) => member === cluster.leader);
     const radius = cluster.members.length <= smallCluster ? 22 : Math.max(7, 150 / cluster.members.length);
-    this.#showLinks(places, leading);
+    this.#showLinks(places, leading, cluster.detours);
     this.#showGauge(cluster);
     keepChildren(this.#nodes, places, ({ member }) => member.id, createNode, (node, place) => updateNode(node, place, cluster, radius));
     setText(this.#title, cluster.members.map((member) => `${member.name}: ${member === cluster.leader ? 'leader, ' : ''}${member.status}`).join('; '));
   }
 
-  #showLinks(places, leading) {
-    const links = leading ? places.filter((place) => place !== leading) : [];
-    keepChildren(this.#links, links, ({ member }) => member.id, () => shape('path'), (line, place) => {
+  #showLinks(places, leading, detours) {
+    // Each pair of members gets one line. A later kind of line replaces an earlier one.
+    const lines = new Map();
+    const join = (ends, kind) => {
+      const [from, to] = places.filter(({ member }) => ends.includes(member));
+      const key = `${from.member.id} ${to.member.id}`;
+      lines.set(key, { key, from, to, kind });
+    };
+    for (const { member } of places.filter((place) => leading && place !== leading)) {
+      join([leading.member, member], member.isUp && leading.member.isUp ? 'link' : 'link broken');
+    }
+
+    detours.forEach(({ ends, relay }) => ends.forEach((end) => join([end, relay], 'link detour')));
+    detours.forEach(({ ends }) => join(ends, 'link broken'));
+    keepChildren(this.#links, [...lines.values()], ({ key }) => key, () => shape('path'), (line, { from, to, kind }) => {
       // Bent a little around the gauge in the middle.
-      setAttribute(line, 'd', `M${leading.x} ${leading.y}Q${bend(leading.x, place.x, center.x)} ${bend(leading.y, place.y, center.y)} ${place.x} ${place.y}`);
-      setAttribute(line, 'class', place.member.isUp && leading.member.isUp ? 'link' : 'link broken');
+      setAttribute(line, 'd', `M${from.x} ${from.y}Q${bend(from.x, to.x, center.x)} ${bend(from.y, to.y, center.y)} ${to.x} ${to.y}`);
+      setAttribute(line, 'class', kind);
     });
   }
 
@@ -91,7 +103,8 @@ function updateNode(node, { member, x, y }, cluster, radius) {
   setAttribute(note, 'y', radius + 31);
   const isTight = cluster.members.length > smallCluster;
   setText(name, isTight ? '' : member.name);
-  setText(note, isTight ? '' : noteOn(member, cluster));
+  const relays = cluster.detours.some(({ relay }) => relay === member);
+  setText(note, isTight ? '' : `${noteOn(member, cluster)}${relays ? ', relays' : ''}`);
 }
 
 function signOf(member, isLeader) {

@@ -13,7 +13,8 @@ internal sealed class WarningsEndpoint(string node, WarningRegistry registry)
 {
     public HttpRoute Route => new("/v1/warnings", RouteAccess.Operators, ("GET", HandleAsync));
 
-    public static WarningModel ToModel(Warning warning) => new(warning.Code, warning.Since.UtcDateTime, warning.Text, warning.Hint);
+    public static WarningModel ToModel(Warning warning) =>
+        new(warning.Code, warning.Since.UtcDateTime, warning.Text, warning.Hint, warning.Detours);
 
     private ValueTask HandleAsync(HttpExchange exchange)
     {

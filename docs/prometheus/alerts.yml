@@ -30,6 +30,15 @@ groups:
           summary: "{{ $labels.instance }} knows no leader, but other nodes do"
           action: "Either its network to the other nodes is broken, or it was removed from the cluster. GET /health/ready has the reason."
 
+      # Users notice nothing, but two nodes now depend on a third. After a short failure, the nodes return to the link within seconds.
+      - alert: KevaLinkBroken
+        expr: keva_network_peer_relayed == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} reaches {{ $labels.peer }} only through a third node"
+          action: "Check the firewall, the routes and the MTU between the two machines. keva cluster status names the relay."
+
       # From now on, every restart stops all writes. Clusters of one or two nodes never survive a failure, so they are excluded.
       - alert: KevaNoSpareVoter
         expr: max(keva_server_failures_tolerated) <= 0 and max(sum by (instance) (keva_server_members{role=~"leader|voter"})) >= 3

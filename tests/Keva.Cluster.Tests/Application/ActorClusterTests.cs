@@ -43,7 +43,8 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     [Fact]
     public async Task A_broken_link_does_not_hide_a_new_member_from_any_node()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, canBeCut: true);
+        string[] withoutRelay = [.. ElectionTimeouts.Quick, "transport.relay=off"];
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: withoutRelay, canBeCut: true);
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);
         await Task.WhenAll(cluster.Nodes.Select(node => node.KillAsync()));
         var (first, second, third) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);

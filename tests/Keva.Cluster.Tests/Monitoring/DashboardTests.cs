@@ -54,6 +54,24 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
+    public async Task The_picture_shows_a_broken_link_and_its_detour()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);
+        var leader = await cluster.LeaderAsync();
+        var others = cluster.AllBut(leader);
+        cluster.Network.CutOneWay(leader, others[0]);
+        cluster.Network.CutOneWay(others[0], leader);
+        await using var page = await OpenAsync(leader);
+
+        await page.WaitForTextAsync("body", $"through {others[1].Name}");
+        await page.WaitForTextAsync("#advice", "3 of 3 voters serve");
+        await page.WaitForAsync(
+            "document.querySelectorAll('.link.broken').length === 1 && document.querySelectorAll('.link.detour').length === 2",
+            "one link is broken, and two carry its traffic");
+        await page.SaveScreenshotAsync(Path.Combine(Screenshots, "detour.png"));
+    }
+
+    [FactIfProgram(BrowserPage.Program)]
     public async Task The_page_shows_each_nodes_share_of_the_spread_keys()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);

@@ -55,10 +55,12 @@ internal sealed class UserSocketStream(PipeReader input, Socket socket) : Unseek
 
     private int Take(ReadResult read, Memory<byte> buffer)
     {
-        var taken = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, buffer.Length));
+        // AdvanceTo recycles the pipe's segments, and the length of a slice is wrong from then on.
+        var length = (int)Math.Min(read.Buffer.Length, buffer.Length);
+        var taken = read.Buffer.Slice(0, length);
         taken.CopyTo(buffer.Span);
         input.AdvanceTo(taken.End);
-        return (int)taken.Length;
+        return length;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

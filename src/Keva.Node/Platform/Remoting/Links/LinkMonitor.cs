@@ -33,6 +33,10 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
             {
                 traffic.Of(links[gone].Member.Name).Relay = null;
                 links.Remove(gone);
+                foreach (var link in links.Values.Where(link => link.Policy.Relay == gone))
+                {
+                    link.Policy.OnUnreachable();
+                }
             }
 
             foreach (var member in members)
@@ -56,13 +60,13 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
     {
         while (true)
         {
-            var (route, generation, outdated) = BeginAttempt(address, handshake);
+            var (route, outdated) = BeginAttempt(address, handshake);
             using var attempt = CancellationTokenSource.CreateLinkedTokenSource(closing, outdated);
             var purpose = new ConnectionPurpose(PurposeKind.NewLane, handshake.Abilities.HasFlag(NodeAbilities.Relay) ? NewLaneId() : 0);
             try
             {
                 var association = associate(await dialer.DialAsync(route, name, handshake, purpose, attempt.Token));
-                _ = MonitorAsync(new OutboundLane(name, association) { Route = route, Generation = generation });
+                _ = MonitorAsync(new OutboundLane(name, association) { Route = route });
                 return association;
             }
             catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception) && !closing.IsCancellationRequested)
@@ -149,14 +153,14 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
     private PeerRoute RouteTo(MemberLink link, NodeId relay) =>
         new(link.Member.Node, link.Member.Addresses.PeerAddress, links.GetValueOrDefault(relay)?.Member);
 
-    private (PeerRoute Route, int Generation, CancellationToken Outdated) BeginAttempt(string address, PeerHello handshake)
+    private (PeerRoute Route, CancellationToken Outdated) BeginAttempt(string address, PeerHello handshake)
     {
         lock (gate)
         {
             own = handshake;
             return links.Values.FirstOrDefault(known => known.Member.Addresses.PeerAddress == address) is { } link
-                ? (RouteTo(link, link.Policy.Relay), link.Policy.Generation, link.Outdated)
-                : (new PeerRoute(NodeId.None, address), 0, CancellationToken.None);
+                ? (RouteTo(link, link.Policy.Relay), link.Outdated)
+                : (new PeerRoute(NodeId.None, address), CancellationToken.None);
         }
     }
 
@@ -179,6 +183,7 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
         {
             lanes.Add(lane);
             links.GetValueOrDefault(peer)?.Lanes.Add(lane);
+            links.GetValueOrDefault(peer)?.OnConnected(lane);
         }
 
         await ((Task)lane.Association.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -199,9 +204,9 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
             var isAnswered = await dialer.ProbeAsync(route, handshake, stopping);
             lock (gate)
             {
-                if (isAnswered && links.GetValueOrDefault(route.Peer) == link)
+                if (links.GetValueOrDefault(route.Peer) == link)
                 {
-                    link.Policy.OnAnswered(probe);
+                    link.Policy.OnFinished(probe, isAnswered);
                 }
             }
         }
@@ -212,7 +217,7 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
         link.CancelOutdatedAttempts();
         foreach (var lane in link.Lanes)
         {
-            if (lane.Generation != link.Policy.Generation && lane.Association.LaneId != 0 && ticks >= lane.MayMoveAt)
+            if (lane.Generation != link.Policy.Generation && lane.Association.LaneId != 0 && !lane.IsMoving && ticks >= lane.MayMoveAt)
             {
                 StartMove(link, lane);
             }
@@ -221,8 +226,8 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
 
     private void StartMove(MemberLink link, OutboundLane lane)
     {
-        var (route, generation, outdated, handshake) = (RouteTo(link, link.Policy.Relay), link.Policy.Generation, link.Outdated, own!);
-        lane.MayMoveAt = long.MaxValue;
+        var (route, outdated, handshake) = (RouteTo(link, link.Policy.Relay), link.Outdated, own!);
+        lane.IsMoving = true;
         _ = Task.Run(MoveAsync, stopping);
 
         async Task MoveAsync()
@@ -233,10 +238,12 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
                 () => dialer.RedialAsync(route, lane.Name, handshake, association.LaneId, attempt.Token));
             lock (gate)
             {
+                lane.IsMoving = false;
                 lane.MayMoveAt = hasMoved || outdated.IsCancellationRequested ? 0 : ticks + MoveRetryTicks;
                 if (hasMoved)
                 {
-                    (lane.Route, lane.Generation) = (route, generation);
+                    lane.Route = route;
+                    link.OnConnected(lane);
                     traffic.Of(link.Member.Name).LaneMoved();
                 }
             }

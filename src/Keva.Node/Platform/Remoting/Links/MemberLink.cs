@@ -1,4 +1,5 @@
 using Keva.Node.Remoting;
+using Keva.Raft;
 
 namespace Keva.Node.Platform.Remoting.Links;
 
@@ -6,7 +7,7 @@ namespace Keva.Node.Platform.Remoting.Links;
 internal sealed class MemberLink(PeerTarget member, RoutePolicy policy)
 {
     private CancellationTokenSource outdated = new();
-    private int generation;
+    private NodeId relay;
     private int disconnectedTicks;
     private bool isOlderRelease;
 
@@ -40,11 +41,15 @@ internal sealed class MemberLink(PeerTarget member, RoutePolicy policy)
         return isOlderRelease ? 0 : worst;
     }
 
+    /// <summary>The lane has a new connection. That connection is as good as a later one, unless the route has changed meanwhile.</summary>
+    public void OnConnected(OutboundLane lane) =>
+        lane.Generation = (lane.Route.Relay?.Node ?? NodeId.None) == policy.Relay ? policy.Generation : -1;
+
     public void CancelOutdatedAttempts()
     {
-        if (generation != policy.Generation)
+        if (relay != policy.Relay)
         {
-            generation = policy.Generation;
+            relay = policy.Relay;
             _ = outdated.CancelAsync();
             outdated = new CancellationTokenSource();
         }

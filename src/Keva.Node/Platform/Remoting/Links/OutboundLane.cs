@@ -14,7 +14,9 @@ internal sealed class OutboundLane(PeerLane name, SocketAssociation association)
     public required PeerRoute Route { get; set; }
 
     /// <summary>The <see cref="RoutePolicy.Generation"/> in which that connection was opened.</summary>
-    public required int Generation { get; set; }
+    public int Generation { get; set; }
+
+    public bool IsMoving { get; set; }
 
     /// <summary>The first tick in which the lane may try to move.</summary>
     public long MayMoveAt { get; set; }

@@ -13,7 +13,7 @@ internal readonly record struct RouteProbe(NodeId Relay, long StartedAt);
 /// answers neither on the lanes nor on a new direct connection. Time is counted in ticks, so a pause of this node counts for nothing.
 /// </summary>
 /// <param name="deadPeerTimeout">A lane is stalled after an eighth of this time.</param>
-/// <param name="startProbe">Starts a probe. If the probe succeeds, the owner calls <see cref="OnAnswered"/> later.</param>
+/// <param name="startProbe">Starts a probe. The owner calls <see cref="OnFinished"/> later.</param>
 internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> startProbe)
 {
     public static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
@@ -31,6 +31,7 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
     private const int TicksToForgive = 1200;
 
     private readonly int stallTicks = Math.Max(MinStallTicks, (int)(deadPeerTimeout / 8 / TickInterval));
+    private readonly List<RouteProbe> running = [];
     private long now;
     private long movedAt;
     private int nextRelay;
@@ -70,8 +71,14 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
         }
     }
 
-    public void OnAnswered(RouteProbe probe)
+    public void OnFinished(RouteProbe probe, bool isAnswered)
     {
+        running.Remove(probe);
+        if (!isAnswered)
+        {
+            return;
+        }
+
         if (search is null || probe.StartedAt < search.StartedAt)
         {
             isReturnProbeAnswered |= probe == new RouteProbe(NodeId.None, returnProbeAt);
@@ -85,7 +92,7 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
             // The network may have healed just now. So the direct link gets a new probe, and more time than the relay has needed.
             search.GraceTicks = AcknowledgementTicks + now - probe.StartedAt;
             search.Confirmation = probe with { StartedAt = now + search.GraceTicks };
-            startProbe(new RouteProbe(NodeId.None, now));
+            Start(new RouteProbe(NodeId.None, now));
         }
         else if (probe == search.Confirmation)
         {
@@ -102,7 +109,7 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
         }
     }
 
-    /// <summary>No lane is open, and an attempt to open one has failed.</summary>
+    /// <summary>The route leads nowhere: no lane can be opened on it, or its relay is no longer a member.</summary>
     public void OnUnreachable()
     {
         if (!Relay.IsNone)
@@ -140,7 +147,7 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
         }
         else if (now == confirmation.StartedAt)
         {
-            startProbe(confirmation);
+            Start(confirmation);
         }
         else if (now >= confirmation.StartedAt + current.GraceTicks)
         {
@@ -151,11 +158,11 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
 
     private void ProbeRoutes(NodeId[] relays)
     {
-        startProbe(new RouteProbe(NodeId.None, now));
+        StartUnlessRunning(NodeId.None);
         for (var i = 0; i < Math.Min(relays.Length, RelaysPerSearch); i++)
         {
             nextRelay = (nextRelay + 1) % relays.Length;
-            startProbe(new RouteProbe(relays[nextRelay], now));
+            StartUnlessRunning(relays[nextRelay]);
         }
     }
 
@@ -175,7 +182,22 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
         }
 
         (returnProbeAt, isReturnProbeAnswered) = (now, false);
-        startProbe(new RouteProbe(NodeId.None, now));
+        StartUnlessRunning(NodeId.None);
+    }
+
+    // Each probe costs TLS handshakes. If probes piled up, they would prolong the overload that delays them.
+    private void StartUnlessRunning(NodeId relay)
+    {
+        if (!running.Exists(probe => probe.Relay == relay))
+        {
+            Start(new RouteProbe(relay, now));
+        }
+    }
+
+    private void Start(RouteProbe probe)
+    {
+        running.Add(probe);
+        startProbe(probe);
     }
 
     private void MoveTo(NodeId relay)

@@ -63,6 +63,14 @@ public sealed class RoutePolicyTests
     }
 
     [Fact]
+    public void Probes_do_not_pile_up_at_a_slow_peer()
+    {
+        var link = new Link { IsPeerPaused = true };
+        link.Run(60 * Second);
+        Assert.Equal(Relays.Length + 1, link.Probes);
+    }
+
+    [Fact]
     public void A_peer_that_pauses_and_answers_in_any_order_causes_no_relay()
     {
         for (var seed = 0; seed < Seeds; seed++)
@@ -115,7 +123,7 @@ public sealed class RoutePolicyTests
 
     private sealed class Link
     {
-        private readonly List<(RouteProbe Probe, long Due)> answers = [];
+        private readonly List<(RouteProbe Probe, long Due, bool Works)> answers = [];
         private long peerTicks;
         private int stalledTicks;
 
@@ -147,7 +155,7 @@ public sealed class RoutePolicyTests
                 {
                     var due = answers.FindAll(answer => answer.Due <= peerTicks);
                     answers.RemoveAll(due.Contains);
-                    due.ForEach(answer => Policy.OnAnswered(answer.Probe));
+                    due.ForEach(answer => Policy.OnFinished(answer.Probe, answer.Works));
                     peerTicks++;
                 }
             }
@@ -156,10 +164,7 @@ public sealed class RoutePolicyTests
         private void OnProbe(RouteProbe probe)
         {
             Probes++;
-            if (Works(probe.Relay))
-            {
-                answers.Add((probe, peerTicks + Delay()));
-            }
+            answers.Add((probe, peerTicks + Delay(), Works(probe.Relay)));
         }
     }
 }

@@ -34,7 +34,7 @@ public sealed record TransportSettings
     public required long SendBufferBytes { get; init; }
 
     /// <summary>Whether this node uses other members as relays, and serves as theirs.</summary>
-    internal bool Relay { get; init; } = true;
+    public bool Relay { get; init; } = true;
 
     internal static TransportSettings Bind(SettingsSection section) => new()
     {

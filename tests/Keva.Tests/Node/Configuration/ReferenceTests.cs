@@ -141,8 +141,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 20 settings without a range: six switches, three choices, three names, a key, two addresses, three files and two lists.
-        Assert.Equal(Defaults().Count - 20, checkedRanges);
+        // The 21 settings without a range: seven switches, three choices, three names, a key, two addresses, three files and two lists.
+        Assert.Equal(Defaults().Count - 21, checkedRanges);
     }
 
     [Fact]

@@ -9,8 +9,8 @@ internal readonly record struct RouteProbe(NodeId Relay, long StartedAt);
 
 /// <summary>
 /// Decides whether the lanes to one peer use the direct link or a relay. A stalled lane proves nothing, because the peer may be busy,
-/// paused or dead. So a stall only starts probes. The lanes move to a relay if the peer answers twice through that relay, and meanwhile
-/// answers neither on the lanes nor on a new direct connection. Time is counted in ticks, so a pause of this node counts for nothing.
+/// paused or dead. So a stall only starts probes. The lanes move to a relay if the peer answers three times in a row through it, and
+/// meanwhile neither on the lanes nor on a new direct connection. Time is counted in ticks, so a pause of this node counts for nothing.
 /// </summary>
 /// <param name="deadPeerTimeout">A lane is stalled after an eighth of this time.</param>
 /// <param name="startProbe">Starts a probe. The owner calls <see cref="OnFinished"/> later.</param>
@@ -22,6 +22,7 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
     public const int AcknowledgementTicks = 2;
 
     private const int MinStallTicks = 2 * AcknowledgementTicks + 1;
+    private const int AnswersToConfirm = 2;
     private const int RelaysPerSearch = 3;
     private const int MaxSearchPauseInStalls = 3;
     private const int MinProbesToReturn = 4;
@@ -74,29 +75,25 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
     public void OnFinished(RouteProbe probe, bool isAnswered)
     {
         running.Remove(probe);
-        if (!isAnswered)
-        {
-            return;
-        }
-
         if (search is null || probe.StartedAt < search.StartedAt)
         {
-            isReturnProbeAnswered |= probe == new RouteProbe(NodeId.None, returnProbeAt);
+            isReturnProbeAnswered |= isAnswered && probe == new RouteProbe(NodeId.None, returnProbeAt);
         }
         else if (probe.Relay.IsNone)
         {
-            search.DirectAnsweredAt ??= now;
+            search.DirectAnsweredAt ??= isAnswered ? now : null;
         }
-        else if (search.Confirmation is null)
+        else if (probe.Relay == search.Candidate)
         {
-            // The network may have healed just now. So the direct link gets a new probe, and more time than the relay has needed.
-            search.GraceTicks = AcknowledgementTicks + now - probe.StartedAt;
-            search.Confirmation = probe with { StartedAt = now + search.GraceTicks };
+            search.Confirmations = isAnswered ? search.Confirmations + 1 : 0;
+            search.Candidate = isAnswered ? probe.Relay : NodeId.None;
+        }
+        else if (isAnswered && search.Candidate.IsNone)
+        {
+            // The network may have healed just now, so the direct link gets a new probe. The relay's further answers measure how long
+            // that probe may take. Unlike a timeout, they slow down with the peer.
+            search.Candidate = probe.Relay;
             Start(new RouteProbe(NodeId.None, now));
-        }
-        else if (probe == search.Confirmation)
-        {
-            search.IsConfirmed = true;
         }
     }
 
@@ -128,31 +125,19 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
                 MoveTo(NodeId.None);
             }
         }
-        else if (current.Confirmation is { } confirmation)
+        else if (current.Confirmations >= AnswersToConfirm)
         {
-            Confirm(current, confirmation);
+            MoveTo(current.Candidate);
+        }
+        else if (!current.Candidate.IsNone)
+        {
+            StartUnlessRunning(NodeId.None);
+            StartUnlessRunning(current.Candidate);
         }
         else if (now >= current.NextRoundAt)
         {
             current.NextRoundAt = now + stallTicks * Math.Min(++current.Rounds, MaxSearchPauseInStalls);
             ProbeRoutes([.. relays]);
-        }
-    }
-
-    private void Confirm(Search current, RouteProbe confirmation)
-    {
-        if (current.IsConfirmed)
-        {
-            MoveTo(confirmation.Relay);
-        }
-        else if (now == confirmation.StartedAt)
-        {
-            Start(confirmation);
-        }
-        else if (now >= confirmation.StartedAt + current.GraceTicks)
-        {
-            // The peer may have paused since its first answer. Then the silence of the direct link means nothing.
-            current.Confirmation = null;
         }
     }
 
@@ -220,11 +205,9 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
 
         public long? DirectAnsweredAt { get; set; }
 
-        /// <summary>The second probe through the relay that answered first. Its start may lie in the future.</summary>
-        public RouteProbe? Confirmation { get; set; }
+        /// <summary>The relay that answered first.</summary>
+        public NodeId Candidate { get; set; }
 
-        public long GraceTicks { get; set; }
-
-        public bool IsConfirmed { get; set; }
+        public int Confirmations { get; set; }
     }
 }

@@ -5,7 +5,12 @@ namespace Keva.Raft.Driver;
 
 /// <summary>Sends snapshots to the followers that need entries which the leader's log no longer has.</summary>
 internal sealed class OutgoingSnapshots(
-    RaftCore core, RaftOptions options, ISnapshotPort snapshots, LogRetention retention, Action<NodeId, RaftMessage> send)
+    RaftCore core,
+    RaftOptions options,
+    ISnapshotPort snapshots,
+    LogRetention retention,
+    Action<NodeId, RaftMessage> send,
+    Func<NodeId, long> windowFor)
 {
     private readonly SortedDictionary<NodeId, SnapshotSender> transfers = [];
 
@@ -39,7 +44,8 @@ internal sealed class OutgoingSnapshots(
     {
         if (transfers.TryGetValue(peer, out var transfer))
         {
-            snapshots.ReadChunk(peer, transfer.OnOpened(snapshot));
+            transfer.OnOpened(snapshot);
+            ReadNext(transfer);
         }
         else
         {
@@ -51,17 +57,22 @@ internal sealed class OutgoingSnapshots(
     public void OnChunkRead(NodeId peer, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast)
     {
         // This server may have lost its leadership while the chunk was being read. Only a leader may send chunks.
-        if (IsLeader
-            && transfers.TryGetValue(peer, out var transfer)
-            && transfer.OnChunkRead(core.Term, chunkNumber, data, isLast) is { } message)
+        if (!IsLeader || !transfers.TryGetValue(peer, out var transfer))
+        {
+            return;
+        }
+
+        if (transfer.OnChunkRead(core.Term, chunkNumber, data, isLast) is { } message)
         {
             send(peer, message);
         }
+
+        ReadNext(transfer);
     }
 
     public void OnResponse(NodeId from, InstallSnapshotResponse response)
     {
-        if (!transfers.TryGetValue(from, out var transfer) || !transfer.OnResponse(response, out var read))
+        if (!transfers.TryGetValue(from, out var transfer) || !transfer.OnResponse(response))
         {
             return;
         }
@@ -73,9 +84,9 @@ internal sealed class OutgoingSnapshots(
             snapshots.Close(from);
             core.OnSnapshotSent(from, response.Snapshot.Index);
         }
-        else if (read is { } chunk)
+        else
         {
-            snapshots.ReadChunk(from, chunk);
+            ReadNext(transfer);
         }
     }
 
@@ -96,9 +107,18 @@ internal sealed class OutgoingSnapshots(
             Abandoned?.Invoke(transfer.Peer, reason);
             Abort(transfer.Peer);
         }
-        else if (transfer.Tick(core.Term) is { } again)
+        else
         {
-            send(transfer.Peer, again);
+            transfer.Tick();
+            ReadNext(transfer);
+        }
+    }
+
+    private void ReadNext(SnapshotSender transfer)
+    {
+        if (transfer.TakeRead(windowFor(transfer.Peer)) is { } chunk)
+        {
+            snapshots.ReadChunk(transfer.Peer, chunk);
         }
     }
 }

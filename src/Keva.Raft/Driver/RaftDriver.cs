@@ -46,8 +46,8 @@ public sealed class RaftDriver
         this.ports = ports;
         writes = new PersistQueue(group, core.HardState, ports.Journal, Send);
         retention = new LogRetention(core, options);
-        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, retention, Send);
-        installer = new SnapshotInstaller(core, writes, ports.Snapshots);
+        outgoingSnapshots = new OutgoingSnapshots(core, options, ports.Snapshots, retention, Send, peer => SnapshotWindowFor(peer));
+        installer = new SnapshotInstaller(core, writes, ports.Snapshots, peer => SnapshotWindowFor(peer));
         changes = new ConfigurationRequests(
             core, options, writes.SendWhenHardStateIsDurable, ports.Membership, change => CheckChange(change));
         router = new ProposalRouter(core, options, writes, ports.Clients);
@@ -82,6 +82,12 @@ public sealed class RaftDriver
 
     /// <summary>Whether a complete snapshot is replacing this server's state.</summary>
     internal bool IsInstallingSnapshot => installer.IsInstalling;
+
+    /// <summary>How many snapshots this server is sending or receiving.</summary>
+    internal int SnapshotTransfers => outgoingSnapshots.Transfers.Count + (installer.IsReceiving ? 1 : 0);
+
+    /// <summary>Returns how many bytes of a snapshot may be under way to or from a peer; zero for one chunk at a time.</summary>
+    internal Func<NodeId, long> SnapshotWindowFor { get; set; } = static _ => 0;
 
     /// <inheritdoc cref="OutgoingSnapshots.Abandoned"/>
     internal Action<NodeId, string>? SnapshotAbandoned { get => outgoingSnapshots.Abandoned; init => outgoingSnapshots.Abandoned = value; }

@@ -3,9 +3,11 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>Receives a leader's snapshot and installs it, unless the log already has the entries that the snapshot covers.</summary>
-internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISnapshotPort snapshots)
+internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISnapshotPort snapshots, Func<NodeId, long> windowFor)
 {
-    private readonly SnapshotReceiver receiver = new(snapshots);
+    private readonly SnapshotReceiver receiver = new(snapshots, windowFor);
+
+    public bool IsReceiving => receiver.LastEntry is not null;
 
     public bool IsInstalling => receiver.IsInstalling;
 

@@ -3,11 +3,18 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// Tracks the snapshot that this follower is receiving. Chunks arrive in order. The follower answers each chunk once it has stored the
-/// chunk, but it answers the last chunk only once the whole snapshot is installed.
+/// Tracks the snapshot that this follower is receiving. The follower stores the chunks in order, and answers each chunk once it is
+/// stored. But it answers the last chunk only once the whole snapshot is installed.
 /// </summary>
-internal sealed class SnapshotReceiver(ISnapshotPort port)
+internal sealed class SnapshotReceiver(ISnapshotPort port, Func<NodeId, long> windowFor)
 {
+    // Besides its data, a waiting chunk takes about this much memory.
+    private const int MinChunkBytes = 256;
+
+    // The chunks that wait until their predecessors are stored, by their numbers.
+    private readonly Dictionary<long, InstallSnapshotRequest> waiting = [];
+    private long waitingBytes;
+    private long largestOffer;
     private SnapshotDescription? snapshot;
     private NodeId sender;
     private Term term;
@@ -37,6 +44,12 @@ internal sealed class SnapshotReceiver(ISnapshotPort port)
             return isSame ? Answer(nextChunk) : null;
         }
 
+        if (isSame && request.ChunkNumber > nextChunk && waitingBytes + SizeOf(request) <= largestOffer)
+        {
+            waitingBytes += waiting.TryAdd(request.ChunkNumber, request) ? SizeOf(request) : 0;
+            return writing ? null : Answer(nextChunk);
+        }
+
         if (writing)
         {
             return isSame ? null : RequestRestart();
@@ -56,9 +69,7 @@ internal sealed class SnapshotReceiver(ISnapshotPort port)
             return Answer(nextChunk);
         }
 
-        writing = true;
-        lastWritten = request.IsLast;
-        port.WriteChunk(nextChunk, request.Data);
+        Write(request);
         return null;
 
         InstallSnapshotResponse Answer(long next) => new(request.Term, request.Snapshot, next, Installed: false);
@@ -81,7 +92,18 @@ internal sealed class SnapshotReceiver(ISnapshotPort port)
         nextChunk++;
         if (!lastWritten)
         {
-            return (sender, new InstallSnapshotResponse(currentTerm, snapshot.LastEntry, nextChunk, Installed: false));
+            if (waiting.Remove(nextChunk, out var next))
+            {
+                waitingBytes -= SizeOf(next);
+                Write(next);
+            }
+
+            var stored = new InstallSnapshotResponse(currentTerm, snapshot.LastEntry, nextChunk, Installed: false)
+            {
+                WindowBytes = windowFor(sender),
+            };
+            largestOffer = Math.Max(largestOffer, stored.WindowBytes);
+            return (sender, stored);
         }
 
         IsInstalling = true;
@@ -112,12 +134,21 @@ internal sealed class SnapshotReceiver(ISnapshotPort port)
         return installed;
     }
 
+    private static int SizeOf(InstallSnapshotRequest chunk) => Math.Max(chunk.Data.Length, MinChunkBytes);
+
+    private void Write(InstallSnapshotRequest chunk)
+    {
+        writing = true;
+        lastWritten = chunk.IsLast;
+        port.WriteChunk(nextChunk, chunk.Data);
+    }
+
     private void Begin(NodeId from, InstallSnapshotRequest request)
     {
+        Reset();
         snapshot = new SnapshotDescription(request.Snapshot, request.Configuration);
         sender = from;
         term = request.Term;
-        nextChunk = 0;
         port.BeginReceive(snapshot);
     }
 
@@ -125,6 +156,8 @@ internal sealed class SnapshotReceiver(ISnapshotPort port)
     public void Reset()
     {
         snapshot = null;
+        waiting.Clear();
+        waitingBytes = largestOffer = 0;
         nextChunk = 0;
         writing = false;
         IsInstalling = false;

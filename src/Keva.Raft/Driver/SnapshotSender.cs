@@ -3,17 +3,25 @@ using Keva.Raft.Messages;
 namespace Keva.Raft.Driver;
 
 /// <summary>
-/// A snapshot that is being sent to a follower, one chunk at a time. The next chunk is sent when the follower has stored the previous
-/// chunk. If a chunk gets no answer, it is sent again. The transfer survives the loss of a connection. The follower's answer names the
-/// chunk to continue with.
+/// A snapshot that is being sent to a follower. The follower's answers name the chunk that it needs next, and offer a window. If the
+/// answers stop, the transfer continues at that chunk, so it survives the loss of a connection.
 /// </summary>
 internal sealed class SnapshotSender(NodeId peer, RaftOptions options)
 {
+    // The tick at which each unanswered chunk was sent. The chunks end before nextToSend.
+    private readonly Queue<long> unanswered = new();
     private SnapshotDescription? snapshot;
-    private InstallSnapshotRequest? current;
-    private long requested = -1;
-    private long counted;
-    private int ticksSinceSent;
+    private long? reading;
+    private long nextToSend;
+    private long lastWanted;
+    private long everSent;
+    private long lastChunk = long.MaxValue;
+    private long largestChunkBytes;
+    private long offeredBytes;
+    private int maxUnanswered = 1;
+    private long ticks;
+    private long shortestRoundTrip = int.MaxValue;
+    private int ticksWaited;
     private int ticksSinceProgress;
 
     public NodeId Peer { get; } = peer;
@@ -27,88 +35,116 @@ internal sealed class SnapshotSender(NodeId peer, RaftOptions options)
     /// <summary>Whether there was no progress for so long that the transfer must be abandoned.</summary>
     public bool IsTimedOut => ticksSinceProgress >= options.SnapshotTimeoutTicks;
 
-    /// <summary>Called when the snapshot has been opened. Returns the number of the first chunk to read.</summary>
-    public long OnOpened(SnapshotDescription opened)
+    private long FirstUnanswered => nextToSend - unanswered.Count;
+
+    public void OnOpened(SnapshotDescription opened)
     {
         snapshot = opened;
         ticksSinceProgress = 0;
-        return requested = 0;
+        reading = null;
+        lastChunk = long.MaxValue;
+        lastWanted = everSent = Bytes = 0;
+        Rewind();
     }
 
-    /// <summary>
-    /// Called when a chunk has been read. Returns the message that carries the chunk to the follower; null if the chunk is no longer
-    /// needed.
-    /// </summary>
-    public InstallSnapshotRequest? OnChunkRead(Term term, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast)
+    /// <summary>Returns the chunk to read now; null for none. Reads never overlap, because only a chunk tells whether it is last.</summary>
+    /// <param name="windowBytes">This server's own limit on the unanswered chunks. One chunk may always be under way.</param>
+    public long? TakeRead(long windowBytes)
     {
-        if (snapshot is null || chunkNumber != requested)
+        var hasRoom = unanswered.Count == 0
+            || (unanswered.Count < maxUnanswered && (unanswered.Count + 1) * largestChunkBytes <= Math.Min(windowBytes, offeredBytes));
+        if (snapshot is null || reading is not null || nextToSend > lastChunk || !hasRoom)
         {
             return null;
         }
 
-        if (chunkNumber == counted)
+        return reading = nextToSend;
+    }
+
+    /// <summary>Returns the message that carries the chunk to the follower; null if the chunk is no longer needed.</summary>
+    public InstallSnapshotRequest? OnChunkRead(Term term, long chunkNumber, ReadOnlyMemory<byte> data, bool isLast)
+    {
+        if (snapshot is null || chunkNumber != reading)
         {
-            counted++;
+            return null;
+        }
+
+        reading = null;
+        if (chunkNumber != nextToSend)
+        {
+            return null;
+        }
+
+        if (chunkNumber == everSent)
+        {
+            everSent++;
             Bytes += data.Length;
         }
 
-        requested = -1;
-        ticksSinceSent = 0;
-        return current = new InstallSnapshotRequest(term, snapshot.LastEntry, snapshot.Configuration, chunkNumber, data, isLast);
+        lastChunk = isLast ? chunkNumber : lastChunk;
+        largestChunkBytes = Math.Max(largestChunkBytes, data.Length);
+        ticksWaited = unanswered.Count == 0 ? 0 : ticksWaited;
+        unanswered.Enqueue(ticks);
+        nextToSend++;
+        return new InstallSnapshotRequest(term, snapshot.LastEntry, snapshot.Configuration, chunkNumber, data, isLast);
     }
 
-    /// <summary>
-    /// Returns whether the answer belongs to this transfer. If so, <paramref name="read"/> is the next chunk to read, or null if no chunk
-    /// needs to be read.
-    /// </summary>
-    public bool OnResponse(InstallSnapshotResponse response, out long? read)
+    /// <summary>Returns whether the answer belongs to this transfer.</summary>
+    public bool OnResponse(InstallSnapshotResponse response)
     {
-        read = null;
-        if (snapshot is null || response.Snapshot != snapshot.LastEntry)
+        if (response.Snapshot != snapshot?.LastEntry)
         {
             return false;
         }
 
-        if (response.Installed || requested >= 0 || current is null || response.NextChunk == current.ChunkNumber)
+        // An answer beyond the sent chunks belongs to an earlier transfer. The first chunk makes the follower begin again.
+        lastWanted = response.NextChunk <= everSent ? response.NextChunk : 0;
+        offeredBytes = response.WindowBytes;
+        if (lastWanted > FirstUnanswered)
         {
-            // There is nothing to read. Either the follower has installed the snapshot, or the next chunk is already being read, or the
-            // follower has not yet received the chunk that was sent last.
-            return true;
+            Advance();
+        }
+        else if (lastWanted == 0 && FirstUnanswered > 0)
+        {
+            Rewind();
         }
 
-        if (response.NextChunk == current.ChunkNumber + 1)
-        {
-            ticksSinceProgress = 0;
-            if (current.IsLast)
-            {
-                // The follower has all chunks and is installing the snapshot. That may take arbitrarily long.
-                return true;
-            }
-        }
-
-        if (response.NextChunk <= current.ChunkNumber + 1)
-        {
-            read = requested = response.NextChunk;
-        }
-        else if (current.ChunkNumber > 0)
-        {
-            // The answer belongs to an earlier transfer of the same snapshot. Sending the first chunk makes the follower begin again.
-            read = requested = 0;
-        }
-
+        // Any other answer may be late or duplicated, so only a timeout resends chunks.
         return true;
     }
 
-    /// <summary>Returns the last message again if its answer is overdue; otherwise null.</summary>
-    public InstallSnapshotRequest? Tick(Term term)
+    public void Tick()
     {
+        ticks++;
         ticksSinceProgress++;
-        if (current is null || requested >= 0 || ++ticksSinceSent < options.SnapshotRetryTicks)
+        if (++ticksWaited >= options.SnapshotRetryTicks)
         {
-            return null;
+            Rewind();
+        }
+    }
+
+    private void Advance()
+    {
+        ticksSinceProgress = ticksWaited = 0;
+        while (FirstUnanswered < lastWanted && unanswered.TryDequeue(out var sentAt))
+        {
+            // If chunks only wait in a queue, a larger window gains nothing, and delays the entries of other groups on the connection.
+            var roundTrip = ticks - sentAt;
+            shortestRoundTrip = Math.Min(shortestRoundTrip, roundTrip);
+            maxUnanswered = roundTrip <= (2 * shortestRoundTrip) + options.HeartbeatTicks
+                ? maxUnanswered + 1
+                : Math.Max(1, Math.Min(maxUnanswered - 1, unanswered.Count));
         }
 
-        ticksSinceSent = 0;
-        return current = current with { Term = term };
+        nextToSend = Math.Max(nextToSend, lastWanted);
+    }
+
+    // An installation may take arbitrarily long. Meanwhile the follower answers each repetition of the last chunk, and that is progress.
+    private void Rewind()
+    {
+        nextToSend = Math.Min(lastWanted, lastChunk);
+        unanswered.Clear();
+        maxUnanswered = 1;
+        ticksWaited = 0;
     }
 }

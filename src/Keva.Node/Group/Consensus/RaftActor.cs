@@ -64,6 +64,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private bool awaitsSuccessor;
     private int ticksUntilStopped;
     private int ticksSinceView;
+    private int snapshotTransfers;
     private bool flushScheduled;
 
     // When the timer is due; null while no timer is set.
@@ -89,6 +90,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamper.PrefaceOf,
+            SnapshotWindowFor = peer => Can(peer, NodeAbilities.SnapshotWindow) == true ? SnapshotWindows.BytesPerTransfer : 0,
             SnapshotAbandoned = (peer, reason) => NodeLog.SnapshotAbandoned(setup.Logger, views!.NameOf(peer), reason),
             CheckChange = change => setup.Guard?.CheckChange(driver!, change),
         };
@@ -114,6 +116,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private SnapshotWindows SnapshotWindows => setup.Memory.Node.SnapshotWindows;
+
     protected override void PreStart()
     {
         collaborators.Membership.Tell(new ConsensusStarted(setup.Group));
@@ -126,6 +130,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         PublishView();
         ScheduleFlush();
     }
+
+    protected override void PostStop() => SnapshotWindows.Count(ref snapshotTransfers, running: 0);
 
     protected override void OnReceive(object received)
     {
@@ -232,6 +238,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
 
         admission.Flush();
+        SnapshotWindows.Count(ref snapshotTransfers, driver.SnapshotTransfers);
         var now = new Leadership(driver.Core.Term, driver.Core.Leader);
         if (now != leadership)
         {
@@ -398,6 +405,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             default: driver.Receive(from, received, setup.Now()); break;
         }
     }
+
+    // Returns null while the peer is not connected.
+    private bool? Can(NodeId peer, NodeAbilities ability) => connected.GetValueOrDefault(peer)?.Abilities.HasFlag(ability);
 
     private bool IsNonMember(NodeId node) =>
         driver.Core is { IsConfigurationCommitted: true, Configuration: { IsJoint: false } configuration }

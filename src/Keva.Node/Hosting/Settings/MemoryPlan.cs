@@ -58,6 +58,7 @@ internal sealed class MemoryPlan
             MaxLogBytes = 2 * Math.Max(Settings.Journal.CheckpointMaxLogBytes, twoWrites),
             MaxGrownLogBytes = settings.Journal.LogGrowsWithData ? 2 * Math.Min(queue, MaxLogBetweenCheckpoints) : 0,
             FollowerLogBytes = 3 * queue,
+            SnapshotWindowBytes = Math.Min(queue / 2, settings.Transport.SendBufferBytes / 4),
             MaxRevisionBytes = Math.Max(Settings.Store.HistoryBytes, Mebibyte),
             UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),
             UnreadAnswerBytes = queue,

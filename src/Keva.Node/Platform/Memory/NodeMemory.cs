@@ -20,6 +20,8 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     /// <summary>Only the simulator changes the budgets of a running node.</summary>
     public MemoryBudgets Budgets { get; set; } = budgets;
 
+    public SnapshotWindows SnapshotWindows { get; } = new(budgets.SnapshotWindowBytes);
+
     /// <summary>Called on a background thread after a group has given up its state, and before the group loads another state.</summary>
     public Action StateDropped { get; init; } = static () => { };
 

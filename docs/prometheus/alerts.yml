@@ -21,6 +21,14 @@ groups:
           summary: "No node knows a leader: the cluster accepts no writes"
           action: "Start the nodes that are down. If a majority runs, check whether the nodes reach each other on keva_port."
 
+      # The node has proof that its data does not fit the cluster's. Neither waiting nor a restart helps.
+      - alert: KevaNodeQuarantined
+        expr: keva_server_quarantined == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} neither votes nor serves: {{ $labels.reason }}"
+          action: "Keep its directory, which may have the only copy of some writes. Replace the node as keva cluster status says."
+
       # Other nodes know a leader, but this one does not. It is cut off, and its clients get errors.
       - alert: KevaNodeWithoutLeader
         expr: keva_server_has_leader == 0 and on() max(keva_server_has_leader) == 1

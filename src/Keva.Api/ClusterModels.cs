@@ -56,6 +56,9 @@ internal sealed record ClusterMemberModel(
     string? Handicap = null,
     long? SyncMs = null)
 {
+    /// <summary>Why the member neither votes nor serves; null if it is not in quarantine.</summary>
+    public string? Quarantine { get; init; }
+
     [JsonIgnore]
     public bool IsVoter => Role is "leader" or "voter";
 

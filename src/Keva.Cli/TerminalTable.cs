@@ -39,7 +39,7 @@ internal static class TerminalTable
     public static Text Status(string status) => new(status, status switch
     {
         "up" => Good,
-        "failed" => Bad,
+        "failed" or "quarantined" => Bad,
         "joining" or "leaving" => Warning,
         _ => Style.Plain,
     });

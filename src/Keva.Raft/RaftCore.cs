@@ -96,6 +96,25 @@ public sealed class RaftCore : IRoleTransitions
     /// </summary>
     public long IgnoredMessages => state.IgnoredMessages;
 
+    /// <inheritdoc cref="RaftState.Contradictions"/>
+    internal long Contradictions => state.Contradictions;
+
+    /// <inheritdoc cref="RaftState.Quarantine"/>
+    internal QuarantineReason? Quarantine => state.Quarantine;
+
+    /// <summary>Whether this follower refuses its leader's data, because their histories do not fit together.</summary>
+    internal bool IsContradicted => role is FollowerRole { IsContradicted: true };
+
+    /// <summary>The followers that have acknowledged entries which this leader lacks.</summary>
+    internal IEnumerable<NodeId> FollowersWithOtherHistory =>
+        role is LeaderRole leader ? leader.Peers.Where(peer => peer.Value.HasOtherHistory).Select(peer => peer.Key) : [];
+
+    /// <inheritdoc cref="RaftState.AnswersProbes"/>
+    internal Func<NodeId, bool?> AnswersProbes { get => state.AnswersProbes; init => state.AnswersProbes = value; }
+
+    /// <inheritdoc cref="RaftState.CommittedBeforeStart"/>
+    internal EntryId CommittedBeforeStart { get => state.CommittedBeforeStart; init => state.CommittedBeforeStart = value; }
+
     Role IRoleTransitions.Current => role;
 
     /// <summary>What the leader knows about each follower. Empty on all other servers.</summary>
@@ -147,6 +166,18 @@ public sealed class RaftCore : IRoleTransitions
     /// </summary>
     public void Step(NodeId from, RaftMessage message)
     {
+        if (!Hears(from))
+        {
+            state.Ignore("this server does not listen to the sender");
+            return;
+        }
+
+        if (IsFromSecondLeader(from, message))
+        {
+            state.OnContradiction("a term has two leaders only if a server has forgotten its vote (Election Safety, §3.6)");
+            return;
+        }
+
         if (message is VoteRequest { LeadershipTransfer: false } && message.Term >= state.Term && role.HasLeaderContact)
         {
             // §4.2.3: a server that was disconnected must not depose a working leader.
@@ -320,6 +351,17 @@ public sealed class RaftCore : IRoleTransitions
         return state.TakeReady(mayApply ? state.Log.TakeCommitted(maxCommittedBytes, durableOnly: state.CanPersist) : null);
     }
 
+    internal bool Hears(NodeId sender) => state.Quarantine is null && sender != Self;
+
+    /// <inheritdoc cref="IRoleTransitions.EnterQuarantine"/>
+    internal void EnterQuarantine(QuarantineReason reason)
+    {
+        state.Quarantine = reason;
+        BecomeFollower(state.Term, NodeId.None);
+    }
+
+    void IRoleTransitions.EnterQuarantine(QuarantineReason reason) => EnterQuarantine(reason);
+
     void IRoleTransitions.BecomeFollower(Term term, NodeId leader) => BecomeFollower(term, leader);
 
     void IRoleTransitions.BecomePreCandidate() => BecomePreCandidate();
@@ -360,6 +402,10 @@ public sealed class RaftCore : IRoleTransitions
         state.Leader = leader;
         role = new FollowerRole(state, this);
     }
+
+    private bool IsFromSecondLeader(NodeId from, RaftMessage message) =>
+        from != state.Leader && !state.Leader.IsNone && message.Term == state.Term
+        && message is AppendEntriesRequest or HeartbeatRequest or InstallSnapshotRequest or CommitNotice or HistoryAnswer;
 
     /// <summary>Returns false if the message needs no further handling.</summary>
     private bool HandleHigherTerm(NodeId from, RaftMessage message)
@@ -453,12 +499,18 @@ public sealed class RaftCore : IRoleTransitions
             case TimeoutNow request:
                 role.On(from, request);
                 break;
+            case HistoryProbe probe:
+                role.On(from, probe);
+                break;
+            case HistoryAnswer answer:
+                role.On(from, answer);
+                break;
             case InstallSnapshotResponse or ForwardProposals or ForwardRefused or ForwardBarrier or ForwardBarrierSet or ForwardChange
                 or ForwardChangeAnswer or ForwardTransfer or MembershipEnded:
                 // Only the terms of these messages matter here. The driver handles their content.
                 break;
             default:
-                Invariant.Fail("every message has a handler", message.GetType().Name);
+                state.OnContradiction("no server sends this message to a Raft group");
                 break;
         }
     }

@@ -18,6 +18,7 @@ internal sealed class RaftState
     private readonly List<IncomingSnapshotChunk> snapshotChunks = [];
     private readonly long firstWireReadId;
     private HardState takenHardState;
+    private long probes;
 
     /// <param name="configuration">The configuration at the start of <paramref name="log"/>.</param>
     public RaftState(RaftOptions options, NodeId self, HardState hardState, RaftLog log, ClusterConfiguration configuration, Random random)
@@ -120,6 +121,24 @@ internal sealed class RaftState
     /// </summary>
     public long IgnoredMessages { get; private set; }
 
+    /// <summary>How many messages could not have been sent if all servers had kept their data.</summary>
+    public long Contradictions { get; private set; }
+
+    /// <summary>Why this server ignores all messages; null while it takes part in its group.</summary>
+    public QuarantineReason? Quarantine { get; set; }
+
+    /// <summary>Says whether a leader answers a <see cref="HistoryProbe"/>; null if that is not known yet.</summary>
+    public Func<NodeId, bool?> AnswersProbes { get; set; } = static _ => false;
+
+    /// <summary>An entry that an earlier process knew to be committed. It counts only if the log contains it.</summary>
+    public EntryId CommittedBeforeStart { get; set; }
+
+    /// <summary>The last entry that is known to be committed.</summary>
+    public EntryId KnownCommitted =>
+        CommittedBeforeStart.Index > Log.CommitIndex && Log.Contains(CommittedBeforeStart)
+            ? CommittedBeforeStart
+            : Log.IdAt(Log.CommitIndex);
+
     /// <summary>The monotonic time of the latest input. Only leases need it.</summary>
     public TimeSpan Now { get; set; }
 
@@ -167,6 +186,16 @@ internal sealed class RaftState
         IgnoredMessages++;
     }
 
+    /// <summary>Drops a message that contradicts this server. The message does not show which server is wrong.</summary>
+    public void OnContradiction(string reason)
+    {
+        Ignore(reason);
+        Contradictions++;
+    }
+
+    /// <summary>Like the ids of reads, these numbers differ after each restart.</summary>
+    public long NextProbeNumber() => ToWireReadId(++probes);
+
     /// <summary>
     /// Whether this server may campaign: it is a voter, and its disk accepts writes. A server that is being removed may be the
     /// only one whose log is complete enough to win. So it may campaign until its removal is committed, but it does not count its own vote
@@ -176,6 +205,7 @@ internal sealed class RaftState
         CanPersist
         && !IsStopping
         && !Abstains
+        && Quarantine is null
         && (Configuration.IsVoter(Self) || (!IsConfigurationCommitted && Configurations.BeforeLatest.IsVoter(Self)));
 
     /// <summary>

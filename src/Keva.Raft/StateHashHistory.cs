@@ -29,6 +29,8 @@ internal sealed class StateHashHistory
         Latest = mark;
     }
 
+    public bool Contains(StateHashMark mark) => marks.Contains(mark);
+
     /// <summary>
     /// Returns false if this server has a different hash at the same index. Returns true if the hashes are equal, or if this server has no
     /// hash for that index.

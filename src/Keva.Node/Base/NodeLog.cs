@@ -59,6 +59,9 @@ internal static partial class NodeLog
     [LoggerMessage(231, LogLevel.Warning, "The node's files did not close within {Timeout}. The node stops anyway")]
     public static partial void FilesNotClosed(ILogger logger, string timeout);
 
+    [LoggerMessage(240, LogLevel.Error, "Raft group {Group} has put this node into quarantine: {Explanation}")]
+    public static partial void Quarantined(ILogger logger, uint group, string explanation);
+
     [LoggerMessage(300, LogLevel.Information, "Connected to {Name} at {Address}")]
     public static partial void PeerUp(ILogger logger, string name, string address);
 

@@ -57,6 +57,9 @@ public sealed record MemberView(
     /// <summary>Whether the member is healthy, and if not, why. The same value as in <see cref="ClusterView.Health"/>.</summary>
     internal MemberStanding Standing { get; init; }
 
+    /// <inheritdoc cref="MemberHealth.Quarantine"/>
+    internal Quarantine? Quarantine { get; init; }
+
     /// <summary>Whether the member has stored the present configuration. Only the leader knows this, and only of others.</summary>
     internal bool HasConfiguration { get; init; }
 
@@ -121,6 +124,9 @@ public sealed record ClusterView(
 
     /// <summary>The health of this view's own Raft group. For the whole cluster, use <see cref="EvaluateAll()"/>.</summary>
     internal ClusterHealth Health { get; init; } = ClusterHealth.Empty;
+
+    /// <summary>Why this node neither votes nor serves; null if it is not in quarantine.</summary>
+    internal Quarantine? Quarantine { get; init; }
 
     /// <summary>Whether this node lacks entries that were committed seconds ago, while the group serves without this node.</summary>
     internal bool IsFarBehind { get; init; }

@@ -11,7 +11,7 @@ internal static class LocalCapabilities
     public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
         | NodeAbilities.Relay | NodeAbilities.Fitness
         | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
-        | NodeAbilities.BriefDeletions | NodeAbilities.SnapshotWindow;
+        | NodeAbilities.BriefDeletions | NodeAbilities.HistoryCheck | NodeAbilities.SnapshotWindow;
 
     /// <summary>Whether a node with these capabilities can read reports of capacity, and refusals by a full store.</summary>
     public static bool SupportsStoreLimit(NodeAbilities? capabilities) => capabilities?.HasFlag(NodeAbilities.StoreLimit) == true;

@@ -111,6 +111,7 @@ internal sealed class GroupHost : IDisposable
             Revisions = setup.Revisions,
             Guard = members.Guard,
             Fitness = setup.Fitness,
+            Quarantine = setup.Quarantine,
         };
         var state = new StoreActorSetup(
             Checkpoint!.State,

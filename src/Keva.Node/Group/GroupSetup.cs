@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Membership;
+using Keva.Node.Group.Quarantines;
 using Keva.Node.Journaling;
 using Keva.Node.Membership;
 using Keva.Node.Platform.Fitness;
@@ -25,6 +26,8 @@ internal sealed record GroupSetup(
 {
     /// <summary>The statistics of group 0's gateway, which cover all groups.</summary>
     public GatewayStatistics? Requests { get; init; }
+
+    public NodeQuarantine Quarantine { get; init; } = NodeQuarantine.InMemory();
 
     public RevisionClock Revisions { get; init; } = new(Clock);
 

@@ -87,9 +87,12 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     public ClusterHealth Without(NodeId removed) =>
         new([.. members.Where(member => member.Id != removed)], brokenLinks, hasLeader) { EvaluatedBy = EvaluatedBy };
 
-    public ClusterHealth WithUnusableCertificate(NodeId owner)
+    public ClusterHealth WithUnusableCertificate(NodeId owner) =>
+        WithMembers(member => member.Id == owner ? member with { HasUnusableCertificate = true } : member);
+
+    public ClusterHealth WithMembers(Func<MemberHealth, MemberHealth> mark)
     {
-        var marked = members.Select(member => member.Id == owner ? member with { HasUnusableCertificate = true } : member);
+        var marked = members.Select(mark);
         return new ClusterHealth([.. marked], brokenLinks, hasLeader) { EvaluatedBy = EvaluatedBy };
     }
 

@@ -33,7 +33,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
     public IEnumerable<string> Problems =>
     [
         .. health.HasLeader || health.Voters == 0 ? [] : new[] { "no leader is known" },
-        .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves } or { Fitness.Fault: not null })
+        .. health.Members.Where(member => member is { IsVoter: true, Standing: not MemberStanding.Serves }
+                or { Fitness.Fault: not null } or { Quarantine: not null })
             .Select(member => member.Problem),
         .. health.BrokenLinks.Select(link => $"{NameOf(link.One)} and {NameOf(link.Other)} do not reach each other"),
         .. health.UnusableCertificates.Select(name => $"{name} has an unusable certificate"),
@@ -53,9 +54,18 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 return [];
             }
 
+            if (Quarantined.Length > 0 && !health.CanHaveMajorityWithout([.. Quarantined.Select(member => member.Id)]))
+            {
+                return
+                [
+                    "keep all directories: too many voters are in quarantine. Stop all nodes, copy their directories, "
+                    + "and run keva cluster repair with only the directories whose history should continue",
+                ];
+            }
+
             return health.HasLeader
-                ? [.. CertificateRemedies(), .. Remedies(), DescribeSafeStops()]
-                : [.. CertificateRemedies(), .. DiskRemedies(), .. LeaderRemedies()];
+                ? [.. QuarantineRemedies(), .. CertificateRemedies(), .. Remedies(), DescribeSafeStops()]
+                : [.. QuarantineRemedies(), .. CertificateRemedies(), .. DiskRemedies(), .. LeaderRemedies()];
         }
     }
 
@@ -72,6 +82,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
             CultureInfo.InvariantCulture,
             $"{running} of {health.Voters} voters run, but none of them leads: NO QUORUM, nothing can be written"),
     };
+
+    private MemberHealth[] Quarantined => [.. health.Members.Where(member => member.Quarantine is not null)];
 
     private string[] Running => Names(member => member.Answered == true);
 
@@ -151,13 +163,15 @@ internal sealed class HealthAdvice(OverallHealth overall)
     private string[] MissingNames() =>
     [
         .. health.Members
-            .Where(member => member is { Standing: MemberStanding.Silent, Answered: not true })
+            .Where(member => member is { Standing: MemberStanding.Silent, Answered: not true, Quarantine: null })
             .Where(member => member.IsVoter || spaces.Missing.Contains(member.Name, StringComparer.Ordinal))
             .Select(member => member.Name)
             .Order(StringComparer.Ordinal),
     ];
 
     private static bool IsRunning(MemberHealth member) => member.Standing != MemberStanding.Silent;
+
+    private IEnumerable<string> QuarantineRemedies() => Quarantined.Select(member => member.Quarantine!.StepFor(member.Name));
 
     private IEnumerable<string> CertificateRemedies()
     {
@@ -199,6 +213,10 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 + "reads with ?consistency=stale work meanwhile (keva kv get --stale)";
             yield return "only if they are lost for good: keva cluster repair";
         }
+        else if (Quarantined.Length > 0)
+        {
+            yield return "keva cluster status asks all nodes, and says more";
+        }
         else
         {
             // Without a leader, this node knows only which nodes it does not hear from. It cannot tell whether those nodes are down.
@@ -212,7 +230,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
     private string[] Voters(MemberStanding standing) => Names(member => member.Standing == standing);
 
     private string[] Names(Func<MemberHealth, bool> predicate) =>
-        [.. health.Members.Where(member => member.IsVoter && predicate(member))
+        [.. health.Members.Where(member => member is { IsVoter: true, Quarantine: null } && predicate(member))
             .Select(member => member.Name).Order(StringComparer.Ordinal)];
 
     private string NameOf(NodeId id) => health.Members.FirstOrDefault(member => member.Id == id)?.Name ?? id.ToString();

@@ -25,11 +25,15 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
 
     public MemberFitness Fitness { get; init; }
 
+    /// <summary>Why the member neither votes nor serves; null if it is not known to be in quarantine.</summary>
+    public Quarantine? Quarantine { get; private init; }
+
     public bool IsVoter => Part != VotingPart.None;
 
     /// <summary>Why the member does not count as healthy, for people.</summary>
     public string Problem => Name + " " + Standing switch
     {
+        _ when Quarantine is not null => Quarantine.Problem,
         MemberStanding.Silent => "does not answer",
         MemberStanding.DiskFull => "takes no writes: its disk is full or read-only",
         MemberStanding.DiskStalls => "takes no writes: its disk does not finish them",
@@ -37,4 +41,8 @@ internal sealed record MemberHealth(NodeId Id, string Name, string Address, Voti
         MemberStanding.LagsBehind => "lags behind",
         _ => Answered switch { true => "is not ready", false => "does not answer this command", _ => "is not known to serve" },
     };
+
+    /// <summary>To its Raft groups, a member in quarantine is silent. It still counts in the size of the quorum.</summary>
+    public MemberHealth In(Quarantine? quarantine) =>
+        quarantine is null ? this : this with { Quarantine = quarantine, Standing = MemberStanding.Silent };
 }

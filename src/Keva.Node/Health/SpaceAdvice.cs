@@ -68,7 +68,7 @@ internal static class SpaceAdvice
     /// <summary>What to do about one space. Which nodes may stop depends on all groups, so these steps never call a stop safe.</summary>
     public static IEnumerable<string> StepsFor(SpaceHealth space) =>
     [
-        .. space.Missing.Select(member => $"start {member.Name} again with its directory"),
+        .. space.Missing.Select(member => member.Quarantine?.StepFor(member.Name) ?? $"start {member.Name} again with its directory"),
         .. RepairsOf(SpaceSummaries.Summarize([space])),
         "before you stop a node, see keva cluster status",
     ];

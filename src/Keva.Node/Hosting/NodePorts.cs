@@ -53,6 +53,8 @@ public sealed record NodePorts(
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
     internal DateTimeOffset? LastWriteBeforeStart { get; init; }
 
+    internal HistoryFiles History { get; init; } = HistoryFiles.None;
+
     internal SaveFile SaveFile { get; init; } = static (_, _, completed) => completed("the node has no working directory");
 
     /// <summary>Closes and deletes the checkpoint store of a space that no longer exists.</summary>

@@ -64,6 +64,7 @@ internal sealed class NodeResources : IAsyncDisposable
             HasSpaceCheckpoint = space => File.Exists(directory.CheckpointPathOf(space)),
             DeleteSpaceCheckpoints = DeleteSpaceCheckpoints,
             SaveFile = SaveFile,
+            History = new HistoryFilesOnDisk(directory.DirectoryPath).Open(),
             LastWriteBeforeStart = directory.LastWrite,
         };
     }

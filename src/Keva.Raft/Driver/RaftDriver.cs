@@ -121,6 +121,11 @@ public sealed class RaftDriver
     {
         core.SetNow(now);
         core.Step(from, message);
+        if (!core.Hears(from))
+        {
+            return;
+        }
+
         switch (message)
         {
             case ForwardProposals forwarded:

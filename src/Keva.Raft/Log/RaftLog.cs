@@ -14,6 +14,10 @@ public sealed class RaftLog
     // followers that keep up with the leader. For a follower that lags further behind, the log builds a new batch.
     private const int RememberedBatches = 8;
 
+    private const int RememberedTerms = 1024;
+
+    // The first known entry of each term that this process has trimmed, ascending.
+    private readonly List<EntryId> trimmedTerms = [];
     private readonly List<LogEntry> entries = [];
     private readonly Queue<EntryBatch> recentBatches = new();
     private readonly List<PendingBatch> pending = [];
@@ -102,6 +106,14 @@ public sealed class RaftLog
     }
 
     public bool Contains(EntryId id) => TermAt(id.Index) == id.Term;
+
+    /// <summary>Like <see cref="TermAt"/>, but also for the entries that were trimmed since this server started.</summary>
+    internal Term? KnownTermAt(LogIndex index) =>
+        index < Start.Index && trimmedTerms.Count > 0 && index >= trimmedTerms[0].Index ? TrimmedTermAt(index) : TermAt(index);
+
+    /// <summary>Whether the entry is certainly no part of this server's history, trimmed entries included.</summary>
+    internal bool Excludes(EntryId id) =>
+        id.Index > LastIndex || (KnownTermAt(id.Index) is { } term ? term != id.Term : id.Term > Start.Term);
 
     public LogEntry this[LogIndex index]
     {
@@ -270,8 +282,10 @@ public sealed class RaftLog
 
         var start = At(index).Id;
         var trimmed = (int)(index - Start.Index);
+        RememberTerm(Start);
         for (var i = head; i < head + trimmed; i++)
         {
+            RememberTerm(entries[i].Id);
             RetainedBytes -= entries[i].Size;
             entries[i] = default;
         }
@@ -313,6 +327,7 @@ public sealed class RaftLog
     {
         Invariant.Check(snapshot.Index > CommitIndex, "a snapshot replaces only a log that lags behind it");
         entries.Clear();
+        trimmedTerms.Clear();
         recentBatches.Clear();
         pending.Clear();
         PendingBytes = 0;
@@ -355,6 +370,17 @@ public sealed class RaftLog
 
         recentBatches.Enqueue(batch);
     }
+
+    private void RememberTerm(EntryId trimmed)
+    {
+        if (trimmedTerms.Count == 0 || trimmedTerms[^1].Term != trimmed.Term)
+        {
+            trimmedTerms.Add(trimmed);
+            trimmedTerms.RemoveRange(0, Math.Max(0, trimmedTerms.Count - RememberedTerms));
+        }
+    }
+
+    private Term TrimmedTermAt(LogIndex index) => trimmedTerms.FindLast(first => first.Index <= index).Term;
 
     private int Position(LogIndex index) => head + (int)(index - Start.Index) - 1;
 

@@ -59,9 +59,12 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
 
     public Messages.StateHashMark StateHash { get; set; } = Messages.StateHashMark.None;
 
+    /// <summary>Whether the follower has acknowledged entries that the leader lacks. Its answers then count for nothing.</summary>
+    public bool HasOtherHistory { get; set; }
+
     public InflightWindow Inflight { get; } = new(options.MaxInflightAppends, options.MaxInflightBytes);
 
-    public bool IsPaused => State switch
+    public bool IsPaused => HasOtherHistory || State switch
     {
         ReplicationState.Probe => probeInFlight,
         ReplicationState.Replicate => Inflight.IsFull,
@@ -166,6 +169,16 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     /// been lost. So the leader may now send another probe.
     /// </summary>
     public void OnHeartbeatAnswered() => probeInFlight = false;
+
+    /// <summary>Some messages that were already sent may be lost. The follower may also return with another directory.</summary>
+    public void OnUnreachable()
+    {
+        HasOtherHistory = false;
+        if (State == ReplicationState.Replicate)
+        {
+            BecomeProbe();
+        }
+    }
 
     public void BecomeProbe()
     {

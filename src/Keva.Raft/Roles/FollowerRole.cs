@@ -1,3 +1,4 @@
+using Keva.Raft.History;
 using Keva.Raft.Messages;
 
 namespace Keva.Raft.Roles;
@@ -6,25 +7,33 @@ namespace Keva.Raft.Roles;
 internal sealed class FollowerRole : Role
 {
     private readonly int electionTimeout;
+    private readonly HistoryCheck history;
     private int ticksSinceContact;
     private int ticksSinceReadRequest;
 
     public FollowerRole(RaftState state, IRoleTransitions changes)
         : base(state, changes)
     {
+        history = new HistoryCheck(state);
         electionTimeout = state.RandomElectionTimeout() + Math.Max(0, -state.TicksSinceLeaderContact);
         RequestReadIndexes();
     }
 
     public override RoleKind Kind => RoleKind.Follower;
 
+    public bool IsContradicted => history.IsContradicted;
+
     // While a client's read is waiting, the follower keeps asking the leader for a read index. So the follower must then wake up for every
     // tick.
     public override int TicksUntilDue => State.LocalReads.IsEmpty ? Math.Max(1, electionTimeout - ticksSinceContact) : 1;
 
+    // Whether an index from the leader means the same entry here. A log that ends in this term needs no probe for that.
+    private bool IsLogOfLeader => history.TrustsLeader || (!history.IsContradicted && State.Log.LastEntry.Term == State.Term);
+
     public override void Tick()
     {
         ticksSinceContact++;
+        history.Tick();
         if (++ticksSinceReadRequest >= State.Options.HeartbeatTicks)
         {
             // A request or its answer may have been lost.
@@ -78,8 +87,15 @@ internal sealed class FollowerRole : Role
     public override void On(NodeId from, AppendEntriesRequest message)
     {
         OnLeaderContact(from);
-        State.OnLeaderCommit(message.CommitIndex);
+        history.OnEntries(message);
         var log = State.Log;
+        if (history.IsContradicted || (message.Previous.Index < log.CommitIndex && !history.TrustsLeader))
+        {
+            State.Ignore("the leader may have another history");
+            return;
+        }
+
+        State.OnLeaderCommit(message.CommitIndex);
         if (State.IsInstallingSnapshot
             || (!State.CanPersist && !message.Entries.IsEmpty && log.PendingBytes > State.Options.MaxUnappliedBytes))
         {
@@ -97,6 +113,7 @@ internal sealed class FollowerRole : Role
 
         if (!log.Contains(message.Previous))
         {
+            history.Repeat();
             var hint = log.LastEntryNotAbove(message.Previous.Index, message.Previous.Term);
             State.Send(from, new AppendEntriesRejected(State.Term, message.Previous.Index, hint, log.LastIndex));
             return;
@@ -123,10 +140,8 @@ internal sealed class FollowerRole : Role
     public override void On(NodeId from, HeartbeatRequest message)
     {
         OnLeaderContact(from);
+        history.OnStateHash(message.StateHash);
         FollowCommit(message.CommitIndex);
-        Invariant.Check(
-            State.StateHashes.AgreesWith(message.StateHash),
-            $"this server's state equals the leader's at index {message.StateHash.Index}");
         State.Send(from, new HeartbeatResponse(
             State.Term, message.Round, State.ReportedApplied, State.StateHashes.Latest, State.CanPersist, State.Options.LeaseTime));
     }
@@ -134,13 +149,27 @@ internal sealed class FollowerRole : Role
     public override void On(NodeId from, InstallSnapshotRequest message)
     {
         OnLeaderContact(from);
-        State.Receive(new IncomingSnapshotChunk(from, message));
+        history.OnEntry(message.Snapshot);
+
+        // A snapshot would replace committed entries without any comparison.
+        if (history.TrustsLeader || State.KnownCommitted == EntryId.Zero)
+        {
+            State.Receive(new IncomingSnapshotChunk(from, message));
+        }
+    }
+
+    public override void On(NodeId from, HistoryAnswer message)
+    {
+        if (history.OnAnswer(message) is { } verdict)
+        {
+            Changes.EnterQuarantine(verdict);
+        }
     }
 
     public override void On(NodeId from, ReadIndexResponse message)
     {
         var readId = State.FromWireReadId(message.ReadId);
-        if (message.Confirmed && State.LocalReads.Remove(readId))
+        if (message.Confirmed && IsLogOfLeader && State.LocalReads.Remove(readId))
         {
             State.Confirm(new ConfirmedRead(readId, message.ReadIndex));
         }
@@ -156,7 +185,6 @@ internal sealed class FollowerRole : Role
 
     private void OnLeaderContact(NodeId leader)
     {
-        Invariant.Check(State.Leader.IsNone || State.Leader == leader, "a term has at most one leader (Election Safety, §3.6)");
         ticksSinceContact = 0;
         State.OnLeaderContact();
         if (State.Leader.IsNone)
@@ -164,14 +192,22 @@ internal sealed class FollowerRole : Role
             State.Leader = leader;
             RequestReadIndexes();
         }
+
+        history.ProbeIfDue();
     }
 
-    // The index needs no check against the leader's log: a leader announces a commit index only up to the last entry that this follower is
-    // known to have.
+    // A leader announces a commit index only up to the last entry that this follower has acknowledged. But an old directory may have
+    // other entries there, or none.
     private void FollowCommit(LogIndex commitIndex)
     {
+        history.OnCommitIndex(commitIndex);
+        if (!IsLogOfLeader)
+        {
+            return;
+        }
+
         State.OnLeaderCommit(commitIndex);
-        if (!State.IsInstallingSnapshot)
+        if (!State.IsInstallingSnapshot && commitIndex <= State.Log.LastIndex)
         {
             State.Log.CommitTo(commitIndex);
         }

@@ -1,3 +1,4 @@
+using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
@@ -16,6 +17,7 @@ internal sealed class LeaderRole : Role
     private readonly ProgressTracker followers;
     private readonly ReadIndexQueue reads;
     private readonly LogSender sender;
+    private readonly HistoryWitness witness;
     private readonly LogIndex termStartIndex;
     private int ticksSinceHeartbeat;
     private int ticksSinceQuorumCheck;
@@ -35,6 +37,7 @@ internal sealed class LeaderRole : Role
         reads = new ReadIndexQueue(state.Self);
         sender = new LogSender(state);
         followers = new ProgressTracker(state);
+        witness = new HistoryWitness(state, followers);
         followers.OnConfigurationChanged();
 
         // §6.4 and §3.6.2: a leader does not know how far the log is committed before it has committed an entry of its own term.
@@ -172,9 +175,16 @@ internal sealed class LeaderRole : Role
     {
         isTickOver = true;
         followers.Tick();
+        witness.Tick();
         if (++ticksSinceQuorumCheck >= State.Options.ElectionTicks)
         {
             ticksSinceQuorumCheck = 0;
+            if (witness.IsOutvoted)
+            {
+                Changes.EnterQuarantine(QuarantineReason.StateDiffers);
+                return;
+            }
+
             if (!followers.IsQuorumActive)
             {
                 // §6.2: a leader that has lost its quorum steps down, so that its clients can look for another leader.
@@ -239,14 +249,7 @@ internal sealed class LeaderRole : Role
 
     public override void OnReadRequested(long readId) => reads.Add(new ReadRequester(NodeId.None, readId));
 
-    public override void OnPeerUnreachable(NodeId peer)
-    {
-        if (followers.ByNode.TryGetValue(peer, out var progress) && progress.State == ReplicationState.Replicate)
-        {
-            // Some messages that were already sent may be lost.
-            progress.BecomeProbe();
-        }
-    }
+    public override void OnPeerUnreachable(NodeId peer) => followers.ByNode.GetValueOrDefault(peer)?.OnUnreachable();
 
     public void OnSnapshotSent(NodeId peer, LogIndex lastIndex)
     {
@@ -269,13 +272,7 @@ internal sealed class LeaderRole : Role
 
     public override void On(NodeId from, VoteResponse message) => State.Ignore("the election is over");
 
-    public override void On(NodeId from, AppendEntriesRequest message) => FailOnSecondLeader(from);
-
-    public override void On(NodeId from, HeartbeatRequest message) => FailOnSecondLeader(from);
-
-    public override void On(NodeId from, InstallSnapshotRequest message) => FailOnSecondLeader(from);
-
-    public override void On(NodeId from, CommitNotice message) => FailOnSecondLeader(from);
+    public override void On(NodeId from, HistoryProbe message) => witness.Answer(from, message);
 
     public override void On(NodeId from, AppendEntriesAccepted message)
     {
@@ -284,7 +281,13 @@ internal sealed class LeaderRole : Role
             return;
         }
 
-        Invariant.Check(message.MatchIndex <= State.Log.LastIndex, "a follower matches only entries that its leader has");
+        if (message.MatchIndex > State.Log.LastIndex)
+        {
+            progress.HasOtherHistory = true;
+            State.OnContradiction("the follower has committed entries that this leader lacks");
+            return;
+        }
+
         if (progress.State == ReplicationState.Snapshot)
         {
             State.Ignore("the follower is receiving a snapshot");
@@ -309,6 +312,12 @@ internal sealed class LeaderRole : Role
 
     public override void On(NodeId from, HeartbeatResponse message)
     {
+        if (message.Round > reads.Round)
+        {
+            State.OnContradiction("this round has not begun");
+            return;
+        }
+
         if (!TryRecordContact(from, out var progress))
         {
             return;
@@ -319,7 +328,6 @@ internal sealed class LeaderRole : Role
         progress.AppliedIndex = LogIndex.Max(progress.AppliedIndex, message.AppliedIndex);
         progress.StateHash = message.StateHash;
         progress.OnHeartbeatAnswered();
-        Invariant.Check(message.Round <= reads.Round, "a follower answers only rounds that have begun");
         reads.OnAnswer(from, message.Round);
         ReleaseConfirmedReads();
         if (progress is { State: ReplicationState.Replicate, EmptyAppendSent: false } && progress.MatchIndex < State.Log.LastIndex
@@ -558,9 +566,9 @@ internal sealed class LeaderRole : Role
 
     private bool TryRecordContact(NodeId from, out PeerProgress progress)
     {
-        if (!followers.ByNode.TryGetValue(from, out progress!))
+        if (!followers.ByNode.TryGetValue(from, out progress!) || progress.HasOtherHistory)
         {
-            State.Ignore("the sender is not a member");
+            State.Ignore("the sender is not a member, or has another history");
             return false;
         }
 
@@ -579,9 +587,6 @@ internal sealed class LeaderRole : Role
             State.Send(transfer.Target, new TimeoutNow(State.Term));
         }
     }
-
-    private static void FailOnSecondLeader(NodeId from) =>
-        Invariant.Fail("a term has at most one leader (Election Safety, §3.6)", $"{from} claims to lead this server's term");
 
     private sealed class LeadershipTransfer(NodeId target)
     {

@@ -64,11 +64,11 @@ internal abstract class Role(RaftState state, IRoleTransitions changes)
 
     public abstract void On(NodeId from, VoteResponse message);
 
-    public abstract void On(NodeId from, AppendEntriesRequest message);
+    public virtual void On(NodeId from, AppendEntriesRequest message) => State.Ignore("the request is for followers");
 
-    public abstract void On(NodeId from, HeartbeatRequest message);
+    public virtual void On(NodeId from, HeartbeatRequest message) => State.Ignore("the request is for followers");
 
-    public abstract void On(NodeId from, InstallSnapshotRequest message);
+    public virtual void On(NodeId from, InstallSnapshotRequest message) => State.Ignore("the request is for followers");
 
     public virtual void On(NodeId from, CommitNotice message) => State.Ignore("a commit notice is for followers");
 
@@ -82,6 +82,10 @@ internal abstract class Role(RaftState state, IRoleTransitions changes)
         State.Send(from, new ReadIndexResponse(State.Term, message.ReadId, LogIndex.Zero, Confirmed: false));
 
     public virtual void On(NodeId from, ReadIndexResponse message) => State.Ignore("this server does not follow the sender");
+
+    public virtual void On(NodeId from, HistoryProbe message) => State.Ignore("this server no longer leads");
+
+    public virtual void On(NodeId from, HistoryAnswer message) => State.Ignore("this server does not follow the sender");
 
     public virtual void On(NodeId from, TimeoutNow message) => State.Ignore("the request is for followers");
 
@@ -106,6 +110,9 @@ internal interface IRoleTransitions
     void BecomeCandidate(bool leadershipTransfer);
 
     void BecomeLeader();
+
+    /// <summary>From now on, this server ignores all messages and starts no election.</summary>
+    void EnterQuarantine(QuarantineReason reason);
 
     /// <summary>The role after the latest change.</summary>
     Role Current { get; }

@@ -30,7 +30,10 @@ internal sealed record MemberStatusLine(
     string? Tls,
     string Standing,
     long? UsedBytes,
-    long? MaxBytes);
+    long? MaxBytes)
+{
+    public string? Quarantine { get; init; }
+}
 
 /// <summary>A warning, together with the name of the node that reported it.</summary>
 internal sealed record NodeWarning(
@@ -53,6 +56,9 @@ internal sealed class ClusterStatusReport
         Seen = seen;
         Spaces = spaces;
         var views = answers.Select(answer => answer.View).OfType<ClusterModel>().Append(seen).Distinct().ToList();
+
+        // The term, the commit index and the state of a node in quarantine say nothing about the cluster.
+        views = [.. views.Where(view => view.Find(view.Node)?.Quarantine is null).DefaultIfEmpty(seen)];
 
         // The leader knows how much of the log the other members have, and which of them answer. If several members claim to be the leader,
         // believe the one with the highest term.
@@ -225,6 +231,9 @@ internal sealed class ClusterStatusReport
             own?.Tls ?? member.Tls,
             HealthModels.NameOf(Health.Members.First(known => known.Name == member.Name).Standing),
             own?.UsedBytes ?? member.UsedBytes,
-            own?.MaxBytes ?? member.MaxBytes);
+            own?.MaxBytes ?? member.MaxBytes)
+        {
+            Quarantine = own?.Quarantine ?? member.Quarantine,
+        };
     }
 }

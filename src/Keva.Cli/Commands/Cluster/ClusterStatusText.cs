@@ -98,7 +98,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
     [
         member.Name,
         member.Role,
-        member.Status,
+        member.Quarantine is null ? member.Status : "quarantined",
         member.Answers ? member.Leader ?? "none" : "",
         TextOf(member.Term),
         TextOf(member.AppliedIndex),

@@ -17,6 +17,7 @@ internal sealed class StateHashComparison
     {
         var marks = views
             .SelectMany(view => view.Members)
+            .Where(member => member.Quarantine is null)
             .Select(member => (member.Name, Mark: Parse(member.StateHash)))
             .Where(entry => entry.Mark is not null)
             .Select(entry => (entry.Name, entry.Mark!.Value.Hash, entry.Mark.Value.Index))

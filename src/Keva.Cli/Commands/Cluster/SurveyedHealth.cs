@@ -39,7 +39,7 @@ internal static class SurveyedHealth
                 Fitness = MemberFitness.Parse(line.Handicap, line.SyncMs),
                 Answered = answer?.View is not null,
                 HasUnusableCertificate = answer is not null && HasUnusableCertificate(answer),
-            };
+            }.In(Quarantine.Named(answer?.View?.Find(member.Name)?.Quarantine ?? member.Quarantine));
         }).ToArray();
         var links = (evaluated?.Health?.BrokenLinks ?? [])
             .Select(link => members.Where(member => link.Contains(member.Name, StringComparer.Ordinal)).ToArray())

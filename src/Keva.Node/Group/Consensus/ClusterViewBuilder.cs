@@ -51,6 +51,8 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
     /// <summary>Tracks the capacity of the members.</summary>
     public CapacityMonitor? Capacity { get; init; }
 
+    private Quarantine? OwnQuarantine => core.Quarantine is { } reason ? Quarantine.For(reason) : null;
+
     public void OnLeaderContact() => leaderContact = now();
 
     public string NameOf(NodeId id) => id.IsNone ? "nobody" : core.Configuration.Find(id)?.Name ?? id.ToString();
@@ -116,6 +118,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
                 CommandVersion = commandVersion,
                 CommandsHeldBackBy = upgrade.HeldBackBy(core.Configuration, connected, wantedCommands),
                 Health = health,
+                Quarantine = OwnQuarantine,
 
                 // The leader's health report takes a moment to arrive. A node that has all committed entries by then can serve.
                 IsFarBehind = LagsWhileOthersServe(health)
@@ -154,6 +157,12 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
         if (driver.IsStopping)
         {
             return "the node is stopping";
+        }
+
+        if (OwnQuarantine is not null || core.IsContradicted)
+        {
+            return OwnQuarantine?.Explanation
+                ?? "this node's data contradicts the leader's: some node may run on an old copy of its directory. Keep all directories";
         }
 
         if (!core.Configuration.Members.IsEmpty && core.Configuration.Find(identity.Self) is null)
@@ -275,6 +284,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
                 && candidates.Any(peer => peer.Node == member.Id && peer.Status == Serf.MemberStatus.Alive),
             ActorSystem = StatusIn(actorCluster, member.Id),
             Standing = standing,
+            Quarantine = health.Members.FirstOrDefault(known => known.Id == member.Id)?.Quarantine,
             HasConfiguration = follower?.MatchIndex >= core.ConfigurationIndex,
             IsLastResort = core.IsLastResort(member.Id),
             Fitness = FitnessOf(member.Id, health),

@@ -10,6 +10,7 @@ using Keva.Node.Group.Consensus;
 using Keva.Node.Group.FailureDetection;
 using Keva.Node.Group.Handover;
 using Keva.Node.Group.Membership;
+using Keva.Node.Group.Quarantines;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
 using Keva.Node.Platform.Fitness;
@@ -49,6 +50,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private readonly HealthMonitor health;
     private readonly JournalMonitor journal;
     private readonly LeaderHandover handover;
+    private readonly QuarantineMonitor quarantine;
     private readonly SortedDictionary<NodeId, PeerConnected> connected = [];
     private readonly SortedDictionary<long, IActorRef> changeRequesters = [];
     private readonly TickCounter ticks;
@@ -83,7 +85,11 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         {
             IsLastResort = member => health.IsClockOff(member) || handover!.HasFitterRival(member),
             HoldsReads = () => admission!.IsExpiring,
+            AnswersProbes = peer => Can(peer, NodeAbilities.HistoryCheck),
+            CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
+        quarantine = new QuarantineMonitor(setup.Quarantine, setup.Group, core);
+        ShareVerdict();
         stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
         stamper.Recover(core.Log);
         ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = stamper.WithReading };
@@ -143,8 +149,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case CandidatesChanged message: candidates = message.Peers; break;
             case ActorClusterSeen message: OnActorClusterSeen(message); break;
             default:
+                ShareVerdict();
                 RunDueTicks();
                 OnInput(received);
+                ShareVerdict();
                 FlushAfterWaitingMessages();
                 break;
         }
@@ -190,6 +198,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             default: Unhandled(input); break;
         }
     }
+
+    private void ShareVerdict() => ticksSinceView = quarantine.ShareVerdict() ? options.HeartbeatTicks : ticksSinceView;
 
     private void OnApplied(EntriesApplied message)
     {
@@ -390,6 +400,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         switch (received)
         {
+            case QuarantineNotice message: quarantine.OnNotice(from, message, setup.Now()); break;
             case ForwardProposals message: admission.Submit(new Submission(from, message.Term, message.Proposals)); break;
             case ForwardBarrier message: admission.Submit(new Submission(from, message.Term, []) { Barrier = message }); break;
             case ForwardRefused { Reason: ProposalRefusal.StoreFull } message: ports.NotifyClients(message); break;
@@ -488,7 +499,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         ticksSinceView = 0;
         CheckHealth();
-        var view = views.Build(driver, connected, candidates, actorCluster, health.Current, wantedCommands);
+        quarantine.Check(connected.Values, setup.Now(), admission.SendReport);
+        var view = views.Build(driver, connected, candidates, actorCluster, quarantine.AddTo(health.Current, setup.Now()), wantedCommands);
         collaborators.Gateway.Tell(view with { LogTime = health.Time }, Self);
     }
 
@@ -563,6 +575,8 @@ public sealed record RaftActorSetup(
 
     /// <summary>How fit the members are to lead.</summary>
     internal NodeFitness Fitness { get; init; } = new(Identity.Self, Now);
+
+    internal NodeQuarantine Quarantine { get; init; } = NodeQuarantine.InMemory();
 
     /// <summary>The node's counter of revisions.</summary>
     internal RevisionClock Revisions { get; init; } = new(Clock);

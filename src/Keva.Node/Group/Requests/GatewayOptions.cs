@@ -10,6 +10,9 @@ namespace Keva.Node.Gateway;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
 {
+    /// <summary>Returns the answer to all requests while the node is in quarantine; otherwise null.</summary>
+    internal Func<KevaFailure?> QuarantineFailure { get; init; } = static () => null;
+
     /// <summary>Returns the spaces (key prefixes) whose keys are in other Raft groups. This gateway cannot read those keys.</summary>
     public Func<SpaceTable> Spaces { get; init; } = static () => SpaceTable.Empty;
 

@@ -8,6 +8,7 @@ using Keva.Node.Telemetry.Tracing;
 using Keva.Node.Watching;
 using Keva.Raft;
 using Keva.Raft.Driver;
+using Keva.Store;
 using Keva.Store.Commands;
 
 namespace Keva.Node.Gateway;
@@ -35,6 +36,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private readonly Func<DateTimeOffset> wallClock;
     private readonly GatewayStatistics statistics;
     private readonly ClusterEventLog events;
+    private readonly Func<KevaFailure?> quarantineFailure;
     private readonly bool isSpace;
     private readonly bool needsLayout;
     private NodeId spaceLeader;
@@ -66,6 +68,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         this.now = now;
         this.wallClock = wallClock;
         this.statistics = statistics;
+        quarantineFailure = options.QuarantineFailure;
         isSpace = options.IsOfSpace;
         needsLayout = options.NeedsLayout;
         events = new ClusterEventLog(wallClock);
@@ -115,6 +118,12 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     private void OnView(ViewPublished message)
     {
+        if (message.View.Quarantine != views.Current.Quarantine && quarantineFailure() is { } failure)
+        {
+            Answer(reads.FailAll(failure));
+            watching?.Tell(EndWatches.Instance);
+        }
+
         views.Publish(message);
         hasBeenReady |= message.View.IsReady;
         events.OnView(message.View);
@@ -191,7 +200,9 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     private void OnListing(ClientListing message)
     {
-        if (RefusalOf(message.Consistency) is { } failure)
+        // A node in quarantine still needs its own copy of the tokens, to show its status to operators.
+        var isForStatus = message.Consistency == ReadConsistency.Stale && message.Range.Prefix.Span.SequenceEqual(SystemKeys.Tokens.Span);
+        if ((isForStatus ? ValidateOpen() : RefusalOf(message.Consistency)) is { } failure)
         {
             Answer(new ReadAnswer<IActorRef>(Sender, new ListOutcome { Error = failure, Served = message.Consistency }, failure));
             return;
@@ -253,7 +264,9 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private KevaFailure? RefusalOf(ReadConsistency consistency) =>
         Refusal() ?? (consistency == ReadConsistency.Stale ? null : ValidateCaughtUp());
 
-    private KevaFailure? Refusal()
+    private KevaFailure? Refusal() => ValidateOpen() ?? quarantineFailure();
+
+    private KevaFailure? ValidateOpen()
     {
         if (drainRequester is not null)
         {

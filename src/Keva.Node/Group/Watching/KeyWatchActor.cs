@@ -63,6 +63,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             case UnwatchKeys message: OnUnwatch(message); break;
             case AwaitRevision message: OnAwait(message); break;
             case GetWatchProgress: Sender.Tell(new RangeOutcome(null, Revision: history.Revision)); break;
+            case EndWatches: watchers.Complete(); break;
             case ProgressDue: NotifyProgress(); break;
             case ThrottleEnded: NotifyProgressIfDue(); break;
             default: Unhandled(received); break;

@@ -339,6 +339,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         if (checkpoints.Remove(group))
         {
             setup.DeleteCheckpoints(new GroupId(group));
+            setup.Groups.Quarantine.Commits.Remove(new GroupId(group));
         }
     }
 

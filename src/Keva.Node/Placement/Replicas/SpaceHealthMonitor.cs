@@ -92,6 +92,7 @@ internal sealed class SpaceHealthMonitor(SpaceDirectory directory, Func<TimeSpan
     private static MemberHealth Check(MemberHealth member, ClusterView view) => (member.Standing, StandingIn(view, member.Id)) switch
     {
         _ when IsRemoved(member.Id, view) => member with { Standing = MemberStanding.Silent },
+        _ when view.FindMember(member.Id)?.Quarantine is { } quarantine => member.In(quarantine),
         (MemberStanding.Unknown, MemberStanding.Silent) => member with { Standing = MemberStanding.Silent },
         (MemberStanding.Serves, MemberStanding.Silent or MemberStanding.DiskFull or MemberStanding.DiskStalls) =>
             member with { Standing = MemberStanding.Unknown },

@@ -247,6 +247,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new DamagedCheckpointRule(),
         new MailboxRule(settings.MailboxDepth),
         new LaggingPeerRule(settings.PeerLagEntries),
+        new QuarantineRule(),
         new MissingMemberRule(),
         new QuorumRule(),
         new FitnessRule(),

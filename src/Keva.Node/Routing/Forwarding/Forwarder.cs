@@ -81,6 +81,10 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         {
             SendToAll(group, SpaceRequests.Encode(content));
         }
+        else if (setup.Gateway.QuarantineFailure() is { } failure)
+        {
+            requester.Tell(request.Kind.Fail(content, failure));
+        }
         else if (request.IsWrite && queuedBytes > 0 && queuedBytes + request.Bytes > setup.Gateway.MaxQueuedBytes)
         {
             requester.Tell(request.Kind.Fail(content, Busy));

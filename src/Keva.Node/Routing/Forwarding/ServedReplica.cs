@@ -13,7 +13,7 @@ internal sealed record ServedReplica(
     GroupId Group, IActorRef Host, IActorRef Gateway, ClusterViewHolder Views, StoreStatistics Statistics, bool IsComplete, bool IsWanted)
 {
     /// <summary>A replica without data must refuse every request, because its answer would be "no keys".</summary>
-    public bool HasData => IsComplete || Views.WasReady;
+    public bool HasData => (IsComplete || Views.WasReady) && Views.Current.Quarantine is null;
 
     /// <summary>The actor that serves the request; null if another member must serve it.</summary>
     public IActorRef? ReceiverOf(object request) => SpaceRequests.KindOf(request).Delivery switch

@@ -241,12 +241,16 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     /// <summary>The follower that should lead only if no other can.</summary>
     public NodeId LastChoice { get; set; }
 
+    /// <summary>If false, the server takes its leaders for nodes of an older release.</summary>
+    public bool ProbesLeaders { get; init; }
+
     private RaftDriver Start()
     {
         var recovered = Recovery.Combine(Disk.Recover(), Machine.Checkpoint, Configuration);
         var core = new RaftCore(options, Id, recovered.HardState, recovered.Log, recovered.Configuration, new FixedRandom(electionDelay))
         {
             IsLastResort = id => id == LastChoice,
+            AnswersProbes = _ => ProbesLeaders,
         };
         return new RaftDriver(GroupId.Zero, options, core, new RaftPorts(this, this, Machine, Machine, this, this), recovered.Reset);
     }

@@ -388,17 +388,17 @@ public sealed class ElectionTests
         Assert.Equal(RoleKind.Leader, leader.Core.Role);
     }
 
-    /// <summary>Two leaders in one term would mean that this program is wrong: it stops.</summary>
+    /// <summary>Two leaders in one term mean that some server has forgotten its vote, but not which server.</summary>
     [Fact]
-    public void A_second_leader_in_the_same_term_stops_the_server()
+    public void A_second_leader_in_the_same_term_is_ignored()
     {
         var leader = Clusters.LeaderOfThree();
-        Assert.Throws<InvariantViolationException>(() =>
-            leader.Receive(2, new HeartbeatRequest(leader.Term, LogIndex.Zero, 1, StateHashMark.None)));
+        leader.Receive(2, new HeartbeatRequest(leader.Term, LogIndex.Zero, 1, StateHashMark.None));
+        Assert.Equal((RoleKind.Leader, 1, 0), (leader.Core.Role, leader.Core.Contradictions, leader.Sent.Count));
 
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(3));
-        Assert.Throws<InvariantViolationException>(() =>
-            follower.Receive(3, new HeartbeatRequest(Three, LogIndex.Zero, 1, StateHashMark.None)));
+        follower.Receive(3, new HeartbeatRequest(Three, LogIndex.Zero, 1, StateHashMark.None));
+        Assert.Equal((ServerUnderTest.Node(2), 1, 0), (follower.Core.Leader, follower.Core.Contradictions, follower.Sent.Count));
     }
 
     [Fact]

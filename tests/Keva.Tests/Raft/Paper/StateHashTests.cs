@@ -8,12 +8,12 @@ namespace Keva.Tests.Raft.Paper;
 public sealed class StateHashTests
 {
     [Fact]
-    public void A_follower_stops_on_a_state_hash_mismatch()
+    public void A_follower_refuses_its_leader_on_a_state_hash_mismatch()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));
         follower.Do(driver => driver.OnApplied(new LogIndex(8), new StateHashMark(new LogIndex(8), 123)));
 
-        Assert.Throws<InvariantViolationException>(() => follower.Receive(2, Heartbeat(index: 8, hash: 124)));
+        Assert.True(follower.Receive(2, Heartbeat(index: 8, hash: 124)).Core.IsContradicted);
     }
 
     [Fact]

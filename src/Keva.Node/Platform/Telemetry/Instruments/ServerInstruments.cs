@@ -50,6 +50,10 @@ internal static class ServerInstruments
             description: "1 if /health/ready returns 200: the node knows a leader and has caught up.");
         meter.CreateObservableGauge(
             "keva_server_handicap", () => Handicaps(views.Current), description: "1 for the reason why this node should not lead.");
+        meter.CreateObservableGauge(
+            "keva_server_quarantined",
+            () => Quarantine.All.Select(one => Measure.Tagged(Measure.Flag(views.Current.Quarantine == one), "reason", one.Name)),
+            description: "1 if this node neither votes nor serves, because its data does not fit the cluster's.");
         meter.CreateObservableGauge("keva_server_term", () => views.Current.Term.Value, description: "The current term of Raft.");
         meter.CreateObservableCounter(
             "keva_server_leader_changes_seen_total",

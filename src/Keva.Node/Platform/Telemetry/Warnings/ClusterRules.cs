@@ -23,7 +23,7 @@ internal sealed class MissingMemberRule : IWarningRule
                 members.Add(member.Name, condition = new ConditionTimer());
             }
 
-            if (condition.Update(member.Status == MemberStatus.Failed, measurements.Now) >= Timeout)
+            if (condition.Update(member is { Status: MemberStatus.Failed, Quarantine: null }, measurements.Now) >= Timeout)
             {
                 missing.Add($"{member.Name} at {member.PeerAddress}");
             }
@@ -106,7 +106,7 @@ internal sealed class LeaderRule : IWarningRule
     public string Code => "no_leader";
 
     public Finding? Evaluate(NodeMeasurements measurements) =>
-        condition.Update(measurements.View.Leader.IsNone && !measurements.View.IsStopping, measurements.Now) >= Timeout
+        condition.Update(measurements.View is { Leader.IsNone: true, IsStopping: false, Quarantine: null }, measurements.Now) >= Timeout
             ? new Finding(
                 $"This node knows no leader{(measurements.View.NotReadyReason is { } reason ? $": {reason}" : "")}.",
                 "Writes and linearizable reads wait. "

@@ -33,8 +33,8 @@ export function clusterOf(pictures, preferred) {
     inSpaces: judging.in_spaces ?? { keys: 0, bytes: 0, complete: true },
     seenBy: preferred.node,
     notReadyReason: preferred.ready ? null : preferred.not_ready_reason,
-    differing: differingStates(members),
     detours: detoursOf(members),
+    differing: differingStates(members.filter((member) => member.status !== 'quarantined')),
   };
 }
 
@@ -61,7 +61,8 @@ function memberOf(member, pictures, leading, judging, commitIndex) {
   const applied = (member.id === leading?.node_id ? own.applied_index : leadersLine?.applied_index) ?? own?.applied_index ?? member.applied_index;
   const behind = applied === null || applied === undefined ? null : Math.max(0, commitIndex - applied);
   const judgedLine = judging.members.find((line) => line.id === member.id) ?? member;
-  const status = own?.stopping ? 'leaving' : judgedLine.status;
+  const judgedStatus = (ownLine?.quarantine ?? judgedLine.quarantine) ? 'quarantined' : judgedLine.status;
+  const status = own?.stopping ? 'leaving' : judgedStatus;
   return {
     id: member.id,
     name: member.name,

@@ -6,7 +6,7 @@ const leaderlessLimitMs = 3000;
 
 // Warnings of the nodes that only repeat what the headline is about.
 const saidByHeadline = new Set(['member_down', 'quorum_at_risk', 'space_at_risk', 'no_leader']);
-const seriousWarnings = new Set(['disk_full', 'store_full']);
+const seriousWarnings = new Set(['disk_full', 'store_full', 'quarantined']);
 
 /**
  * @param cluster the result of clusterOf

@@ -37,7 +37,10 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         UsedBytes: member.Capacity?.UsedBytes,
         MaxBytes: member.Capacity?.MaxBytes,
         Handicap: member.Fitness.Label,
-        SyncMs: member.Fitness.SyncMilliseconds);
+        SyncMs: member.Fitness.SyncMilliseconds)
+    {
+        Quarantine = member.Quarantine?.Name,
+    };
 
     private static ClusterModel ToModel(ClusterView view) => new(
         Cluster: view.ClusterName,

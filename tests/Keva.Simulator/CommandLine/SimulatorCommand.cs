@@ -18,6 +18,7 @@ internal static class SimulatorCommand
         var first = new Option<int>("--from") { Description = "The first of them.", DefaultValueFactory = _ => 1 };
         var moves = new Option<bool>("--moves") { Description = "Take only seeds in which live keys move between Raft groups." };
         var repairs = new Option<bool>("--repairs") { Description = "Take only seeds with a repair, or with a removal at a bad moment." };
+        var rollbacks = new Option<bool>("--rollbacks") { Description = "Take only seeds with old copies of disks." };
         var caches = new Option<bool>("--caches") { Description = "Take only seeds with a cache and counters on several Raft groups." };
         var stalls = new Option<bool>("--stalls") { Description = "Take only seeds with links, disks and actors that half work." };
         var order = new Option<bool>("--order") { Description = "Take only seeds that test the one order of revisions." };
@@ -48,7 +49,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            stalls, awake,
+            stalls, rollbacks, awake,
         };
         root.SetAction(result =>
         {
@@ -61,6 +62,7 @@ internal static class SimulatorCommand
             var all = result.GetValue(moves) ? MovePlan.SeedsFrom(from) : Enumerable.Range(from, count);
             all = result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all;
             all = result.GetValue(stalls) ? StallPlan.SeedsFrom(from) : all;
+            all = result.GetValue(rollbacks) ? RollbackPlan.SeedsFrom(from) : all;
             all = result.GetValue(order) ? OrderPlan.SeedsFrom(from) : all;
             all = result.GetValue(ranges) ? RangePlan.SeedsFrom(from) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
@@ -116,6 +118,7 @@ internal static class SimulatorCommand
         var isOneKind = seeds.All(MovePlan.OwnsSeed) || seeds.All(LossPlan.OwnsSeed) || seeds.All(CachePlan.OwnsSeed)
             || seeds.All(StallPlan.OwnsSeed)
             || seeds.All(RangePlan.OwnsSeed)
+            || seeds.All(RollbackPlan.OwnsSeed)
             || seeds.All(OrderPlan.OwnsSeed);
         var missing = isOneKind ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)

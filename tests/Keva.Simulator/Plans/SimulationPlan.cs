@@ -52,6 +52,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if the run does not concentrate on leaders that half work.</summary>
     public StallPlan? Stalls { get; private init; }
 
+    /// <summary>Null if no machine returns with an old copy of its disk.</summary>
+    public RollbackPlan? Rollback { get; private init; }
+
     /// <summary>Null if the run does not use etcd's transactions and leases.</summary>
     public RangePlan? Ranges { get; private init; }
 
@@ -142,6 +145,8 @@ internal sealed record SimulationPlan
     public SimulationPlan With(LossPlan loss) => WithHealthy(loss.Nodes, loss.MaxAppendBytes) with { Loss = loss };
 
     public SimulationPlan With(StallPlan stalls) => WithHealthy(stalls.Nodes, int.MaxValue) with { Stalls = stalls };
+
+    public SimulationPlan With(RollbackPlan rollback) => WithHealthy(nodes: 3, int.MaxValue) with { Rollback = rollback };
 
     public SimulationPlan With(RangePlan ranges) => WithHealthy(ranges.Nodes, int.MaxValue) with { Ranges = ranges };
 

@@ -42,6 +42,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     /// <summary>Call this whenever a server has done something.</summary>
     public void Check(ICheckedServer server)
     {
+        Require(server.Core.Contradictions == 0, "no message contradicts its receiver", $"{server.Name} in term {server.Core.Term}");
         var core = server.Core;
         CheckLogMatching(server, core.Log);
         if (!ReferenceEquals(core.Configuration, server.CheckedConfiguration))

@@ -5,6 +5,7 @@ using Keva.Simulator.Losses;
 using Keva.Simulator.Orders;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Ranges;
+using Keva.Simulator.Rollbacks;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Stalls;
 using Keva.Simulator.Workload;
@@ -61,6 +62,10 @@ internal static class SeedRun
         if (cluster.Plan.Loss is { } loss)
         {
             new LossRun(cluster, loss, random).Run();
+        }
+        else if (cluster.Plan.Rollback is { } rollback)
+        {
+            new RollbackRun(cluster, rollback, random).Run();
         }
         else if (cluster.Plan.Cache is { } cache)
         {

@@ -54,6 +54,7 @@ internal sealed class SimulatedCluster
         Plan = MovePlan.OwnsSeed(seed) ? Plan.With(MovePlan.Draw(new SeededRandom(seed ^ 0x30fe))) : Plan;
         Plan = LossPlan.OwnsSeed(seed) ? Plan.With(LossPlan.Draw(new SeededRandom(seed ^ 0x1055))) : Plan;
         Plan = StallPlan.OwnsSeed(seed) ? Plan.With(StallPlan.Draw(seed)) : Plan;
+        Plan = RollbackPlan.OwnsSeed(seed) ? Plan.With(RollbackPlan.Of(seed)) : Plan;
         Plan = CachePlan.OwnsSeed(seed) ? Plan.With(CachePlan.Draw(new SeededRandom(seed ^ 0xcac4e))) : Plan;
         Plan = RangePlan.OwnsSeed(seed) ? Plan.With(RangePlan.Draw(new SeededRandom(seed ^ 0xe7cd))) : Plan;
         Plan = OrderPlan.OwnsSeed(seed)

@@ -1,6 +1,9 @@
 using System.Net;
+using System.Text;
 using Keva.Journal.Simulation;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
+using Keva.Node.Health;
 using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
@@ -73,6 +76,9 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom r
     /// <summary>Whether the disk has failed. The node is then expected to stop.</summary>
     public bool HasFailedDisk { get; set; }
 
+    /// <summary>The only verdict that the node may get; null if its disk fits the cluster.</summary>
+    public Quarantine? DeservedQuarantine { get; set; }
+
     public bool IsRunning => Process is not null;
 
     /// <summary>
@@ -120,6 +126,34 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom r
         completed(null);
     }
 
+    public HistoryFiles OpenHistoryFiles()
+    {
+        return new HistoryFiles(Read(HistoryFiles.QuarantineName), Read(HistoryFiles.CommittedName), text =>
+        {
+            Files[HistoryFiles.CommittedName] = Encoding.UTF8.GetBytes(text);
+            return true;
+        });
+
+        string Read(string name) => Encoding.UTF8.GetString(Files.GetValueOrDefault(name, []));
+    }
+
+    /// <summary>Takes a snapshot of the virtual machine's disk. Returns the action that rolls the stopped machine back.</summary>
+    public Action CopyDisk()
+    {
+        var (rows, acknowledged, files) = (Journal.Rows.ToList(), Journal.Acknowledged.ToList(), Files.ToList());
+        var checkpoints = spaces.Values.Append(Checkpoint).Select(disk => (Disk: disk, disk.Metadata, disk.Records)).ToList();
+        return () =>
+        {
+            Journal.Wipe();
+            rows.ForEach(stored => Journal.Add(stored.Row));
+            Journal.Sync();
+            acknowledged.ForEach(tail => Journal.Acknowledged.Add(tail.Key, tail.Value));
+            checkpoints.ForEach(copy => (copy.Disk.Metadata, copy.Disk.Records) = (copy.Metadata, copy.Records));
+            Files.Clear();
+            files.ForEach(file => Files.Add(file.Key, file.Value));
+        };
+    }
+
     /// <summary>Repairs the disk: it has its normal speed, free space and no faults.</summary>
     public void RepairDisk()
     {
@@ -146,6 +180,7 @@ internal sealed class SimulatedMachine(int number, DiskPlan plan, SeededRandom r
         Files.Clear();
         logsOfSpaces.Clear();
         Damage = null;
+        DeservedQuarantine = null;
         Configuration = null;
         Identity.Wipe();
     }

@@ -1,0 +1,119 @@
+using System.Globalization;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Failures;
+
+/// <summary>Nodes return with old copies of their directories. The tests follow the advice of status to a healthy cluster.</summary>
+public sealed class OldDirectoryTests(ITestOutputHelper output)
+{
+    [FactOnLinux]
+    public async Task A_node_with_an_old_directory_serves_nothing_until_it_is_replaced()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await cluster.CreateSpacesAsync("space/");
+        var leader = await cluster.LeaderAsync();
+        var old = cluster.AllBut(leader)[0];
+        await old.StopAsync();
+        Copy(old);
+        old.Start();
+        await old.WaitUntilReadyAsync();
+        await WriteAsync(leader, "kept", noticedBy: old);
+        await old.StopAsync();
+
+        RollBack(old);
+
+        await AwaitAdviceAsync(old, leader, "old_directory", $"stop {old.Name}, move its directory away");
+        Assert.Equal("not_ready", (await old.Client.GetStaleAsync("space/key")).Code);
+        await old.StopAsync();
+        await ReplaceAsync(old, leader);
+        Assert.True((await old.Client.GetAsync("kept")).IsSuccess);
+    }
+
+    [FactOnLinux]
+    public async Task The_only_node_with_lost_writes_keeps_them_and_ends_no_other_node()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
+        var intact = await cluster.LeaderAsync();
+        var (old, lagging) = (cluster.AllBut(intact)[0], cluster.AllBut(intact)[1]);
+        await old.StopAsync();
+        Copy(old);
+        old.Start();
+        await old.WaitUntilReadyAsync();
+        await lagging.KillAsync();
+        await WriteAsync(intact, "lost", noticedBy: intact);
+        await Task.WhenAll(intact.KillAsync(), old.KillAsync());
+        RollBack(old);
+        lagging.Start();
+        await Task.WhenAll(old.WaitUntilReadyAsync(), lagging.WaitUntilReadyAsync());
+
+        for (var start = 0; start < 2; start++)
+        {
+            intact.Start();
+            await AwaitAdviceAsync(intact, old, "history_differs", $"keep the directory of {intact.Name}");
+            await intact.StopAsync();
+        }
+
+        var backup = Path.Combine(cluster.DirectoryPath, "lost.backup");
+        var saved = await KevaProcess.RunAsync(["backup", backup, "--working-directory", intact.DataDirectory]);
+        Assert.True(saved.ExitCode == 0, saved.Errors);
+        Assert.Contains("the value of lost", await File.ReadAllTextAsync(backup), StringComparison.Ordinal);
+        await ReplaceAsync(intact, old);
+    }
+
+    private static void Copy(NodeUnderTest node)
+    {
+        var copy = Directory.CreateDirectory(node.DataDirectory + ".copy").FullName;
+        Array.ForEach(Directory.GetFiles(node.DataDirectory), file => File.Copy(file, Path.Combine(copy, Path.GetFileName(file))));
+    }
+
+    private static void RollBack(NodeUnderTest node)
+    {
+        node.Wipe();
+        Directory.Move(node.DataDirectory + ".copy", node.DataDirectory);
+        node.Start();
+    }
+
+    private static async Task WriteAsync(NodeUnderTest leader, string key, NodeUnderTest noticedBy)
+    {
+        Assert.True((await leader.Client.SetAsync(key, $"the value of {key}")).IsSuccess);
+
+        // The reported index may be a moment old, but a further write certainly exceeds it.
+        var before = await CommitIndexAsync(leader);
+        Assert.True((await leader.Client.SetAsync("further", "")).IsSuccess);
+        await Eventually.BecomesTrueAsync(async () => await NotedIndexAsync(noticedBy) > before, $"{noticedBy.Name} notes the commit");
+    }
+
+    private static async Task<long> CommitIndexAsync(NodeUnderTest node) =>
+        (await node.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("commit_index").GetInt64();
+
+    // The file begins with the main group's last committed entry, as in "0:17@2".
+    private static async Task<long> NotedIndexAsync(NodeUnderTest node) => long.Parse(
+        (await File.ReadAllTextAsync(Path.Combine(node.DataDirectory, "committed"))).Split(':', '@')[1], CultureInfo.InvariantCulture);
+
+    private static async Task ReplaceAsync(NodeUnderTest node, NodeUnderTest healthy)
+    {
+        Directory.Move(node.DataDirectory, node.DataDirectory + ".kept");
+        node.Seeds = [healthy.PeerAddress];
+        node.Start();
+        await node.WaitUntilReadyAsync();
+        await Eventually.BecomesTrueAsync(
+            async () => (await healthy.HealthAsync()).GetProperty("problems").GetArrayLength() == 0, "the cluster is healthy");
+    }
+
+    private async Task AwaitAdviceAsync(NodeUnderTest node, NodeUnderTest healthy, string reason, string step)
+    {
+        await node.WaitForLogAsync("quarantined");
+        await Eventually.BecomesTrueAsync(
+            async () => (await healthy.HealthAsync()).GetProperty("to_do")[0].GetString()!.StartsWith(step, StringComparison.Ordinal),
+            $"{healthy.Name} gives the advice");
+        var status = (await node.OperateAsync("cluster", "status")).Output;
+        output.WriteLine(status);
+        Assert.Contains(step, status, StringComparison.Ordinal);
+        Assert.Contains("--join", await node.NotReadyReasonAsync(), StringComparison.Ordinal);
+        Assert.Equal("not_ready", (await node.Client.GetStaleAsync("key")).Code);
+        var metrics = (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text;
+        Assert.Contains($"keva_server_quarantined{{reason=\"{reason}\"}} 1", metrics, StringComparison.Ordinal);
+        Assert.True((await healthy.Client.SetAsync("key", "value")).IsSuccess);
+    }
+}

@@ -1,0 +1,15 @@
+namespace Keva.Simulator.Plans;
+
+/// <summary>The plan of a run in which machines return with old copies of their disks.</summary>
+/// <param name="IsInSpace">Whether the copies lack only writes of a space, instead of writes of the main group.</param>
+internal sealed record RollbackPlan(bool IsInSpace)
+{
+    private const int Period = 48;
+
+    /// <summary>One seed in 48 has such a plan. The lowest seeds do not, because they are known to catch many planted bugs.</summary>
+    public static bool OwnsSeed(int seed) => seed % Period == 22 && seed > 100;
+
+    public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(OwnsSeed);
+
+    public static RollbackPlan Of(int seed) => new(IsInSpace: seed / Period % 2 == 1);
+}

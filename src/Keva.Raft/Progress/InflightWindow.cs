@@ -8,8 +8,9 @@ internal sealed class InflightWindow(int maxMessages, long maxBytes)
 {
     private readonly Queue<(LogIndex Last, long Bytes)> messages = new();
     private long bytes;
+    private int limit = int.MaxValue;
 
-    public bool IsFull => messages.Count >= maxMessages || bytes >= maxBytes;
+    public bool IsFull => messages.Count >= Math.Min(limit, maxMessages) || bytes >= maxBytes;
 
     public bool IsEmpty => messages.Count == 0;
 
@@ -26,8 +27,12 @@ internal sealed class InflightWindow(int maxMessages, long maxBytes)
         {
             messages.Dequeue();
             bytes -= message.Bytes;
+            limit += limit < maxMessages ? 1 : 0;
         }
     }
+
+    /// <summary>One lost message makes all later ones useless. So begin small after a loss, and double with each round trip.</summary>
+    public void Shrink() => limit = 2;
 
     public void Clear()
     {

@@ -150,6 +150,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
                 return false;
             }
 
+            Inflight.Shrink();
             BecomeProbe();
             return true;
         }

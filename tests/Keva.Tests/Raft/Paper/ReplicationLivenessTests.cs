@@ -64,6 +64,17 @@ public sealed class ReplicationLivenessTests
     }
 
     [Fact]
+    public void After_a_rejection_the_window_begins_small_and_doubles()
+    {
+        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxAppendBytes = 1 });
+        leader.Propose("a", "b", "c", "d", "e", "f", "g", "h").Forget();
+        leader.Receive(2, new AppendEntriesRejected(leader.Term, new LogIndex(3), leader.Log.IdAt(new LogIndex(1)), new LogIndex(1)));
+
+        Assert.Equal(1 + 2, leader.AnswerAppends(2).SentOf<AppendEntriesRequest>(to: 2).Count);
+        Assert.Equal(1 + 2 + 4, leader.AnswerAppends(2).SentOf<AppendEntriesRequest>(to: 2).Count);
+    }
+
+    [Fact]
     public void An_up_to_date_follower_gets_no_AppendEntries()
     {
         var leader = Clusters.LeaderOfThree();

@@ -12,7 +12,7 @@ namespace Keva.Client;
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter, so no call is ambiguous.")]
 public static class KevaJsonExtensions
 {
-    private const string NeedsReflection = "This method uses reflection. Pass a JsonTypeInfo<T> from a JsonSerializerContext.";
+    internal const string NeedsReflection = "This method uses reflection. Pass a JsonTypeInfo<T> from a JsonSerializerContext.";
 
     /// <summary>Reads a key, and deserializes its value. Returns null if the key does not exist.</summary>
     /// <exception cref="JsonException">The value is not JSON, or does not fit the type.</exception>
@@ -112,5 +112,5 @@ public static class KevaJsonExtensions
 
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
-    private static JsonTypeInfo<T> TypeInfoOf<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+    internal static JsonTypeInfo<T> TypeInfoOf<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 }

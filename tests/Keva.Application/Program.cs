@@ -18,6 +18,12 @@ new Thread(() =>
 })
 { IsBackground = true }.Start();
 
+if (args is ["work", var queue, var addresses])
+{
+    await QueueWorkerMode.RunAsync(queue, addresses);
+    return;
+}
+
 var given = args.Skip(1).Chunk(2).ToLookup(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
 var builder = Host.CreateApplicationBuilder();
 if (Environment.GetEnvironmentVariable("KEVA_OUTSIDE") is not null)

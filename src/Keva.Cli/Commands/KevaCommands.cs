@@ -7,6 +7,7 @@ using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Cli.Commands.Keys;
 using Keva.Cli.Commands.Locks;
+using Keva.Cli.Commands.Queues;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
 using Keva.Cli.Commands.Spreading;
@@ -36,6 +37,7 @@ internal static class KevaCommands
         AddForRunningNodes(root, CommandInput.Standard);
         root.Subcommands.Add(RestoreCommand.Create());
         root.Subcommands.Add(LockCommand.Create());
+        root.Subcommands.Add(QueueCommand.Create());
         root.Subcommands.Add(ShellCommand.Create());
         root.Subcommands.Add(CertCommand.Create());
         root.Subcommands.Add(CompletionCommand.Create(root));

@@ -30,6 +30,8 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric ReadsWarm = new("reads_warm_after_seconds", "reads after s", 2);
     public static readonly Metric WritesAtFirst = new("writes_share_in_first_3_seconds", "writes in 3 s", 2);
     public static readonly Metric ReadsAtFirst = new("reads_share_in_first_3_seconds", "reads in 3 s", 2);
+    public static readonly Metric Jobs = new("jobs_per_second", "jobs/s", 0);
+    public static readonly Metric Writes = new("writes", "writes", 0);
     public static readonly Metric Allocated = new("allocated_bytes_per_request", "allocated B", 0);
     public static readonly Metric Operations = new("operations_per_second", "operations/s", 0);
 }

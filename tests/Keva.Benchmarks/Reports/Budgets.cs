@@ -65,6 +65,14 @@ internal static class Budgets
         Growth("reads: throughput with a million keys over that with a thousand", "growth-read-"),
     ];
 
+    private static readonly Budget[] Queues =
+    [
+        JobRate("queue: eight workers over one", QueueScenario.EightWorkers, QueueScenario.OneWorker, AtLeast(3)),
+        JobRate("queue: with 100,000 ready jobs over without", QueueScenario.ReadyBacklog, QueueScenario.EightWorkers, AtLeast(0.8)),
+        JobRate("queue: with 100,000 delayed jobs over without", QueueScenario.DelayedBacklog, QueueScenario.EightWorkers, AtLeast(0.8)),
+        Limit("queue: writes of idle workers", QueueScenario.Idle, Metric.Writes, AtMost(0, "")),
+    ];
+
     private static readonly Budget Errors = new("errors in all workloads", null, AtMost(0, ""), figures =>
         new Measurement(
             figures.All.Where(figure => figure.System == Keva && figure.Metric == Metric.Errors).Sum(figure => figure.Rounds.Sum()), []));
@@ -83,6 +91,7 @@ internal static class Budgets
             .. isAgainstEtcd ? AgainstEtcd : [],
             .. Alone,
             .. Growing,
+            .. Queues,
             Errors,
         ];
         return [.. budgets.Select(budget => budget.Evaluate(figures))];
@@ -136,6 +145,12 @@ internal static class Budgets
         workload + "1000000",
         AtLeast(0.8),
         figures => Measurement.Ratio(Throughput(figures, workload + "1000000"), Throughput(figures, workload + "1000")));
+
+    private static Budget JobRate(string what, string workload, string other, Bound bound) => new(
+        what,
+        workload,
+        bound,
+        figures => Measurement.Ratio(figures.Find(workload, Keva, Metric.Jobs), figures.Find(other, Keva, Metric.Jobs)));
 
     private static Figure? Throughput(FigureSet figures, string workload) => figures.Find(workload, Keva, Metric.Throughput);
 

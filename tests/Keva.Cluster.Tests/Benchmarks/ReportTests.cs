@@ -14,7 +14,7 @@ public sealed class ReportTests
     [
         Metric.Throughput, Metric.P50, Metric.P99, Metric.Failover, Metric.Memory, Metric.Processor,
         Metric.Restart, Metric.WritesWarm, Metric.ReadsWarm, Metric.Errors,
-        Metric.Allocated,
+        Metric.Allocated, Metric.Jobs, Metric.Writes,
     ];
 
     [Theory]

@@ -1,0 +1,119 @@
+using System.CommandLine;
+using System.Text;
+using Keva.Cli.Outputs;
+using Keva.Client;
+using Keva.Client.Queues;
+using Keva.Node.Configuration.Hocon;
+
+namespace Keva.Cli.Commands.Queues;
+
+/// <summary><c>keva queue add|work|show|retry</c>: uses the same job queues as the .NET client.</summary>
+internal static class QueueCommand
+{
+    private const string AddDescription = """
+        Adds a job to a queue, and prints the job's id. Workers in .NET expect JSON.
+
+        Example:
+          keva queue add mail '{"to":"ann"}'
+          date | keva queue add reminders - --delay 10m
+        """;
+
+    private const string RetryDescription = """
+        Puts dead letters back into their queue. Their attempts count from 1 again. Exits with 4 if the id names no dead letter, and
+        with 5 if a dead letter stays because a waiting job has the same id.
+
+        Example:
+          keva queue retry mail
+        """;
+
+    public static Command Create() =>
+        new("queue", "Adds, runs and shows the jobs of queues.")
+        {
+            CreateAdd(), QueueWorkCommand.Create(), QueueShowCommand.Create(), CreateRetry(),
+        };
+
+    public static Argument<string> NameArgument() => new("name") { Description = "the name of the queue" };
+
+    public static QueueKeys KeysOf(string name) =>
+        QueueKeys.IsName(name) ? new QueueKeys(name) : throw new InputException(QueueKeys.NameRule, ExitCode.Usage);
+
+    public static TimeSpan? ReadTime(ParseResult parsed, Option<string?> option) => parsed.GetValue(option) switch
+    {
+        null => null,
+        var text when DurationFormat.TryParse(text, out var time, out var hasUnit) && hasUnit && time >= TimeSpan.Zero => time,
+        var text => throw new InputException($"{option.Name} is a time such as 10s, not '{text}'", ExitCode.Usage),
+    };
+
+    private static Command CreateAdd()
+    {
+        var name = NameArgument();
+        var value = new Argument<string>("value") { Description = "the job, or - to read it from the standard input" };
+        var delay = new Option<string?>("--delay") { HelpName = "time", Description = "how long the job must wait, such as 10m" };
+        var node = new NodeOptions();
+        var add = new Command("add", AddDescription) { name, value, delay };
+        node.AddTo(add);
+        add.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
+        {
+            var keys = KeysOf(parsed.GetValue(name)!);
+            var wait = ReadTime(parsed, delay) ?? TimeSpan.Zero;
+            var given = parsed.GetValue(value)!;
+            var job = given == "-" ? await CommandInput.Standard.ReadAllAsync(cancellation) : Encoding.UTF8.GetBytes(given);
+            var (id, key) = keys.NewJob(TimeProvider.System.GetUtcNow(), wait);
+            await connection.Keys.SetAsync(key, job, ttl: null, cancellation);
+            output.Print(new QueueAddOutput(id), CliJson.Default.QueueAddOutput, id);
+            return ExitCode.Ok;
+        }));
+        return add;
+    }
+
+    private static Command CreateRetry()
+    {
+        var name = NameArgument();
+        var id = new Argument<string?>("id") { Description = "one dead letter (default: all)", Arity = ArgumentArity.ZeroOrOne };
+        var node = new NodeOptions();
+        var retry = new Command("retry", RetryDescription) { name, id };
+        node.AddTo(retry);
+        retry.SetAction((parsed, cancellation) => node.RunAsync(
+            parsed,
+            (connection, output) =>
+                RetryAsync(connection.Keys, KeysOf(parsed.GetValue(name)!), parsed.GetValue(id), output, cancellation)));
+        return retry;
+    }
+
+    private static async Task<int> RetryAsync(
+        KevaClient keva, QueueKeys keys, string? only, CommandOutput output, CancellationToken cancellation)
+    {
+        var retried = 0;
+        var exitCode = ExitCode.Ok;
+        var letters = only is null
+            ? keva.ListAsync(keys.Dead, cancellation)
+            : AsyncEnumerable.Repeat(
+                await keva.GetAsync(keys.Dead + only, cancellation)
+                    ?? throw new InputException($"the queue '{keys.Name}' has no dead letter '{only}'", ExitCode.NotFound),
+                1);
+        await foreach (var letter in letters.WithCancellation(cancellation))
+        {
+            var id = letter.Key[keys.Dead.Length..];
+            var move = new KevaTransaction
+            {
+                If = [KevaCondition.RevisionIs(letter.Key, letter.Revision), KevaCondition.IsMissing(keys.Jobs + id)],
+                Then =
+                [
+                    .. JobDeletion.CommandsFor(letter), KevaCommand.Delete(keys.Errors + id), KevaCommand.Set(keys.Jobs + id, letter.Value),
+                ],
+            };
+            if ((await keva.TransactAsync(move, cancellation)).Succeeded)
+            {
+                retried++;
+            }
+            else
+            {
+                Terminal.Error($"'{Terminal.OneLine(id)}' was not retried: a job has the same id, or the dead letter has just changed");
+                exitCode = ExitCode.ConditionFailed;
+            }
+        }
+
+        output.Print(new QueueRetryOutput(retried), CliJson.Default.QueueRetryOutput, FormattableString.Invariant($"retried {retried}"));
+        return exitCode;
+    }
+}

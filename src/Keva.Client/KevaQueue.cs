@@ -1,0 +1,75 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Keva.Client.Queues;
+
+namespace Keva.Client;
+
+/// <summary>
+/// A queue of jobs, which are stored as JSON. A job stays until a worker has finished it. Jobs begin roughly in order, and at least once.
+/// All threads can share one object.
+/// </summary>
+/// <typeparam name="T">The type of the jobs.</typeparam>
+public sealed class KevaQueue<T>
+{
+    private readonly IKevaClient client;
+    private readonly QueueKeys keys;
+    private readonly JsonTypeInfo<T> typeInfo;
+
+    /// <summary>Uses reflection and <see cref="JsonSerializerOptions.Web"/>.</summary>
+    /// <param name="name">The queue's name: up to 100 ASCII letters, digits, dots, dashes and underscores.</param>
+    [RequiresUnreferencedCode(KevaJsonExtensions.NeedsReflection)]
+    [RequiresDynamicCode(KevaJsonExtensions.NeedsReflection)]
+    public KevaQueue(IKevaClient client, string name)
+        : this(client, name, KevaJsonExtensions.TypeInfoOf<T>())
+    {
+    }
+
+    /// <summary>Works with source-generated serializers and native AOT.</summary>
+    /// <param name="name">The queue's name: up to 100 ASCII letters, digits, dots, dashes and underscores.</param>
+    public KevaQueue(IKevaClient client, string name, JsonTypeInfo<T> typeInfo)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(typeInfo);
+        this.client = client;
+        this.typeInfo = typeInfo;
+        keys = new QueueKeys(name);
+    }
+
+    /// <summary>Adds a job, and returns its id.</summary>
+    /// <param name="delay">How long the job waits before it may begin.</param>
+    /// <param name="cancellationToken">Cancels the call. The job may still be added.</param>
+    public async Task<string> AddAsync(T job, TimeSpan delay = default, CancellationToken cancellationToken = default)
+    {
+        var (id, key) = keys.NewJob(TimeProvider.System.GetUtcNow(), delay);
+        await client.SetAsync(key, Serialize(job), ttl: null, cancellationToken).ConfigureAwait(false);
+        return id;
+    }
+
+    /// <summary>Returns a command that adds one job as part of your own transaction.</summary>
+    /// <param name="delay">How long the job waits before it may begin, counted from this call.</param>
+    public KevaCommand CreateAddCommand(T job, TimeSpan delay = default) =>
+        KevaCommand.Set(keys.NewJob(TimeProvider.System.GetUtcNow(), delay).Key, Serialize(job));
+
+    /// <summary>Runs jobs until the token is cancelled. The worker outlasts outages of the cluster.</summary>
+    /// <param name="handler">
+    /// If the handler returns, the job is finished. If it throws, the job is retried. Its token is cancelled when the worker stops, or
+    /// when another worker may have taken over the job.
+    /// </param>
+    /// <param name="cancellationToken">Stops the worker. The task completes without an exception once all handlers have ended.</param>
+    /// <exception cref="KevaException">The cluster refuses the worker for good, for example because its token lacks a right.</exception>
+    public Task WorkAsync(
+        Func<KevaJob<T>, CancellationToken, Task> handler, KevaWorkerOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        var context = new WorkerContext(client, keys, options ?? new KevaWorkerOptions(), TimeProvider.System);
+        return new QueueWorker(context, (claim, cancellation) => handler(JobOf(claim), cancellation)).RunAsync(cancellationToken);
+    }
+
+    private byte[] Serialize(T job) =>
+        job is null ? throw new ArgumentNullException(nameof(job)) : JsonSerializer.SerializeToUtf8Bytes(job, typeInfo);
+
+    private KevaJob<T> JobOf(JobClaim claim) => new(
+        claim.Id, claim.Entry.ReadJson(typeInfo).Value ?? throw new JsonException("The job is null."), claim.Attempt, claim.FinishAsync);
+}

@@ -1,0 +1,45 @@
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Client;
+
+/// <summary>How a worker runs the jobs of a <see cref="KevaQueue{T}"/>.</summary>
+public sealed record KevaWorkerOptions
+{
+    internal static readonly TimeSpan MaxRetryDelay = TimeSpan.FromHours(1);
+    internal static readonly TimeSpan MinClaimTime = TimeSpan.FromSeconds(2);
+    internal static readonly TimeSpan MaxClaimTime = TimeSpan.FromDays(1);
+
+    /// <summary>How many jobs the worker runs at once. The default is 1.</summary>
+    public int Concurrency { get; init => field = InRange(value, 1, int.MaxValue, nameof(Concurrency)); } = 1;
+
+    /// <summary>After this many failed attempts, a job becomes a dead letter. The default is 10.</summary>
+    public int MaxAttempts { get; init => field = InRange(value, 1, int.MaxValue, nameof(MaxAttempts)); } = 10;
+
+    /// <summary>The wait after the first failed attempt. It doubles with each attempt, up to an hour. The default is 1 s.</summary>
+    public TimeSpan RetryDelay
+    {
+        get;
+        init => field = InRange(value, TimeSpan.Zero, MaxRetryDelay, nameof(RetryDelay));
+    } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// How long a job stays claimed after its worker has died: 2 s to one day. The default is 15 s. A job may run longer, because the
+    /// worker renews the claim.
+    /// </summary>
+    public TimeSpan ClaimTime
+    {
+        get;
+        init => field = InRange(value, MinClaimTime, MaxClaimTime, nameof(ClaimTime));
+    } = TimeSpan.FromSeconds(15);
+
+    /// <summary>Gets failed attempts, dead letters and outages. A hosted worker uses the application's logging by default.</summary>
+    public ILogger? Logger { get; init; }
+
+    private static T InRange<T>(T value, T min, T max, string name)
+        where T : IComparable<T>
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(value, min, name);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(value, max, name);
+        return value;
+    }
+}

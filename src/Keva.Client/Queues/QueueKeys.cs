@@ -1,0 +1,87 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Keva.Client.Queues;
+
+/// <summary>The keys of one queue. docs/HTTP.md promises this layout to other programs.</summary>
+internal sealed class QueueKeys
+{
+    public const string Root = "queue/";
+    public const string NameRule = "a queue's name has 1 to 100 ASCII letters, digits, dots, dashes and underscores";
+
+    // With these limits, the keys of a transaction fit beside a job of the largest size.
+    private const int MaxNameLength = 100;
+    private const int MaxIdBytes = 200;
+
+    private const int DueDigits = 13;
+    private const long MaxDue = 9_999_999_999_999;
+
+    private static readonly Lock Gate = new();
+    private static long lastTicks;
+
+    public QueueKeys(string name)
+    {
+        Name = IsName(name) ? name : throw new ArgumentException($"'{name}' is invalid: {NameRule}.", nameof(name));
+        Prefix = $"{Root}{name}/";
+        Jobs = Prefix + "jobs/";
+        Delayed = Prefix + "delayed/";
+        Claims = Prefix + "claims/";
+    }
+
+    public string Name { get; }
+
+    public string Prefix { get; }
+
+    public string Jobs { get; }
+
+    public string Delayed { get; }
+
+    public string Claims { get; }
+
+    public string Dead => Prefix + "dead/";
+
+    public string Errors => Prefix + "errors/";
+
+    public static bool IsName(string name) =>
+        name.Length is > 0 and <= MaxNameLength && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
+
+    /// <summary>An id begins with the Unix time in nanoseconds. The ids of one process rise, even if its clock does not.</summary>
+    public static string NewId(DateTimeOffset now)
+    {
+        var suffix = RandomNumberGenerator.GetHexString(12, lowercase: true);
+        lock (Gate)
+        {
+            lastTicks = Math.Max(lastTicks + 1, (now - DateTimeOffset.UnixEpoch).Ticks);
+            return string.Create(CultureInfo.InvariantCulture, $"{lastTicks:D17}00-{suffix}");
+        }
+    }
+
+    public (string Id, string Key) NewJob(DateTimeOffset now, TimeSpan delay)
+    {
+        var id = NewId(now);
+        return (id, delay > TimeSpan.Zero ? DelayedKey(id, attempts: 0, now, delay) : Jobs + id);
+    }
+
+    public string DelayedKey(string id, int attempts, DateTimeOffset now, TimeSpan delay)
+    {
+        var due = Math.Min(MaxDue, (long)Math.Ceiling((now - DateTimeOffset.UnixEpoch).TotalMilliseconds + delay.TotalMilliseconds));
+        return string.Create(CultureInfo.InvariantCulture, $"{Delayed}{due:D13}-{attempts}-{id}");
+    }
+
+    /// <summary>Parses a key under <see cref="Jobs"/> or <see cref="Delayed"/>. Returns null if the key breaks the layout.</summary>
+    public ListedJob? Parse(KevaKey key)
+    {
+        var job = key.Key.StartsWith(Jobs, StringComparison.Ordinal) ? new ListedJob(key, key.Key[Jobs.Length..]) : ParseDelayed(key);
+        return job is not null && key.Bytes is null && IsId(job.Id) ? job : null;
+    }
+
+    private static bool IsId(string id) => Encoding.UTF8.GetByteCount(id) is > 0 and <= MaxIdBytes && !id.Any(char.IsControl);
+
+    private ListedJob? ParseDelayed(KevaKey key) =>
+        key.Key[Delayed.Length..].Split('-', 3) is [{ Length: DueDigits } time, { Length: < 10 } count, var id]
+        && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out var due)
+        && int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var attempts)
+            ? new ListedJob(key, id) { Due = DateTimeOffset.FromUnixTimeMilliseconds(due), EarlierAttempts = attempts, SortKey = time }
+            : null;
+}

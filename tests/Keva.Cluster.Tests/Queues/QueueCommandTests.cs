@@ -1,0 +1,74 @@
+using System.Globalization;
+using System.Text.Json;
+using Keva.Cluster.Tests.Harness;
+
+namespace Keva.Cluster.Tests.Queues;
+
+public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNode>
+{
+    private readonly NodeUnderTest node = shared.Node;
+    private readonly string name = Guid.NewGuid().ToString("N");
+
+    [FactOnLinux]
+    public async Task A_failed_job_is_shown_with_its_error_and_runs_again_after_retry()
+    {
+        var id = (await node.DoAsync("queue", "add", name, "resize 17.png", "--delay", "1ms")).Trim();
+
+        var failed = await KevaProcess.RunAsync(Work("echo first >&2; echo no paper >&2; exit 3"));
+
+        Assert.Equal((0, "first"), (failed.ExitCode, failed.ErrorLines[0]));
+        Assert.Contains($"{id}  The command exited with 3. no paper", await node.DoAsync("queue", "show", name), StringComparison.Ordinal);
+        var queues = JsonElement.Parse(await node.DoAsync("queue", "show", "--format", "json")).GetProperty("queues").EnumerateArray();
+        Assert.Equal(1, queues.Single(queue => queue.GetProperty("name").ValueEquals(name)).GetProperty("dead").GetInt32());
+        Assert.Equal(4, (await node.OperateAsync("queue", "retry", name, "other")).ExitCode);
+        await node.DoAsync("queue", "retry", name);
+        Assert.Equal($"{id} 1\nresize 17.png", (await KevaProcess.RunAsync(Work("echo $KEVA_JOB_ID $KEVA_JOB_ATTEMPT; cat"))).Output);
+        await shared.Client.WaitForKeysAsync($"queue/{name}/", 0);
+    }
+
+    [FactOnLinux]
+    public async Task A_job_that_kills_its_worker_becomes_a_dead_letter()
+    {
+        await shared.Client.SetAsync($"queue/{name}/jobs/poison", "");
+        Assert.Equal(137, (await KevaProcess.RunAsync(Work("kill -9 $PPID", claimTime: "3s"))).ExitCode);
+
+        var next = await KevaProcess.RunAsync(Work("echo begun"));
+
+        Assert.Equal((0, ""), (next.ExitCode, next.Output));
+        Assert.NotNull(await shared.Client.GetAsync($"queue/{name}/dead/poison"));
+    }
+
+    [FactOnLinux]
+    public async Task Neither_a_mistyped_command_nor_a_stopped_worker_uses_an_attempt()
+    {
+        await shared.Client.SetAsync($"queue/{name}/jobs/large", new byte[200_000]);
+        Assert.Equal(1, (await KevaProcess.RunAsync("queue", "work", name, "--address", node.Url, "--", "/no/such/command")).ExitCode);
+        await using var worker = KevaProcess.Start(Work("trap 'exit 0' TERM; sleep 600 & echo $!; wait"));
+        await Eventually.BecomesTrueAsync(() => worker.Output.EndsWith('\n'), "the job begins");
+
+        worker.Send(UnixSignal.Terminate);
+
+        Assert.Equal(0, (await worker.WaitForEndAsync()).ExitCode);
+        Assert.False(UnixSignals.Runs(int.Parse(worker.Output, CultureInfo.InvariantCulture)));
+        Assert.Equal("200000\n", (await KevaProcess.RunAsync(Work("wc -c"))).Output);
+    }
+
+    [Theory]
+    [InlineData("add a/b job")]
+    [InlineData("add mail job --delay 10")]
+    [InlineData("work mail cat --max-attempts 0")]
+    [InlineData("work mail cat --claim-time 1s")]
+    public async Task An_invalid_name_or_option_is_a_usage_error(string words)
+    {
+        var result = await node.OperateAsync(["queue", .. words.Split(' ')]);
+
+        Assert.Equal(2, result.ExitCode);
+        Assert.Single(result.ErrorLines);
+    }
+
+    private string[] Work(string script, string claimTime = "1h") =>
+    [
+        "queue", "work", name, "--address", node.Url, "--until-empty", "--max-attempts", "1", "--claim-time", claimTime,
+        "--", "sh", "-c", script,
+    ];
+}

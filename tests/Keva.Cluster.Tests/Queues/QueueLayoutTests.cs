@@ -1,0 +1,99 @@
+using Keva.Client;
+using Keva.Cluster.Tests.Harness;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit.Abstractions;
+using static Keva.Cluster.Tests.Queues.QueueSteps;
+
+namespace Keva.Cluster.Tests.Queues;
+
+/// <summary>Queues among spread keys, in spaces, and in a full store.</summary>
+public sealed class QueueLayoutTests(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Spreading_keeps_a_queue_with_a_worker_together_and_a_spread_queue_names_its_cure()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        await using var keva = new KevaClient(node.Url);
+        var kept = new KevaQueue<string>(keva, "kept");
+        await keva.SetAsync("queue/kept/delayed/invalid", "");
+        await using var idle = new RunningWorker(kept, SucceedAsync);
+
+        // The warning shows that the worker has started, although it has claimed nothing.
+        await idle.Log.WaitForAsync("LogInvalidKey");
+        await keva.SetAsync("other", "");
+        await node.DoAsync("spread", "--yes");
+        await kept.AddAsync("job");
+        await idle.WaitForBegunAsync(1);
+
+        var late = new KevaQueue<string>(keva, "late");
+        await late.AddAsync("job");
+        var refusal = await Assert.ThrowsAsync<KevaException>(() => late.WorkAsync(SucceedAsync).WaitAsync(Eventually.Deadline));
+        var log = new WorkerEvents();
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddKevaClient(node.Url).AddKevaWorker<string, Handler>("late", new() { Logger = log });
+        using var host = builder.Build();
+        await host.StartAsync();
+        await log.WaitForAsync("LogRefused");
+
+        await node.DoAsync([.. refusal.Message.Split(": keva ")[1].Split(' '), "--yes"]);
+
+        await keva.WaitForKeysAsync("queue/late/", 0);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public Task Workers_empty_queues_in_a_full_store_and_pass_over_failing_jobs() => RunInFullStoreAsync(jobs: 60);
+
+    [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task Workers_empty_long_queues_in_a_full_store() => RunInFullStoreAsync(jobs: 3000);
+
+    private async Task RunInFullStoreAsync(int jobs)
+    {
+        string[] names = ["main", "space"];
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        await using var keva = new KevaClient(node.Url);
+        await cluster.CreateSpacesAsync("queue/space/");
+        foreach (var name in names)
+        {
+            await keva.SetAsync($"ballast/{name}", new byte[1 << 20]);
+            await keva.SetAsync($"queue/{name}/count", "0");
+            await keva.AddAllAsync(new KevaQueue<string>(keva, name), ["slow", "bad", .. Enumerable.Repeat("good", jobs)]);
+        }
+
+        // The ballast alone exceeds the new limit, so finished jobs make no room.
+        await node.StopAsync();
+        node.Start("store.max-bytes=1MiB");
+        await node.WaitUntilReadyAsync();
+
+        await Task.WhenAll(names.Select(async name =>
+        {
+            var queue = new KevaQueue<string>(keva, name);
+            await using var slow = new RunningWorker(queue, HangAsync);
+            await slow.WaitForBegunAsync(1);
+            await using var retrying = new RunningWorker(queue, CountAsync, new() { Concurrency = 4 });
+            await retrying.Log.WaitForAsync("LogSkipped");
+            await using var givingUp = new RunningWorker(queue, CountAsync, new() { MaxAttempts = 1 });
+
+            await Eventually.BecomesTrueAsync(
+                async () => (await keva.GetJsonAsync<int>($"queue/{name}/count"))?.Value == jobs, "all jobs count", SpaceSteps.MaxWait);
+            await givingUp.Log.WaitForAsync("LogSkipped");
+            Assert.Equal(["\"slow\"", "\"bad\""], (await keva.WaitForKeysAsync($"queue/{name}/jobs/", 2)).Select(job => job.Text));
+            Assert.True((await slow.Begun.Single().FinishAsync(new KevaTransaction())).Succeeded, "nobody has taken over the slow job");
+
+            Task CountAsync(KevaJob<string> job, CancellationToken cancellation) => job.Value == "good"
+                ? job.FinishAsync(new KevaTransaction { Then = [KevaCommand.Increment($"queue/{name}/count")] })
+                : throw new IOException();
+        }));
+
+        Assert.Equal("store_full", (await node.Client.SetAsync("new", "x")).Code);
+    }
+
+    private sealed class Handler : IKevaJobHandler<string>
+    {
+        public Task HandleAsync(KevaJob<string> job, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,213 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Keva.Client;
+using Keva.Cluster.Tests.Harness;
+using Microsoft.Extensions.DependencyInjection;
+using static Keva.Cluster.Tests.Queues.QueueSteps;
+
+namespace Keva.Cluster.Tests.Queues;
+
+public sealed class QueueTests(QueueNode shared) : IClassFixture<QueueNode>
+{
+    private static readonly KevaWorkerOptions TwoAttempts = new() { MaxAttempts = 2, RetryDelay = TimeSpan.Zero };
+
+    private readonly KevaClient keva = shared.Client;
+    private readonly string name = Guid.NewGuid().ToString("N");
+
+    private KevaQueue<string> Queue => new(keva, name);
+
+    private string Prefix => $"queue/{name}/";
+
+    [Fact]
+    public async Task One_worker_runs_jobs_in_order_and_leaves_no_key()
+    {
+        string[] jobs = [.. Enumerable.Range(0, 70).Select(number => number.ToString(CultureInfo.InvariantCulture))];
+        await keva.AddAllAsync(Queue, jobs);
+
+        await using var worker = new RunningWorker(Queue, SucceedAsync);
+
+        await keva.WaitForKeysAsync(Prefix, 0);
+        Assert.Equal(jobs, worker.Begun.Select(job => job.Value));
+    }
+
+    [Fact]
+    public async Task A_worker_runs_as_many_jobs_at_once_as_its_concurrency()
+    {
+        await keva.AddAllAsync(Queue, Enumerable.Repeat("job", 10));
+        await using var worker = new RunningWorker(Queue, HangAsync, new() { Concurrency = 3 });
+        await worker.WaitForBegunAsync(3);
+
+        await using var other = new RunningWorker(Queue, SucceedAsync);
+
+        await keva.WaitForKeysAsync(Prefix + "jobs/", 3);
+        Assert.Equal((3, 7), (worker.Begun.Count, other.Begun.Count));
+    }
+
+    [Fact]
+    public async Task A_delayed_job_waits_for_its_time_and_blocks_no_other_job()
+    {
+        var delay = TimeSpan.FromMilliseconds(300);
+        await using var worker = new RunningWorker(Queue, SucceedAsync);
+        await Queue.AddAsync("never", TimeSpan.MaxValue);
+        var added = DateTime.UtcNow;
+        await Queue.AddAsync("soon", delay);
+
+        await worker.WaitForBegunAsync(1);
+        Assert.True(DateTime.UtcNow - added >= delay);
+        await Queue.AddAsync("now");
+
+        await keva.WaitForKeysAsync(Prefix, 1);
+        Assert.Equal(["soon", "now"], worker.Begun.Select(job => job.Value));
+    }
+
+    [Fact]
+    public async Task A_failing_job_is_retried_with_backoff_and_becomes_a_dead_letter_with_its_last_error()
+    {
+        var id = await Queue.AddAsync("job");
+        var times = new List<DateTime>();
+        var options = new KevaWorkerOptions { MaxAttempts = 3, RetryDelay = TimeSpan.FromMilliseconds(100) };
+
+        await using var worker = new RunningWorker(Queue, FailAsync, options);
+
+        Assert.Equal("IOException: failure 3", (await keva.WaitForKeysAsync(Prefix + "errors/", 1))[0].Text);
+        Assert.Equal("\"job\"", (await keva.GetAsync($"{Prefix}dead/{id}"))?.Text);
+        Assert.Equal([(id, 1), (id, 2), (id, 3)], worker.Begun.Select(job => (job.Id, job.Attempt)));
+        Assert.True(times[1] - times[0] >= options.RetryDelay && times[2] - times[1] >= 2 * options.RetryDelay);
+
+        Task FailAsync(KevaJob<string> job, CancellationToken cancellation)
+        {
+            times.Add(DateTime.UtcNow);
+            throw new IOException(FormattableString.Invariant($"failure {job.Attempt}"));
+        }
+    }
+
+    [Fact]
+    public async Task Unreadable_jobs_become_dead_letters_and_invalid_keys_are_ignored()
+    {
+        await keva.SetAsync(Prefix + "delayed/0-tomorrow", "1");
+        await keva.SetAsync(Prefix + "jobs/" + new string('0', 4000), "1");
+        await keva.SetAsync(Prefix + "dead/a", "older");
+        await keva.SetAsync(Prefix + "jobs/a", "{");
+        await keva.SetAsync(Prefix + "jobs/b", "null");
+
+        await using var worker = new RunningWorker(Queue, SucceedAsync, TwoAttempts);
+
+        var errors = await keva.WaitForKeysAsync(Prefix + "errors/", 2);
+        Assert.All(errors, error => Assert.StartsWith("JsonException", error.Text, StringComparison.Ordinal));
+        Assert.Equal(["{", "older", "null"], (await keva.WaitForKeysAsync(Prefix + "dead/", 3)).Select(letter => letter.Text));
+        await worker.Log.WaitForAsync("LogInvalidKey");
+        Assert.Empty(worker.Begun);
+    }
+
+    [Fact]
+    public async Task A_job_of_the_largest_size_is_retried_and_becomes_a_dead_letter()
+    {
+        var value = new string('v', (1 << 20) - 2);
+        await Queue.AddAsync(value);
+
+        await using var worker = new RunningWorker(Queue, (job, _) => throw new IOException(job.Value), TwoAttempts);
+
+        await worker.Log.WaitForAsync("LogDead");
+        Assert.Equal(value, (await keva.WaitForKeysAsync(Prefix + "dead/", 1))[0].ReadJson<string>().Value);
+    }
+
+    [Fact]
+    public async Task A_worker_that_has_lost_its_claim_cannot_finish_the_job()
+    {
+        var id = await Queue.AddAsync("job");
+        var count = new KevaTransaction { Then = [KevaCommand.Increment(Prefix + "count")] };
+        await using var stale = new RunningWorker(Queue, HangAsync, new() { ClaimTime = TimeSpan.FromHours(1) });
+        await stale.WaitForBegunAsync(1);
+        await using var next = new RunningWorker(Queue, HangAsync);
+
+        await keva.DeleteAsync($"{Prefix}claims/{id}");
+        await next.WaitForBegunAsync(1);
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() => stale.Begun.First().FinishAsync(count));
+        Assert.Equal(2, next.Begun.Single().Attempt);
+        Assert.Equal("1", Assert.Single((await next.Begun.Single().FinishAsync(count)).Results)?.Text);
+    }
+
+    [Fact]
+    public async Task A_worker_renews_its_claim_and_cancels_the_handler_when_the_claim_is_gone()
+    {
+        var claim = $"{Prefix}claims/{await Queue.AddAsync("job")}";
+        var claimTime = TimeSpan.FromSeconds(4);
+        await using var worker = new RunningWorker(Queue, HangAsync, new() { ClaimTime = claimTime });
+        await worker.WaitForBegunAsync(1);
+
+        Assert.True(await keva.TouchAsync(claim, TimeSpan.FromHours(1)));
+        await Eventually.BecomesTrueAsync(
+            async () => (await keva.ListPageAsync(new KevaRange { Prefix = claim })).Keys.Any(key => key.TimeToLive <= claimTime),
+            "the worker renews the claim");
+        await keva.DeleteAsync(claim);
+
+        await worker.Log.WaitForAsync("LogLost");
+    }
+
+    [Fact]
+    public async Task A_job_is_retried_if_a_condition_of_its_transaction_does_not_hold()
+    {
+        await Queue.AddAsync("job");
+        var results = new ConcurrentQueue<bool>();
+
+        await using (new RunningWorker(Queue, FinishIfOpenAsync, TwoAttempts))
+        {
+            await Eventually.BecomesTrueAsync(() => results.Count == 2, "the job runs twice");
+        }
+
+        Assert.Equal([false, true], results);
+        await keva.WaitForKeysAsync(Prefix, 0);
+
+        async Task FinishIfOpenAsync(KevaJob<string> job, CancellationToken cancellation)
+        {
+            results.Enqueue((await job.FinishAsync(new KevaTransaction { If = [KevaCondition.Exists(name)] })).Succeeded);
+            await keva.SetAsync(name, "open", ttl: null, cancellation);
+        }
+    }
+
+    [Fact]
+    public async Task A_stopping_worker_hands_its_job_on_without_using_an_attempt()
+    {
+        await Queue.AddAsync("job");
+        await using (var stopping = new RunningWorker(Queue, HangAsync, new() { ClaimTime = TimeSpan.FromHours(1) }))
+        {
+            await stopping.WaitForBegunAsync(1);
+        }
+
+        await using var next = new RunningWorker(Queue, SucceedAsync);
+
+        await keva.WaitForKeysAsync(Prefix, 0);
+        Assert.Equal(1, Assert.Single(next.Begun).Attempt);
+    }
+
+    [Fact]
+    public async Task Jobs_whose_worker_has_died_have_their_last_attempt_alone()
+    {
+        // The second write of each key looks like the claim of a worker that has died.
+        await keva.TransactAsync(new() { Then = [.. "abc".Select(id => KevaCommand.Set($"{Prefix}jobs/{id}", "\"job\""))] });
+        await keva.TransactAsync(new() { Then = [.. "abc".Select(id => KevaCommand.Set($"{Prefix}jobs/{id}", "\"job\""))] });
+        var claims = new ConcurrentQueue<int>();
+
+        await using var worker = new RunningWorker(
+            Queue,
+            async (_, cancellation) => claims.Enqueue(await keva.ListAsync(Prefix + "claims/", cancellation).CountAsync(cancellation)),
+            TwoAttempts with { Concurrency = 3 });
+
+        await keva.WaitForKeysAsync(Prefix, 0);
+        Assert.Equal([1, 1, 1], claims);
+    }
+
+    [Fact]
+    public async Task A_service_must_choose_between_two_queues_of_one_type()
+    {
+        await using var services = new ServiceCollection().AddKevaClient(shared.Node.Url)
+            .AddKevaQueue<string>("other").AddKevaQueue<string>(name).AddKevaQueue<int>(name).AddKevaQueue<int>(name)
+            .BuildServiceProvider();
+
+        Assert.Throws<InvalidOperationException>(services.GetRequiredService<KevaQueue<string>>);
+        await services.GetRequiredKeyedService<KevaQueue<string>>(name).AddAsync("job");
+        await services.GetRequiredService<KevaQueue<int>>().AddAsync(1);
+        await keva.WaitForKeysAsync(Prefix, 2);
+    }
+}

@@ -1,3 +1,4 @@
+using Keva.Client;
 using Keva.DistributedLock;
 using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;
@@ -11,6 +12,7 @@ builder.Services.AddKevaCache();                                                
 builder.Services.AddHybridCache();
 builder.Services.AddDataProtection().PersistKeysToKeva("shop/data-protection/");           // instances can read each other's cookies
 builder.Services.AddSingleton<IDistributedLockProvider, KevaDistributedSynchronizationProvider>();
+builder.Services.AddKevaWorker<Order, OrderHandler>("orders");                             // all instances share the jobs
 builder.Services.AddSingleton<PriceList>();
 
 var app = builder.Build();
@@ -31,5 +33,8 @@ app.MapPost("/import", async (IDistributedLockProvider locks, PriceList prices, 
     await using var mine = await locks.TryAcquireLockAsync("shop/import", cancellationToken: cancellation);
     return mine is null ? Results.Conflict("Another import is under way.") : Results.Ok(await prices.ImportAsync(cancellation));
 });
+
+// Returns the job's id at once. The order stays in the queue until an instance has handled it.
+app.MapPost("/orders/{product}", (string product, KevaQueue<Order> orders) => orders.AddAsync(new Order(product)));
 
 app.Run();

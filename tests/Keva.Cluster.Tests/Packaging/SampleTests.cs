@@ -44,6 +44,9 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         Assert.Equal("tea costs 3 € (asked 1 times)", await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea"));
         Assert.Equal("tea costs 3 € (asked 1 times)", await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea"));
         Assert.Equal("25", await PutIntoWalletAsync(ports[1], 15));
+        using var ordered = await http.PostAsync(UrlOf(ports[0]) + "/orders/tea", null);
+        await Eventually.BecomesTrueAsync(
+            async () => (await cluster.Nodes[1].Client.GetAsync("shop/sold/tea")).Text == "1", "the shop counts the order");
 
         var leader = reports.Running.Single(instance => instance.Output.Contains("This instance leads", StringComparison.Ordinal));
         leader.Send(UnixSignal.Terminate);

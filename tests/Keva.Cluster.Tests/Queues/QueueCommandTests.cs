@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Queues;
@@ -51,6 +52,18 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
         Assert.Equal(0, (await worker.WaitForEndAsync()).ExitCode);
         Assert.False(UnixSignals.Runs(int.Parse(worker.Output, CultureInfo.InvariantCulture)));
         Assert.Equal("200000\n", (await KevaProcess.RunAsync(Work("wc -c"))).Output);
+    }
+
+    [FactOnLinux]
+    public async Task A_worker_runs_the_job_that_the_manual_adds_with_curl()
+    {
+        var add = (await PageCodeBlock.ReadAllAsync("HTTP.md")).Single(block => block.Section == "A job queue").Commands[0].Line
+            .Replace("http://127.0.0.1:3800", node.Url, StringComparison.Ordinal)
+            .Replace("/mail/", $"/{name}/", StringComparison.Ordinal);
+
+        await BashCommand.RunAsync(add, node.DataDirectory, new Dictionary<string, string> { ["no_proxy"] = "*" });
+
+        Assert.Equal("""{"to":"ann"}""", (await KevaProcess.RunAsync(Work("cat"))).Output);
     }
 
     [Theory]

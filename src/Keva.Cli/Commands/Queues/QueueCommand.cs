@@ -3,6 +3,7 @@ using System.Text;
 using Keva.Cli.Outputs;
 using Keva.Client;
 using Keva.Client.Queues;
+using Keva.Client.Requests;
 using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Cli.Commands.Queues;
@@ -59,7 +60,7 @@ internal static class QueueCommand
             var given = parsed.GetValue(value)!;
             var job = given == "-" ? await CommandInput.Standard.ReadAllAsync(cancellation) : Encoding.UTF8.GetBytes(given);
             var (id, key) = keys.NewJob(TimeProvider.System.GetUtcNow(), wait);
-            await connection.Keys.SetAsync(key, job, ttl: null, cancellation);
+            await connection.WriteAsync(new NodeRequest("write", HttpMethod.Put, KeyRequests.PathOf(key)) { Body = job }, cancellation);
             output.Print(new QueueAddOutput(id), CliJson.Default.QueueAddOutput, id);
             return ExitCode.Ok;
         }));

@@ -125,4 +125,7 @@ public enum KevaError
 
     /// <summary>Returned when the result of an increment would not fit in a 64-bit integer. Nothing was done.</summary>
     Overflow,
+
+    /// <summary>Returned when a write must follow a revision that the cluster has not reached. Nothing was done.</summary>
+    UnknownRevision,
 }

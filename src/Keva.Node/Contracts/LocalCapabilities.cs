@@ -1,3 +1,4 @@
+using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 
 namespace Keva.Node.Contracts;
@@ -11,7 +12,11 @@ internal static class LocalCapabilities
     public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
         | NodeAbilities.Relay | NodeAbilities.Fitness
         | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
-        | NodeAbilities.BriefDeletions | NodeAbilities.HistoryCheck | NodeAbilities.SnapshotWindow;
+        | NodeAbilities.BriefDeletions | NodeAbilities.HistoryCheck | NodeAbilities.SnapshotWindow | NodeAbilities.OrderedRequests;
+
+    /// <summary>Whether no member is known to lack the capability. So a member that is down turns no feature off.</summary>
+    public static bool IsCommon(NodeAbilities capability, ClusterView view) =>
+        view.Members.All(member => member.Capabilities?.HasFlag(capability) != false);
 
     /// <summary>Whether a node with these capabilities can read reports of capacity, and refusals by a full store.</summary>
     public static bool SupportsStoreLimit(NodeAbilities? capabilities) => capabilities?.HasFlag(NodeAbilities.StoreLimit) == true;

@@ -114,6 +114,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node reports how fit it is to lead, and takes part in the probes of large messages.</summary>
     Fitness = 8192,
 
+    /// <summary>The node orders a forwarded write after a given revision, and can advance a group for a forwarded list.</summary>
+    OrderedRequests = 1024,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

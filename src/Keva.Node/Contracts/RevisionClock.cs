@@ -7,8 +7,8 @@ namespace Keva.Node.Contracts;
 /// follows monotonic time, and jumps to any higher revision that the node meets. Any thread may use this class.
 /// </summary>
 /// <remarks>
-/// A counter that lags can give a later write a lower revision than an earlier write in another group. It cannot lose a change, and it
-/// cannot disturb the order within a group.
+/// A counter that lags can give a later write a lower revision than an earlier write in another group, unless the later write names
+/// that revision (<see cref="OrderWritesAfter"/>). It cannot lose a change, and it cannot disturb the order within a group.
 /// </remarks>
 internal sealed class RevisionClock(TimeProvider clock)
 {
@@ -21,6 +21,9 @@ internal sealed class RevisionClock(TimeProvider clock)
     private readonly long startedAt = clock.GetTimestamp();
     private long offset;
     private long announced;
+    private long highest;
+    private long required;
+    private long mainRevision;
     private volatile bool isEnabled;
     private volatile bool hasGroups;
 
@@ -41,19 +44,43 @@ internal sealed class RevisionClock(TimeProvider clock)
     /// <summary>Whether writes take their revisions from this counter. In a cluster with one group, revisions rise by one.</summary>
     public bool IsInUse => isEnabled && hasGroups;
 
-    /// <summary>Never negative, even if the machine's clock runs backwards, because no replica could read such a command.</summary>
-    public long Now => Math.Max(0, Volatile.Read(ref offset) + Elapsed);
+    /// <summary>The revision of this node's replica of group 0.</summary>
+    public long MainRevision
+    {
+        get => Volatile.Read(ref mainRevision);
+        set => Volatile.Write(ref mainRevision, value);
+    }
+
+    /// <summary>
+    /// Like <see cref="IsInUse"/>, but also true if a write comes from a node that has heard of an upgrade or of a new group earlier.
+    /// </summary>
+    public bool StampsWrites => IsInUse || Volatile.Read(ref required) > (hasGroups ? 0 : MainRevision);
+
+    /// <summary>The revision that a write must exceed if this node forwards it; 0 for none.</summary>
+    public long Floor => StampsWrites ? Volatile.Read(ref highest) : 0;
+
+    /// <summary>Never below a revision that the node has met, even if the machine's clock runs backwards.</summary>
+    public long Now => Math.Max(Volatile.Read(ref highest), Volatile.Read(ref offset) + Elapsed);
 
     private long Elapsed => clock.GetElapsedTime(startedAt).Ticks / (TimeSpan.TicksPerMillisecond / PerMillisecond);
 
     /// <summary>Raises the counter to at least this revision.</summary>
     public void AdvanceTo(long revision)
     {
-        var wanted = revision - Elapsed;
-        for (var known = Volatile.Read(ref offset); known < wanted;)
+        if (revision > Volatile.Read(ref highest))
         {
-            known = Interlocked.CompareExchange(ref offset, wanted, known);
+            Raise(ref offset, revision - Elapsed);
+            Raise(ref highest, revision);
         }
+    }
+
+    /// <summary>
+    /// Gives a higher revision to every write that this node stamps or forwards from now on. The cluster must have reached the revision.
+    /// </summary>
+    public void OrderWritesAfter(long revision)
+    {
+        AdvanceTo(revision);
+        Raise(ref required, revision);
     }
 
     /// <summary>
@@ -61,4 +88,12 @@ internal sealed class RevisionClock(TimeProvider clock)
     /// </summary>
     public bool TakeAnnouncement(long reading) => Volatile.Read(ref announced) is var last
         && reading - last >= AnnounceInterval && Interlocked.CompareExchange(ref announced, reading, last) == last;
+
+    private static void Raise(ref long location, long wanted)
+    {
+        for (var known = Volatile.Read(ref location); known < wanted;)
+        {
+            known = Interlocked.CompareExchange(ref location, wanted, known);
+        }
+    }
 }

@@ -12,6 +12,7 @@ namespace Keva.Node.Routing;
 /// <param name="open">Given the route to a space, creates the store for that space's keys.</param>
 internal sealed class GroupStores(
     IKeyValueStore cluster, SpaceDirectory directory, TimeSpan timeout, TimeProvider clock, Func<SpaceRoute, IKeyValueStore> open)
+    : IGroupRevisions
 {
     public static readonly KevaFailure StillLoading = new(
         KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
@@ -40,12 +41,10 @@ internal sealed class GroupStores(
             ? await store.ListAsync(range, consistency)
             : new ListOutcome { Error = StillLoading, Served = consistency };
 
-    /// <summary>Reads only the group's revision.</summary>
     public async Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency) => await GetAsync(space) is { } store
         ? await store.GetAsync(SystemKeys.Spaces, consistency)
         : new ReadOutcome(StillLoading, false, default, 0, 0, consistency, null);
 
-    /// <summary>Returns null once the group has at least this revision.</summary>
     public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)
     {
         var failure = await GetAsync(space) is KeyValueService store

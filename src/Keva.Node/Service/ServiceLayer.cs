@@ -33,6 +33,7 @@ internal sealed class ServiceLayer
             Keys = keys,
             Ranges = new RangeStore(Open(gateway), setup.Rules, upgrade, () => setup.Spaces.Table),
             Operations = new OperatorServices(setup, keys, groups, upgrade),
+            Order = new WriteOrder(groups, setup.Spaces, setup.Views, setup.Clock),
             Rules = setup.Rules,
             LockRequests = new LockRequests(setup.Clock),
             Clock = setup.Clock,

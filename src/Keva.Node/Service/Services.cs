@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Security;
+using Keva.Node.Routing;
 using Keva.Node.Service.Access;
 using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;
@@ -25,6 +26,9 @@ internal sealed record Services
 
     /// <summary>These services check no rights. The front admits only operators to them.</summary>
     public required OperatorServices Operations { get; init; }
+
+    /// <summary>Orders a write after a revision of another Raft group; null if the store has no such groups.</summary>
+    public WriteOrder? Order { get; init; }
 
     public required RequestRules Rules { get; init; }
 

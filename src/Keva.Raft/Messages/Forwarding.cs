@@ -18,7 +18,11 @@ public sealed record Proposal(ProposalId Id, ReadOnlyMemory<byte> Payload)
 /// <see cref="RaftMessage.Term"/>. So once the sender has applied an entry of a later term, it knows that any of these proposals that it
 /// has not applied yet will never be applied.
 /// </summary>
-public sealed record ForwardProposals(Term Term, IReadOnlyList<Proposal> Proposals) : RaftMessage(Term);
+public sealed record ForwardProposals(Term Term, IReadOnlyList<Proposal> Proposals) : RaftMessage(Term)
+{
+    /// <summary>The writes must get a higher revision than this one; 0 for any. Consensus does not depend on it.</summary>
+    internal long After { get; init; }
+}
 
 /// <summary>Why a proposal was not put into the log. Each of these refusals guarantees that the proposal had no effect.</summary>
 public enum ProposalRefusal : byte

@@ -16,6 +16,9 @@ public sealed record ClientWrite(ICommand Command, WriteRouting Routing)
     /// </summary>
     internal Term? OnlyInTerm { get; init; }
 
+    /// <summary>Between nodes: the write must get a higher revision than this one; 0 for any.</summary>
+    internal long After { get; init; }
+
     /// <summary>The span to which the write belongs; null if it is not traced.</summary>
     public Activity? Trace { get; init; }
 }

@@ -92,7 +92,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         ShareVerdict();
         stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
         stamper.Recover(core.Log);
-        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = stamper.WithReading };
+        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = stamper.Complete };
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamper.PrefaceOf,

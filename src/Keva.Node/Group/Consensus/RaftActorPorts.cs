@@ -22,8 +22,8 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
     /// <summary>For each node that can be reached, the actor that sends messages to it.</summary>
     public IReadOnlyDictionary<NodeId, IActorRef> Peers { get; set; } = new Dictionary<NodeId, IActorRef>();
 
-    /// <summary>Called for each outgoing message. It adds the reading of the revision clock to heartbeats.</summary>
-    public Func<RaftMessage, RaftMessage> Complete { get; init; } = static message => message;
+    /// <summary>Called for each outgoing message. It adds the reading of the revision clock to heartbeats and forwarded writes.</summary>
+    public Func<NodeId, RaftMessage, RaftMessage> Complete { get; init; } = static (_, message) => message;
 
     public RaftPorts AsPorts() => new(this, this, this, this, this, this);
 
@@ -36,7 +36,7 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
     {
         if (Peers.TryGetValue(to, out var peer))
         {
-            peer.Tell(new SendToPeer(to, group, Complete(message)), self);
+            peer.Tell(new SendToPeer(to, group, Complete(to, message)), self);
         }
     }
 

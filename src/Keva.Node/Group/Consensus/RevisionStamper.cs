@@ -1,5 +1,6 @@
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
+using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
@@ -37,6 +38,10 @@ internal sealed class RevisionStamper(
         _ => message,
     };
 
+    /// <summary>Completes an outgoing message.</summary>
+    public RaftMessage Complete(NodeId to, RaftMessage message) =>
+        message is ForwardProposals forwarded ? WithFloor(to, forwarded) : WithReading(message);
+
     /// <summary>The other node may have restarted, or missed a reading.</summary>
     public void OnConnected(PeerConnected peer)
     {
@@ -50,7 +55,7 @@ internal sealed class RevisionStamper(
     public Proposal? PrefaceOf(IReadOnlyList<Proposal> batch)
     {
         // A group that is asked for a revision must stop there. Otherwise the groups of an idle cluster would overtake each other for ever.
-        if (!clock.IsInUse || batch.All(static proposal => CommandCodec.ReadAdvance(proposal.Payload) is not null))
+        if (!clock.StampsWrites || batch.All(static proposal => CommandCodec.ReadAdvance(proposal.Payload) is not null))
         {
             return null;
         }
@@ -66,6 +71,12 @@ internal sealed class RevisionStamper(
 
         return new Proposal(default, new AdvanceCommand(reading).Encode(default)) { MayUseReserve = batch[0].MayUseReserve };
     }
+
+    // A connection may open before this class hears of it. An older leader then drops the message, and this node sends the writes again.
+    private ForwardProposals WithFloor(NodeId to, ForwardProposals message) =>
+        clock.Floor is > 0 and var floor && connected.GetValueOrDefault(to)?.Abilities.HasFlag(NodeAbilities.OrderedRequests) != false
+            ? message with { After = floor }
+            : message;
 
     private void Announce(PeerConnected peer, long reading)
     {

@@ -249,6 +249,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         setup.Revisions.AdvanceTo(state.Revision);
         if (memory.Group == GroupId.Zero)
         {
+            setup.Revisions.MainRevision = state.Revision;
             setup.Revisions.IsEnabled = checkpoints.Configuration.CommandVersion >= CommandVersions.OneOrder;
         }
     }

@@ -115,6 +115,10 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         {
             Revisions?.AdvanceTo(reading);
         }
+        else if (message is ForwardProposals forwarded)
+        {
+            Revisions?.OrderWritesAfter(forwarded.After);
+        }
 
         if (message is ClientRequest request)
         {

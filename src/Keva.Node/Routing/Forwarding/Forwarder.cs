@@ -104,6 +104,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             return;
         }
 
+        setup.Revisions.AdvanceTo(wire.Revision);
         if (groups.TryGetValue(received.Group, out var group) && group.OnAnswer(received.From, wire, now) && group.SearchedAt is not null)
         {
             group.SearchedAt = null;
@@ -219,7 +220,9 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         }
         else if (NextMember(request, now) is { IsNone: false } member)
         {
-            var content = request.Request is ClientWrite write ? write with { OnlyInTerm = group.Term } : request.Request;
+            var content = request.Request is ClientWrite write
+                ? write with { OnlyInTerm = group.Term, After = setup.Revisions.Floor }
+                : request.Request;
             request.OnSent(member, now);
             peers.Send(member, group.Id, new ClientRequest(request.Number, SpaceRequests.Encode(content)));
         }

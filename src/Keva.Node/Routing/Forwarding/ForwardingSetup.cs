@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Raft;
@@ -16,6 +17,9 @@ internal sealed record ForwardingSetup(
 
     /// <summary>Called while a write has waited for a second. The leader may be unable to receive large messages.</summary>
     public Action OnWriteOverdue { get; init; } = static () => { };
+
+    /// <summary>The node's counter of revisions.</summary>
+    public RevisionClock Revisions { get; init; } = new(Clock);
 
     public int MaxAnswerBytes => Transport.MaxFrameBytes - FrameAllowance;
 

@@ -92,6 +92,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         }
         else if (replica?.ReceiverOf(request) is { } receiver)
         {
+            setup.Revisions.OrderWritesAfter(request is ClientWrite write ? write.After : 0);
             receiver.Tell(request, ReplyTo(requester));
         }
         else

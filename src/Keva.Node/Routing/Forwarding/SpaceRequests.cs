@@ -18,6 +18,9 @@ internal static class SpaceRequests
 {
     private const long MaxAge = long.MaxValue / TimeSpan.TicksPerMicrosecond;
 
+    // The revision clock must be able to run on from a revision that another node names.
+    private const long MaxRevision = AdvanceCommand.MaxRevision / 2;
+
     private static readonly RequestKind[] Kinds =
     [
         RequestKind.Create<ClientWrite, WriteOutcome>(
@@ -97,6 +100,7 @@ internal static class SpaceRequests
 
     public static object? Decode(ReadOnlyMemory<byte> bytes) =>
         Parse(Wire.Request.Parser, bytes) is { Consistency: <= (uint)ReadConsistency.Stale, Term: >= 0, Revision: >= 0 } wire
+        && wire.After is >= 0 and <= MaxRevision
             ? ByNumber.GetValueOrDefault(wire.Kind)?.Decode(wire)
             : null;
 
@@ -120,7 +124,7 @@ internal static class SpaceRequests
 
     /// <summary>Reads what all answers have in common. <see cref="RequestKind.DecodeAnswer"/> reads the rest.</summary>
     public static Wire.Answer? ParseAnswer(ReadOnlyMemory<byte> bytes) =>
-        Parse(Wire.Answer.Parser, bytes) is { Age: >= -MaxAge and <= MaxAge, Term: >= 0 } wire
+        Parse(Wire.Answer.Parser, bytes) is { Age: >= -MaxAge and <= MaxAge, Term: >= 0, Revision: <= MaxRevision } wire
         && (wire.Failure is null || Enum.IsDefined((KevaError)wire.Failure.Error))
             ? wire
             : null;
@@ -148,12 +152,14 @@ internal static class SpaceRequests
         Command = Bytes(write.Command.Encode(default)),
         LeaderOnly = write.Routing == WriteRouting.LeaderOnly,
         Term = write.OnlyInTerm?.Value ?? 0,
+        After = write.After,
     };
 
     private static ClientWrite? DecodeClientWrite(Wire.Request wire) => CommandCodec.TryReadCommand(wire.Command.Memory, out var command)
         ? new ClientWrite(command, wire.LeaderOnly ? WriteRouting.LeaderOnly : WriteRouting.Forward)
         {
             OnlyInTerm = wire.Term > 0 ? new Term(wire.Term) : null,
+            After = wire.After,
         }
         : null;
 

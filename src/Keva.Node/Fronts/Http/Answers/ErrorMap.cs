@@ -60,6 +60,7 @@ public static class ErrorMap
         KevaError.Overflow => (StatusCodes.Status409Conflict, null),
         KevaError.Compacted => (StatusCodes.Status410Gone, null),
         KevaError.IdempotencyKeyReused => (StatusCodes.Status422UnprocessableEntity, null),
+        KevaError.UnknownRevision => (StatusCodes.Status422UnprocessableEntity, null),
         KevaError.PreconditionFailed => (StatusCodes.Status412PreconditionFailed, null),
         KevaError.KeyTooLarge => (StatusCodes.Status413PayloadTooLarge, null),
         KevaError.ValueTooLarge => (StatusCodes.Status413PayloadTooLarge, null),

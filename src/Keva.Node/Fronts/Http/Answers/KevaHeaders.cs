@@ -51,6 +51,9 @@ public static class KevaHeaders
     /// <summary>In a request for a transaction: the keys may be in several stems, provided that one Raft group has them all.</summary>
     internal const string Batch = "Keva-Batch";
 
+    /// <summary>In a write: the revision that the write must exceed. The answer repeats the header unless the node ignores it.</summary>
+    internal const string After = "Keva-After";
+
     /// <summary>In an answer: the key is in a space or a part, so the client can gain from <c>GET /v1/spread</c>.</summary>
     internal const string Routed = "Keva-Routed";
 

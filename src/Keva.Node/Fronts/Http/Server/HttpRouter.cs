@@ -163,8 +163,31 @@ internal sealed class HttpRouter
         if (exchange.Method != "GET" && (isKey || route is { Access: RouteAccess.Keys }))
         {
             IdempotencyKeys.ForgetAnswered(exchange);
+
+            // On two routes, only the body says whether the request writes. Their endpoints handle the header.
+            if (exchange.Method != "HEAD" && route?.Path is not ("/" or TransactionEndpoint.Path) && !AfterHeader.TryApply(exchange))
+            {
+                return WaitAndHandleAsync(exchange, route, isKey);
+            }
         }
 
+        return HandleAsync(exchange, route, isKey);
+    }
+
+    private async ValueTask WaitAndHandleAsync(HttpExchange exchange, HttpRoute? route, bool isKey)
+    {
+        if (await AfterHeader.ApplyAsync(exchange) is { } refusal)
+        {
+            BodyReader.LeaveUnread(exchange);
+            await exchange.SendErrorAsync(refusal);
+            return;
+        }
+
+        await HandleAsync(exchange, route, isKey);
+    }
+
+    private ValueTask HandleAsync(HttpExchange exchange, HttpRoute? route, bool isKey)
+    {
         if (isKey)
         {
             return storage.HandleAsync(exchange);

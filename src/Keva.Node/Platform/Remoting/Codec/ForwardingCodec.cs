@@ -13,7 +13,7 @@ internal static class ForwardingCodec
     public static (Wire.ForwardProposals Head, ReadOnlyMemory<byte> Tail) ToWire(ForwardProposals message)
     {
         CheckCount(message.Proposals.Count);
-        var wire = new Wire.ForwardProposals { Term = message.Term.Value };
+        var wire = new Wire.ForwardProposals { Term = message.Term.Value, After = message.After };
         wire.Sessions.Capacity = wire.Sequences.Capacity = wire.Lengths.Capacity = message.Proposals.Count;
         var total = 0;
         foreach (var proposal in message.Proposals)
@@ -30,6 +30,7 @@ internal static class ForwardingCodec
     public static ForwardProposals? FromWire(Wire.ForwardProposals wire, ReadOnlyMemory<byte> tail, ref FieldChecks checks)
     {
         var term = checks.PositiveTerm(wire.Term);
+        var after = checks.Reading(wire.After);
         var count = wire.Lengths.Count;
         checks.Require(count <= MaxProposals, "it has too many proposals");
         checks.Require(wire.Sessions.Count == count && wire.Sequences.Count == count, "its lists differ in length");
@@ -48,7 +49,7 @@ internal static class ForwardingCodec
             offset += length;
         }
 
-        return new ForwardProposals(term, proposals);
+        return new ForwardProposals(term, proposals) { After = after };
     }
 
     public static Wire.ForwardRefused ToWire(ForwardRefused message)

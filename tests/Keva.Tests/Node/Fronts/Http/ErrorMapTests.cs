@@ -23,6 +23,7 @@ public sealed class ErrorMapTests
         { KevaError.Locked, 409, "locked", false },
         { KevaError.NotAnInteger, 409, "not_an_integer", false },
         { KevaError.Overflow, 409, "overflow", false },
+        { KevaError.UnknownRevision, 422, "unknown_revision", false },
         { KevaError.Compacted, 410, "compacted", false },
         { KevaError.IdempotencyKeyReused, 422, "idempotency_key_reused", false },
         { KevaError.PreconditionFailed, 412, "precondition_failed", false },

@@ -75,6 +75,12 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
 
     private async ValueTask WriteAsync(HttpExchange exchange, JsonCommand command)
     {
+        if (!AfterHeader.TryApply(exchange) && await AfterHeader.ApplyAsync(exchange) is { } refusal)
+        {
+            await exchange.SendErrorAsync(refusal);
+            return;
+        }
+
         var outcome = await WriteAsync(exchange, command, IdempotencyKeys.ReadKey(exchange.RequestHeaders));
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.Error is { } error)

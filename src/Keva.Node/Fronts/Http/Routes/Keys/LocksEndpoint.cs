@@ -47,6 +47,7 @@ internal sealed class LocksEndpoint
             return error with { Holder = TextOf(outcome.Holder, exchange.Token) };
         }
 
+        AfterHeader.SetMainRevision(exchange);
         var json = exchange.StartJson();
         json.WriteStartObject();
         json.WriteNumber("fence"u8, outcome.Fence);
@@ -71,6 +72,7 @@ internal sealed class LocksEndpoint
             return error;
         }
 
+        AfterHeader.SetMainRevision(exchange);
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
         return null;
     }

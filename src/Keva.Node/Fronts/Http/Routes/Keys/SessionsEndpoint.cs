@@ -43,6 +43,7 @@ internal sealed class SessionsEndpoint
             return failure;
         }
 
+        AfterHeader.SetMainRevision(exchange);
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
         return null;
     }

@@ -38,6 +38,12 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
             return failure;
         }
 
+        if (exchange.RequestHeaders.ContainsKey(KevaHeaders.After) && !transaction.IsConditionalRead
+            && !AfterHeader.TryApply(exchange) && await AfterHeader.ApplyAsync(exchange) is { } refusal)
+        {
+            return refusal;
+        }
+
         transaction = transaction with
         {
             IdempotencyKey = IdempotencyKeys.ReadKey(exchange.RequestHeaders),

@@ -347,8 +347,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     private static Requester CreateRequester(KevaClientOptions options, TimeProvider clock, out NodeConnections connections)
     {
         var settings = ClientSettings.Resolve(options);
-        connections = new NodeConnections(settings);
         var logger = (options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<KevaClient>();
+        connections = new NodeConnections(settings, logger);
         var nodes = new NodeRing(settings.Nodes) { Log = new FailoverLog(logger) };
         var members = new MemberDiscovery(nodes, connections, clock);
         return new Requester(nodes, connections, new IdempotencyKeySource(), settings.Timeout, clock, members)

@@ -4,11 +4,13 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Keva.Client.Requests.Blocking;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Sends a request to a node, without retrying. Accepts an answer only if it has the HTTP header that identifies a Keva node.
+/// Sends a request to a node, without failing over. Accepts an answer only if it has the HTTP header that identifies a Keva node.
 /// </summary>
 internal sealed class NodeConnections : IDisposable
 {
@@ -25,17 +27,20 @@ internal sealed class NodeConnections : IDisposable
     private readonly bool isBlocking;
     private readonly Lazy<NodeConnections> blocking;
 
-    public NodeConnections(ClientSettings settings)
-        : this(settings, settings.Handler ?? settings.CreateHandler()) =>
-        blocking = new(() => settings.Handler is null ? new NodeConnections(settings, new BlockingHandler(settings)) : this);
+    public NodeConnections(ClientSettings settings, ILogger? logger = null)
+        : this(settings, settings.Handler ?? settings.CreateHandler(), new SeenRevision(logger ?? NullLogger.Instance)) =>
+        blocking = new(() => settings.Handler is null ? new NodeConnections(settings, new BlockingHandler(settings), Seen) : this);
 
-    private NodeConnections(ClientSettings settings, HttpMessageHandler handler)
+    private NodeConnections(ClientSettings settings, HttpMessageHandler handler, SeenRevision seen)
     {
+        Seen = seen;
         invoker = new HttpMessageInvoker(handler, disposeHandler: handler != settings.Handler);
         authorization = settings.Token is null ? null : "Bearer " + settings.Token;
         blocking = new(this);
         isBlocking = handler is BlockingHandler;
     }
+
+    public SeenRevision Seen { get; }
 
     /// <summary>Cancelled when the connections are disposed of. Streams and long waits must end then.</summary>
     public CancellationToken Ended => ended.Token;
@@ -67,6 +72,7 @@ internal sealed class NodeConnections : IDisposable
     {
         ObjectDisposedException.ThrowIf(ended.IsCancellationRequested, typeof(KevaClient));
         using var message = ToMessage(node, request);
+        var after = Seen.AddTo(message);
         if (isBlocking)
         {
             message.Options.Set(BlockingHandler.TimeLimit, timeout);
@@ -86,7 +92,9 @@ internal sealed class NodeConnections : IDisposable
 
         if (response.Headers.NonValidated.Contains(NodeHeader))
         {
-            return response;
+            return await Seen.AcceptAsync(response, after, cancellation).ConfigureAwait(false)
+                ? response
+                : await SendAsync(node, request, timeout, cancellation).ConfigureAwait(false);
         }
 
         using (response)

@@ -47,6 +47,8 @@ internal sealed class Requester(
 
     public TimeProvider Clock => clock;
 
+    public SeenRevision Seen => connections.Seen;
+
     /// <summary>Cancelled when the client is disposed of.</summary>
     public CancellationToken Ended => connections.Ended;
 

@@ -41,6 +41,7 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
             while (await events.MoveNextAsync().ConfigureAwait(false))
             {
                 var change = ToChange(events.Current);
+                requester.Seen.Observe(change.Revision);
                 UpdateCursor();
                 var isLast = ParseRevision(cursor, events.Current.Data.Group) >= change.Revision;
                 changes.Add(isLast ? change with { IsLastOfRevision = true } : change);

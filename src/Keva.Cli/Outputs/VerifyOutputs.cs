@@ -15,6 +15,8 @@ internal sealed record VerifyOutput(
     long KeysWithWrongAnswers,
     long CheckedLists,
     IEnumerable<string> WatchContradictions,
+    long OrderedWrites,
+    IEnumerable<string> OrderContradictions,
     double LongestPause,
     bool LongestPauseUnfinished,
     int FailureCount,

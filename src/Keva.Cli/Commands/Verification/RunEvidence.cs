@@ -63,11 +63,17 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
     /// <summary>Where a watch has contradicted a list, or itself.</summary>
     public IReadOnlyList<string> WatchContradictions { get; init; } = [];
 
+    /// <summary>The number of writes that followed their <c>Keva-After</c>; null if the run has keys in only one Raft group.</summary>
+    public long? OrderedWrites { get; init; }
+
+    /// <summary>A write that did not follow its <c>Keva-After</c>; null if there is none.</summary>
+    public string? OrderContradiction { get; init; }
+
     public RunVerdict Verdict
     {
         get
         {
-            if (BrokenKeys > 0 || WatchContradictions.Count > 0)
+            if (BrokenKeys > 0 || WatchContradictions.Count > 0 || OrderContradiction is not null)
             {
                 return RunVerdict.Broken;
             }

@@ -73,6 +73,8 @@ internal sealed class VerifyReport(
         KeysWithWrongAnswers: tally.KeysWithWrongAnswers,
         CheckedLists: evidence.MatchingLists,
         WatchContradictions: evidence.WatchContradictions,
+        OrderedWrites: evidence.OrderedWrites ?? 0,
+        OrderContradictions: evidence.OrderContradiction is { } contradiction ? [contradiction] : [],
         LongestPause: Seconds(LongestPause),
         LongestPauseUnfinished: failures.IsLongestUnfinished,
         FailureCount: failures.Count,

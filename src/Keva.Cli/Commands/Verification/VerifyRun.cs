@@ -24,6 +24,9 @@ internal sealed class VerifyRun
 
     private const int ClientsPerKey = 4;
 
+    // The check of the order adds at most a tenth to the load.
+    private const int RequestsPerPair = 20;
+
     /// <summary>
     /// After the clients have ended, failed nodes get this long to recover. The final reads that follow have a separate time limit of the
     /// same length.
@@ -37,6 +40,7 @@ internal sealed class VerifyRun
     private readonly TimeProvider clock;
     private readonly string prefix;
     private readonly Func<Requester> connect;
+    private readonly Requester asksOnce;
     private readonly NodeBalancer nodes;
     private readonly MemberPoller members;
     private readonly VerifyTally tally = new();
@@ -55,6 +59,7 @@ internal sealed class VerifyRun
         this.clock = clock;
         prefix = $"{KeyPrefix}{run}/";
         connect = () => connection.ForCluster(RequestTimeout);
+        asksOnce = connection.ForCluster(RequestTimeout, asksOnce: true);
         nodes = new NodeBalancer(load.Clients, clock) { Changed = display.Print };
         members = new MemberPoller(connection, nodes, clock);
         verifier = new KeyVerifier(nodes, new KevaClient(connect()), tally, clock) { OnFinding = display.Print };
@@ -74,6 +79,7 @@ internal sealed class VerifyRun
         var began = clock.GetTimestamp();
         var watching = new KevaClient(connect());
         WatchCheck[] checks = [.. scope.Groups.Select(group => new WatchCheck(watching, group.Prefix, clock))];
+        var order = scope.IsSpread || scope.Groups.Count > 1 ? new OrderCheck(scope.Groups, clock) : null;
         using (var end = CancellationTokenSource.CreateLinkedTokenSource(stop))
         {
             if (duration is { } time)
@@ -81,7 +87,7 @@ internal sealed class VerifyRun
                 end.CancelAfter(time);
             }
 
-            await WorkAsync(scope.Groups, checks, end);
+            await WorkAsync(scope.Groups, checks, order, end);
         }
 
         var lasted = clock.GetElapsedTime(began);
@@ -96,6 +102,8 @@ internal sealed class VerifyRun
         {
             Skipped = scope.Skipped,
             UnreadMembers = unread,
+            OrderedWrites = order?.OrderedWrites,
+            OrderContradiction = order?.Contradiction,
             MatchingLists = checks.Sum(check => check.MatchingLists),
             WatchContradictions = [.. checks.Select(check => check.Contradiction).OfType<string>()],
         };
@@ -134,7 +142,7 @@ internal sealed class VerifyRun
         }
     }
 
-    private async Task WorkAsync(IReadOnlyList<VerifiedGroup> groups, WatchCheck[] checks, CancellationTokenSource end)
+    private async Task WorkAsync(IReadOnlyList<VerifiedGroup> groups, WatchCheck[] checks, OrderCheck? order, CancellationTokenSource end)
     {
         var stop = end.Token;
         var keysAtOnce = Math.Max(1, load.Clients / ClientsPerKey / groups.Count);
@@ -143,7 +151,8 @@ internal sealed class VerifyRun
         var clients = Enumerable.Range(1, load.Clients)
             .Select(number => new VerifyClient(number, interval, pools, nodes, verifier, tally, clock)
                 .RunAsync(() => Interlocked.Increment(ref lastValue), stop));
-        Task[] all = [.. clients, members.RunAsync(stop), verifier.RunAsync(stop), display.PrintProgressAsync(tally, stop)];
+        var pairs = order?.RunAsync(asksOnce, nodes, interval / load.Clients * RequestsPerPair, stop) ?? Task.CompletedTask;
+        Task[] all = [.. clients, pairs, members.RunAsync(stop), verifier.RunAsync(stop), display.PrintProgressAsync(tally, stop)];
         await Task.WhenAll(all.Concat(checks.Select(check => check.RunAsync(stop))).Select(CancelOnFailureAsync));
         foreach (var key in pools.SelectMany(keys => keys.TakeRemaining()))
         {

@@ -49,6 +49,11 @@ internal sealed class VerifyText(VerifyReport report)
         yield return ("writes", Writes(), tally.KeysWithLostWrites > 0 ? TerminalTable.Bad : Style.Plain);
         yield return ("reads", Reads(), evidence.BrokenKeys > 0 ? TerminalTable.Bad : Style.Plain);
         yield return ("watches", Watches(), evidence.WatchContradictions.Count > 0 ? TerminalTable.Bad : Style.Plain);
+        if (evidence.OrderedWrites is not null)
+        {
+            yield return ("order", Order(), evidence.OrderContradiction is null ? Style.Plain : TerminalTable.Bad);
+        }
+
         foreach (var (number, line) in Spaces().Index())
         {
             yield return (number == 0 ? "spaces" : "", line, Style.Plain);
@@ -110,6 +115,13 @@ internal sealed class VerifyText(VerifyReport report)
         { WatchContradictions: [var first, ..] } => $"BROKEN: {first}",
         { MatchingLists: 0 } => "not checked: no watch has reached the revision of a list",
         _ => Format($"no gap and no repeat: {evidence.MatchingLists} lists were equal to the watched changes"),
+    };
+
+    private string Order() => evidence switch
+    {
+        { OrderContradiction: { } contradiction } => $"BROKEN: {contradiction}",
+        { OrderedWrites: 0 } => "not checked: no answer has confirmed Keva-After, which a cluster ignores until it is upgraded",
+        _ => Format($"{evidence.OrderedWrites} writes got a higher revision than their Keva-After"),
     };
 
     private IEnumerable<string> Spaces()

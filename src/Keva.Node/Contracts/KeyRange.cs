@@ -38,6 +38,12 @@ public sealed record KeyRange
     /// <summary>The revision at which the keys are listed; 0 for now.</summary>
     internal long Revision { get; init; }
 
+    /// <summary>Between nodes: whether a group that has not reached <see cref="Revision"/> advances to it, instead of refusing.</summary>
+    internal bool Advances { get; init; }
+
+    /// <summary>Between nodes: a longer answer is replaced by <see cref="KevaError.AnswerTooLarge"/>; 0 for the usual limit.</summary>
+    internal int MaxAnswerBytes { get; init; }
+
     /// <summary>If set, only these keys are listed, and the group refuses unless its own layout gives them this home.</summary>
     internal HomeRange? Within { get; init; }
 

@@ -9,7 +9,7 @@ namespace Keva.Node.Routing;
 internal sealed record ReadPoint(long Revision, IReadOnlySet<string> Groups, IReadOnlyDictionary<string, KevaFailure> Failures);
 
 /// <summary>Brings Raft groups to one revision, so that a read can see all of them at that revision.</summary>
-internal sealed class CommonRevision(GroupStores stores, SpaceDirectory directory)
+internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory directory)
 {
     /// <summary>
     /// Finds a revision that includes every write that the groups have acknowledged, and advances the groups to it. No group can change a

@@ -307,7 +307,7 @@ internal sealed class KeyRouter(
         var table = directory.Table;
         var lists = new MultiGroupList(stores, table, consistency);
         var listed = await (directory.Revisions.IsInUse
-            ? lists.ListAtOneRevisionAsync(range, new CommonRevision(stores, directory))
+            ? lists.ListAtOneRevisionAsync(range, directory)
             : lists.ListAsync(range));
         return listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table)
             ? listed with { Error = TransactionRefusals.Elsewhere }

@@ -16,8 +16,10 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
     /// <summary>The revision that all groups have reached; null if each group is read at a moment of its own.</summary>
     private ReadPoint? ReadPoint { get; init; }
 
+    private ListPrefetch? Prefetch { get; init; }
+
     /// <summary>For groups that share one order of revisions. Only a stale list reads each group at a moment of its own.</summary>
-    public async Task<ListOutcome> ListAtOneRevisionAsync(KeyRange range, CommonRevision common)
+    public async Task<ListOutcome> ListAtOneRevisionAsync(KeyRange range, SpaceDirectory directory)
     {
         var isInOneGroup = table.Layout.OwnerOfAll(range.Prefix) is not null;
         var isStale = consistency == ReadConsistency.Stale;
@@ -31,6 +33,10 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             ? [owner]
             : RangesOf(range).SelectMany(within => within.Home.Groups).Distinct(StringComparer.Ordinal);
         Space?[] groups = [.. names.Select(table.Named).Distinct().Where(space => isInOneGroup || !IsSkipped(space, range))];
+        var prefetch = new ListPrefetch(stores, directory, range.Revision);
+        prefetch.Plan(table, isInOneGroup ? [InOneGroup(range)] : LikelyRangesOf(range).Select(within => ShareOf(range, within)));
+        await prefetch.BeginAdvancesAsync(groups);
+        var common = new CommonRevision(prefetch, directory);
         var point = groups.Length == 0 ? null : await common.ReachForListAsync(groups, consistency, range.Revision);
         if (point?.Failures.FirstOrDefault(IsNeeded) is ({ } name, { } failure))
         {
@@ -38,7 +44,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             return new ListOutcome { Error = isNamed ? PageMerge.GroupFailure(name, failure) : failure, Served = consistency };
         }
 
-        var page = await new MultiGroupList(stores, table, consistency) { ReadPoint = point }
+        var page = await new MultiGroupList(stores, table, consistency) { ReadPoint = point, Prefetch = prefetch }
             .ListAsync(range with { Revision = point?.Revision ?? range.Revision });
         return page.Error is { Error: KevaError.Compacted } && range.Revision == 0
             ? page with { Error = KevaFailure.WrongGroup }
@@ -50,11 +56,9 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
 
     public async Task<ListOutcome> ListAsync(KeyRange range)
     {
-        var layout = table.Layout;
-        if (layout.OwnerOfAll(range.Prefix) is { } owner)
+        if (table.Layout.OwnerOfAll(range.Prefix) is { } owner)
         {
-            var whole = new HomeRange(KeyInterval.ForPrefix(range.Prefix), layout.Homes.At(range.Prefix.Span));
-            return await AskAsync(table.Named(owner), range with { Within = whole });
+            return await AskAsync(table.Named(owner), InOneGroup(range));
         }
 
         if (range.Revision > 0 && ReadPoint is null)
@@ -70,7 +74,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
                 break;
             }
 
-            var more = await ListRangeAsync(range with { Within = within });
+            var more = await ListRangeAsync(range, within);
             if (more.Error is { } error)
             {
                 // Waiting for closed keys could starve a list that follows the move. A short page gets the client further.
@@ -94,6 +98,13 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
         return GroupsWithoutLayout.RangesToList(table, range.WithCount || rest.IsEmpty ? keys : rest);
     }
 
+    // A list that has needed a second page is long, and its pages seldom reach into the next range.
+    private IEnumerable<HomeRange> LikelyRangesOf(KeyRange range) =>
+        RangesOf(range).Where(within => range.After.IsEmpty || range.WithCount || !IsBefore(range.After, within));
+
+    private KeyRange InOneGroup(KeyRange range) =>
+        range with { Within = new HomeRange(KeyInterval.ForPrefix(range.Prefix), table.Layout.Homes.At(range.Prefix.Span)) };
+
     private bool IsSkipped(Space? space, KeyRange range) => range.SkipsUnavailable && space is not null
         && (ReadPoint?.Groups.Contains(space.Name) == false
             || stores.Main.View.EvaluateSpaces().Any(one => one.Group == space.Group && one.HasMajority == false));
@@ -101,7 +112,8 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
     // Any replica that has reached the revision has the same keys at that revision, so usually no leader need confirm the read.
     private async Task<ListOutcome> AskAsync(Space? space, KeyRange range)
     {
-        var page = await stores.ListAsync(space, range, ReadPoint is null ? consistency : ReadConsistency.Stale);
+        var page = Prefetch?.Take(space, range)
+            ?? await stores.ListAsync(space, range, ReadPoint is null ? consistency : ReadConsistency.Stale);
         if (ReadPoint is null)
         {
             return page;
@@ -111,14 +123,19 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
         return page with { Served = consistency, Age = null };
     }
 
-    /// <summary>Asks all groups of one range in parallel. Each part is asked for twice its share of the page.</summary>
-    private async Task<ListOutcome> ListRangeAsync(KeyRange range)
+    /// <summary>Asks all groups of one range in parallel.</summary>
+    private async Task<ListOutcome> ListRangeAsync(KeyRange range, HomeRange within)
     {
-        var names = range.Within!.Value.Home.Groups;
-        var limit = Math.Clamp(range.Limit, 1, KeyRange.MaxLimit);
-        var share = range with { Limit = Math.Min(limit, Math.Max(MinKeysPerPart, 2 * limit / names.Count)) };
-        var pages = await Task.WhenAll(names.Select(name => ListGroupAsync(name, share)));
+        var share = ShareOf(range, within);
+        var pages = await Task.WhenAll(within.Home.Groups.Select(name => ListGroupAsync(name, share)));
         return pages.FirstOrDefault(page => page.Error is not null) ?? pages.Aggregate((page, more) => Merge(page, more, range));
+    }
+
+    /// <summary>Each part is asked for twice its share of the page.</summary>
+    private static KeyRange ShareOf(KeyRange range, HomeRange within)
+    {
+        var limit = Math.Clamp(range.Limit, 1, KeyRange.MaxLimit);
+        return range with { Within = within, Limit = Math.Min(limit, Math.Max(MinKeysPerPart, 2 * limit / within.Home.Groups.Count)) };
     }
 
     private static bool IsBefore(ReadOnlyMemory<byte>? name, HomeRange range) =>

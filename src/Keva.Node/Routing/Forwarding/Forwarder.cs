@@ -165,6 +165,10 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     private static bool IsLate(ForwardedRequest request, TimeSpan now) =>
         request.Kind.Delivery is Delivery.Read or Delivery.Survey && now - request.SentAt >= ReadRetryDelay;
 
+    // A follower needs one more round trip for each step of a list. So a list finds the leader for its next step, and for the next list.
+    private static bool PrefersLeader(ForwardedRequest request) =>
+        request.Request is ClientListing { Consistency: not ReadConsistency.Stale, Range.Within: not null };
+
     /// <summary>Whether nothing was done, and another member or a later attempt may succeed.</summary>
     private static bool MayRetry(ForwardedRequest request, KevaFailure failure) => failure.Error switch
     {
@@ -195,7 +199,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         }
         else
         {
-            request.Group.AskFirst(from);
+            request.Group.AskFirst(PrefersLeader(request) && request.Group.LeaderAt(now) is { IsNone: false } leader ? leader : from);
             Finish(request, answer);
             return;
         }
@@ -225,6 +229,10 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
                 : request.Request;
             request.OnSent(member, now);
             peers.Send(member, group.Id, new ClientRequest(request.Number, SpaceRequests.Encode(content)));
+            if (PrefersLeader(request))
+            {
+                SearchLeader(group, now);
+            }
         }
         else if (request.Kind.Delivery == Delivery.Survey)
         {
@@ -233,11 +241,19 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         else
         {
             request.EndRound();
-            if (request.IsWrite && leader.IsNone && !(now - group.SearchedAt < TickInterval / 2))
+            if (request.IsWrite)
             {
-                group.SearchedAt = now;
-                SendToAll(group, LeaderProbe);
+                SearchLeader(group, now);
             }
+        }
+    }
+
+    private void SearchLeader(RemoteGroup group, TimeSpan now)
+    {
+        if (group.LeaderAt(now).IsNone && !(now - group.SearchedAt < TickInterval / 2))
+        {
+            group.SearchedAt = now;
+            SendToAll(group, LeaderProbe);
         }
     }
 

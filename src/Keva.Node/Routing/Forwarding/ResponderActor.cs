@@ -6,6 +6,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;
+using Keva.Store.Commands;
 
 namespace Keva.Node.Routing.Forwarding;
 
@@ -76,7 +77,10 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
             return;
         }
 
-        var requester = new Requester(message.From, message.Group, message.Request.Number, SpaceRequests.KindOf(request).Delivery);
+        var requester = new Requester(message.From, message.Group, message.Request.Number, SpaceRequests.KindOf(request).Delivery)
+        {
+            MaxBytes = request is ClientListing { Range.MaxAnswerBytes: > 0 and var bytes } ? bytes : int.MaxValue,
+        };
         var replica = replicas.GetValueOrDefault(message.Group) is { HasData: true } served ? served : null;
         if (request is DescribeReplica)
         {
@@ -92,13 +96,30 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         }
         else if (replica?.ReceiverOf(request) is { } receiver)
         {
-            setup.Revisions.OrderWritesAfter(request is ClientWrite write ? write.After : 0);
-            receiver.Tell(request, ReplyTo(requester));
+            Pass(request, replica, receiver, ReplyTo(requester));
         }
         else
         {
             Answer(requester, NotServed);
         }
+    }
+
+    private void Pass(object request, ServedReplica replica, IActorRef receiver, ReplyRef reply)
+    {
+        if (request is ClientListing { Range: { Advances: true } range } && range.Revision > replica.Statistics.Revision)
+        {
+            // If the group cannot advance, it refuses the list.
+            var advance = new ClientWrite(new AdvanceCommand(range.Revision), WriteRouting.Forward);
+            receiver.Tell(advance, new ReplyRef(reply.Provider, _ => receiver.Tell(request, reply)));
+            return;
+        }
+
+        if (request is ClientWrite write)
+        {
+            setup.Revisions.OrderWritesAfter(write.After);
+        }
+
+        receiver.Tell(request, reply);
     }
 
     private ReplyRef ReplyTo(Requester requester)
@@ -116,7 +137,7 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
             return;
         }
 
-        var wire = SpaceRequests.ToWire(answer, setup.Clock.GetUtcNow(), setup.MaxAnswerBytes);
+        var wire = SpaceRequests.ToWire(answer, setup.Clock.GetUtcNow(), Math.Min(requester.MaxBytes, setup.MaxAnswerBytes));
         if (backlog >= setup.MaxBacklogBytes && requester.Delivery == Delivery.Read && wire.CalculateSize() > ShortAnswerBytes)
         {
             // The forwarder repeats the read. A read that waits there takes no memory for its values.
@@ -137,7 +158,10 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         peers.Send(requester.Node, requester.Group, new ClientAnswer(requester.Number, wire.ToByteArray()));
     }
 
-    private readonly record struct Requester(NodeId Node, GroupId Group, long Number, Delivery Delivery);
+    private readonly record struct Requester(NodeId Node, GroupId Group, long Number, Delivery Delivery)
+    {
+        public int MaxBytes { get; init; }
+    }
 
     private sealed record Answered(Requester Requester, object Answer);
 

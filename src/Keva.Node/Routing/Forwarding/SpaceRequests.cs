@@ -189,6 +189,8 @@ internal static class SpaceRequests
         Revision = listing.Range.Revision,
         Within = Bytes(listing.Range.Within is { } within ? LayoutCodec.Encode(within) : []),
         IsEstimate = listing.Range.IsEstimate,
+        Advances = listing.Range.Advances,
+        MaxAnswerBytes = listing.Range.MaxAnswerBytes,
     };
 
     private static ClientListing? DecodeListing(Wire.Request wire) =>
@@ -206,6 +208,8 @@ internal static class SpaceRequests
                     Revision = wire.Revision,
                     Within = within,
                     IsEstimate = wire.IsEstimate,
+                    Advances = wire.Advances && wire.Revision <= MaxRevision,
+                    MaxAnswerBytes = wire.MaxAnswerBytes,
                 },
                 (ReadConsistency)wire.Consistency)
             : null;

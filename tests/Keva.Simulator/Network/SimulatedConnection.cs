@@ -207,7 +207,7 @@ internal sealed class SimulatedConnection(
 
     private void ScheduleArrival()
     {
-        var delay = network.DrawDelay() + network.DrawRetransmission(from.Machine, to);
+        var delay = network.DrawDelay() + network.DrawRetransmission(from.Machine, to) + network.Distance(from.Machine, to);
         lastArrival = TimeSpan.FromTicks(Math.Max(lastArrival.Ticks, (Cluster.World.Now + delay).Ticks));
         Cluster.After(lastArrival - Cluster.World.Now, Arrive);
     }

@@ -32,6 +32,9 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
     /// <summary>The machines whose links lose packets, which TCP sends again.</summary>
     public HashSet<SimulatedMachine> Lossy { get; } = [];
 
+    /// <summary>Returns how much longer than usual the next message takes from one machine to another.</summary>
+    public Func<SimulatedMachine, SimulatedMachine, TimeSpan> Distance { get; set; } = static (_, _) => TimeSpan.Zero;
+
     public IReadOnlyList<SimulatedConnection> Connections => connections;
 
     public void Add(SimulatedConnection connection) => connections.Add(connection);

@@ -26,6 +26,8 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, SeededR
     private readonly InlineContext context = new(cluster.World);
     private int running;
 
+    private bool HasSlowLinks => OrderPlan.HasSlowLinks(cluster.Seed);
+
     private OrderRules Rules => cluster.Rules.Order!;
 
     private SingleNodeFaults Faults => new(cluster, terminal, random);
@@ -42,22 +44,39 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, SeededR
         string[] prefixes = ["", "", PairClients.Prefix, PairClients.Prefix + "a/"];
         var watchers = prefixes.Select(prefix => new OrderWatcher(cluster, Rules, random.Fork(), prefix) { MustContinue = true }).ToList();
         watchers.ForEach(watcher => watcher.Start());
-        var clients = new PairClients(cluster, caller, random.Fork()) { ChecksRealTime = !plan.HasErraticCounters };
+        var clients = new PairClients(cluster, caller, random.Fork()) { ChecksRealTime = !plan.HasErraticCounters && !HasSlowLinks };
         Enumerable.Range(0, 3).ToList().ForEach(_ => Start(clients.WriteAsync));
         Start(clients.ReadAsync);
         Start(clients.BackUpAsync);
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
         Require(Spread(), "procedures end", $"the keys cannot be spread");
+        if (HasSlowLinks)
+        {
+            SlowDownLinks(random.Fork());
+        }
+
+        var ordered = new OrderedClient(cluster, caller, random.Fork());
+        Start(ordered.RunAsync);
         for (var step = 0; step < plan.Steps; step++)
         {
             cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3)));
-            random.Pick<Action>([Faults.DisturbOneNode, Faults.DisturbOneNode, Move])();
+            random.Pick<Action>([Faults.DisturbOneNode, HasSlowLinks ? Faults.IsolateOneNode : Faults.DisturbOneNode, Move])();
         }
 
         caller.IsOver = true;
         terminal.Await("the clients have ended", () => running == 0);
         Require(clients.Pairs > 0 && clients.Snapshots > 0, "clients are served", $"{clients.Pairs} pairs, {clients.Snapshots} snapshots");
+        cluster.Network.Distance = static (_, _) => TimeSpan.Zero;
         CheckEnd(watchers);
+    }
+
+    // Each direction of each link has a delay of its own. So a write and its answer can overtake the reading of a clock.
+    private void SlowDownLinks(SeededRandom chance)
+    {
+        var longest = TimeSpan.FromMilliseconds(chance.Pick([5, 25, 150]));
+        var delays = cluster.Machines.SelectMany(from => cluster.Machines.Select(to => (from, to)))
+            .ToDictionary(link => link, _ => chance.Chance(0.5) ? chance.Between(longest / 2, longest) : TimeSpan.Zero);
+        cluster.Network.Distance = (from, to) => delays[(from, to)] * (chance.Chance(0.002) ? 10 : 1);
     }
 
     private void CheckEnd(List<OrderWatcher> watchers)

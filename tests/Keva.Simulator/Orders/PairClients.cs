@@ -16,7 +16,7 @@ internal sealed class PairClients(SimulatedCluster cluster, ServiceCaller caller
 
     private static readonly KevaFailure NoAnswer = new(KevaError.OutcomeUnknown, "no answer");
 
-    private static readonly string[] Keys =
+    public static readonly string[] Keys =
         [.. "abcd".SelectMany(stem => Enumerable.Range(1, 4).Select(number => $"{Prefix}{stem}/{number}"))];
 
     // The revision of the last acknowledged write, of each key and of all.

@@ -150,7 +150,7 @@ internal sealed record SimulationPlan
 
     public SimulationPlan With(RangePlan ranges) => WithHealthy(ranges.Nodes, int.MaxValue) with { Ranges = ranges };
 
-    /// <summary>The order of different keys needs a network that loses nothing, and whose delays vary less than a write takes.</summary>
+    /// <summary>Without <c>Keva-After</c>, the order of different keys needs delays that vary less than a write takes.</summary>
     public SimulationPlan With(OrderPlan order) => WithHealthy(order.Nodes, maxAppendBytes: 300) with
     {
         Order = order,

@@ -43,7 +43,7 @@ internal sealed class ProposalInbox
     {
         if (find(proposals) is { } first)
         {
-            proposals.Insert(0, first);
+            proposals.Insert(0, first with { IsPreface = true });
         }
     }
 

@@ -76,12 +76,13 @@ internal sealed class LeaderRole : Role
     /// </summary>
     public void Propose(IReadOnlyList<Proposal> proposals, List<(ProposalId Id, ProposalRefusal Reason)> refused)
     {
+        var refusalOfAll = proposals is [{ IsPreface: true } preface, ..] ? RefusalOf(preface, bytesBefore: 0) : null;
         var entries = new List<LogEntry>(proposals.Count);
         var index = State.Log.LastIndex;
         var bytes = 0L;
         foreach (var proposal in proposals)
         {
-            if (RefusalOf(proposal, bytes) is { } reason)
+            if ((refusalOfAll ?? RefusalOf(proposal, bytes)) is { } reason)
             {
                 refused.Add((proposal.Id, reason));
                 continue;

@@ -153,6 +153,18 @@ public sealed class ProposalTermTests
     }
 
     [Fact]
+    public void A_short_proposal_that_would_fit_is_refused_together_with_its_preface()
+    {
+        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 30 }).Propose("aaa");
+        var batch = ServerUnderTest.ProposalsOf("preface", "b");
+
+        leader.Do(driver => driver.Propose(driver.Core.Term, [batch[0] with { IsPreface = true }, batch[1]]));
+
+        Assert.Equal("1:- 1:aaa", leader.LogText);
+        Assert.Equal("1:- 1:aaa 1:c", leader.Propose("c").LogText);
+    }
+
+    [Fact]
     public void Committed_but_unapplied_entries_count_towards_the_proposal_limit()
     {
         var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 30, MaxUnappliedBytes = 1 });

@@ -30,6 +30,7 @@ namespace Keva.Api;
 [JsonSerializable(typeof(JoinRequest))]
 [JsonSerializable(typeof(KeyringModel))]
 [JsonSerializable(typeof(KeyringRequest))]
+[JsonSerializable(typeof(LocksModel))]
 [JsonSerializable(typeof(LostEventsModel))]
 [JsonSerializable(typeof(MemberChangeModel))]
 [JsonSerializable(typeof(MemberChangeRequest))]

@@ -31,6 +31,7 @@ namespace Keva.Cli;
 [JsonSerializable(typeof(KeygenOutput))]
 [JsonSerializable(typeof(KeyringModel))]
 [JsonSerializable(typeof(ListedKeyOutput))]
+[JsonSerializable(typeof(LocksModel))]
 [JsonSerializable(typeof(NewTokenModel))]
 [JsonSerializable(typeof(PrefixDeletionOutput))]
 [JsonSerializable(typeof(ProbeModel))]

@@ -78,6 +78,10 @@ public interface IKevaClient
 
     /// <inheritdoc cref="KevaClient.TryAcquireLockAsync(string, TimeSpan, CancellationToken)"/>
     Task<IKevaLock?> TryAcquireLockAsync(string name, TimeSpan wait = default, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="KevaClient.GetLockHolderAsync"/>
+    Task<KevaLockHolder?> GetLockHolderAsync(string name, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetLockHolderAsync)}.");
 }
 
 /// <inheritdoc cref="KevaLock"/>

@@ -325,6 +325,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     public Task<KevaLock?> TryAcquireLockAsync(string name, KevaLockOptions options, CancellationToken cancellationToken = default) =>
         KevaLock.AcquireAsync(requester, name, options, cancellationToken);
 
+    /// <summary>Returns who holds a lock, or who leads the election with this name; null if nobody does.</summary>
+    public Task<KevaLockHolder?> GetLockHolderAsync(string name, CancellationToken cancellationToken = default) =>
+        KevaLock.GetHolderAsync(requester, name, cancellationToken);
+
     async Task<IKevaSession> IKevaClient.OpenSessionAsync(TimeSpan? ttl, CancellationToken cancellationToken) =>
         await OpenSessionAsync(ttl, cancellationToken).ConfigureAwait(false);
 

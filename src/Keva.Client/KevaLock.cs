@@ -1,3 +1,5 @@
+using System.Globalization;
+using Keva.Api;
 using Keva.Client.Json;
 using Keva.Client.Requests;
 
@@ -19,7 +21,15 @@ public sealed record KevaLockOptions
 
     /// <summary>How often the holder renews the lock. Null means a fifth of <see cref="TimeToLive"/>.</summary>
     public TimeSpan? RenewalInterval { get; init; }
+
+    /// <summary>How <c>keva locks</c> and other clients see the holder: up to 256 bytes. Null means the host and the process id.</summary>
+    public string? HolderName { get; init; }
 }
+
+/// <summary>The holder of a lock, or the leader of an election.</summary>
+/// <param name="Name">The holder's <see cref="KevaLockOptions.HolderName"/>; null if the cluster knows none.</param>
+/// <param name="Fence">The holder's <see cref="KevaLock.Fence"/>.</param>
+public sealed record KevaLockHolder(string? Name, long Fence);
 
 /// <summary>
 /// A distributed lock. The lock is held until this object is disposed of. The lock is not reentrant: another attempt to acquire it waits,
@@ -27,6 +37,7 @@ public sealed record KevaLockOptions
 /// </summary>
 public sealed class KevaLock : IKevaLock
 {
+    private const int NotFound = 404;
     private const int Conflict = 409;
 
     /// <summary>
@@ -34,6 +45,9 @@ public sealed class KevaLock : IKevaLock
     /// keeps its position in the lock's queue, because the queue contains sessions and not requests.
     /// </summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+
+    private static readonly string ProcessName =
+        string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}:{Environment.ProcessId}");
 
     private readonly KevaSession session;
 
@@ -66,12 +80,34 @@ public sealed class KevaLock : IKevaLock
     /// <summary>Releases the lock, on the calling thread.</summary>
     public void Dispose() => session.Dispose();
 
+    private static string PathOf(string name) => "/v1/locks/" + RequestText.Escape(name);
+
+    internal static async Task<KevaLockHolder?> GetHolderAsync(Requester requester, string name, CancellationToken cancellation)
+    {
+        try
+        {
+            var request = new NodeRequest("lock.holder", HttpMethod.Get, PathOf(name));
+            var answer = await requester.AskAsync(request, cancellation, NotFound).ConfigureAwait(false);
+            var holder = answer.Status == NotFound ? null : KevaJson.Read(answer.Body.Span, ApiJson.Default.LockModel).Holder;
+            return holder is null ? null : new KevaLockHolder(holder.Name, holder.Fence);
+        }
+        catch (KevaException exception) when (exception.Code == "method_not_allowed")
+        {
+            throw new KevaException("upgrade_needed", "The node runs a release that cannot show locks. Upgrade the node.", exception);
+        }
+    }
+
     /// <summary>Acquires the lock. Returns null if the wait times out.</summary>
     internal static async Task<KevaLock?> AcquireAsync(
         Requester requester, string name, KevaLockOptions options, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var path = "/v1/locks/" + RequestText.Escape(name);
+        var template = new NodeRequest("lock", HttpMethod.Post, PathOf(name))
+        {
+            IsJson = true,
+            StaysInQueue = true,
+            LockHolder = RequestText.EscapePart(options.HolderName ?? ProcessName),
+        };
         var wait = options.Wait == Timeout.InfiniteTimeSpan ? null : options.Wait;
         ArgumentOutOfRangeException.ThrowIfLessThan(wait ?? TimeSpan.Zero, TimeSpan.Zero, nameof(options));
         var began = requester.Clock.GetTimestamp();
@@ -82,7 +118,7 @@ public sealed class KevaLock : IKevaLock
             KevaLock? taken = null;
             try
             {
-                var (fence, isOver) = await WaitAsync(requester, path, own, wait, began, cancellation).ConfigureAwait(false);
+                var (fence, isOver) = await WaitAsync(requester, template, own, wait, began, cancellation).ConfigureAwait(false);
                 taken = fence is { } number ? new KevaLock(own, number) : null;
                 if (taken is not null || isOver)
                 {
@@ -108,20 +144,14 @@ public sealed class KevaLock : IKevaLock
     /// timed out, false if the session has ended.
     /// </summary>
     private static async Task<(long? Fence, bool IsOver)> WaitAsync(
-        Requester requester, string path, KevaSession session, TimeSpan? wait, long began, CancellationToken cancellation)
+        Requester requester, NodeRequest template, KevaSession session, TimeSpan? wait, long began, CancellationToken cancellation)
     {
         while (true)
         {
             var left = (wait ?? TimeSpan.MaxValue) - requester.Clock.GetElapsedTime(began);
             var next = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, MaxWait.Ticks));
             var message = new LockMessage(session.Id) { Wait = next > TimeSpan.Zero ? RequestText.FormatDuration(next) : null };
-            var request = new NodeRequest("lock", HttpMethod.Post, path)
-            {
-                Body = KevaJson.Write(message, KevaJson.Default.LockMessage),
-                IsJson = true,
-                Wait = next,
-                StaysInQueue = true,
-            };
+            var request = template with { Body = KevaJson.Write(message, KevaJson.Default.LockMessage), Wait = next };
             var answer = await requester.AskAsync(request, cancellation, Conflict).ConfigureAwait(false);
             if (answer.Status != Conflict)
             {

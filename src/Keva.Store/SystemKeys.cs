@@ -13,6 +13,8 @@ namespace Keva.Store;
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's entry in a lock queue; no value
 /// ff 'a' | idempotency key                                   an idempotency record, as <see cref="KeptAnswers"/> describes
 /// ff 'c'                                                     the <see cref="Ranges.CompactionFloor"/> of etcd's clients
+/// ff 'd' | session : 16 bytes | 'n'                          the name under which the session holds locks; ends with the session
+/// ff 'd' | session : 16 bytes | 'r'                          an operator has revoked the session; no value; ends with the session
 /// ff 'e' | name                                              an emptied group that has ended: no key changed after this revision, int64
 /// ff 'g' | …                                                 only among a checkpoint's changes: which keys changed before the oldest one
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
@@ -61,6 +63,8 @@ public static class SystemKeys
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };
     internal static readonly ReadOnlyMemory<byte> Sessions = new byte[] { Mark, (byte)'s' };
+
+    internal static readonly ReadOnlyMemory<byte> Queues = new byte[] { Mark, (byte)'q' };
 
     internal static ReadOnlySpan<byte> HistoryDigest => [Mark, (byte)'g'];
 
@@ -163,6 +167,18 @@ public static class SystemKeys
         var isSession = key.Length == PrefixSize + SessionSize && key.StartsWith(Sessions.Span);
         session = isSession ? BinaryPrimitives.ReadUInt128BigEndian(key[PrefixSize..]) : UInt128.Zero;
         return isSession;
+    }
+
+    internal static byte[] HolderName(UInt128 session) => [Mark, (byte)'d', .. Session(session).AsSpan(PrefixSize), (byte)'n'];
+
+    internal static byte[] Revocation(UInt128 session) => [Mark, (byte)'d', .. Session(session).AsSpan(PrefixSize), (byte)'r'];
+
+    /// <summary>Whether the key is a <see cref="HolderName"/> or a <see cref="Revocation"/>.</summary>
+    internal static bool IsSessionDetail(ReadOnlySpan<byte> key, out UInt128 session)
+    {
+        var isDetail = key is [Mark, (byte)'d', .., (byte)'n' or (byte)'r'] && key.Length == PrefixSize + SessionSize + 1;
+        session = isDetail ? BinaryPrimitives.ReadUInt128BigEndian(key[PrefixSize..]) : UInt128.Zero;
+        return session != UInt128.Zero;
     }
 
     /// <summary>The key of a session's entry in a lock queue. The revision is the one at which the session joined the queue.</summary>

@@ -72,6 +72,7 @@ internal static class KevaCommands
         root.Subcommands.Add(InfoCommand.Create());
         root.Subcommands.Add(KeysCommand.Create());
         root.Subcommands.Add(KeygenCommand.Create());
+        root.Subcommands.Add(LocksCommand.Create());
         root.Subcommands.Add(TokenCommand.Create());
         root.Subcommands.Add(SpaceCommand.Create());
         root.Subcommands.Add(SpreadCommand.Create());

@@ -169,6 +169,7 @@ internal sealed class NodeConnections : IDisposable
         if (request.StaysInQueue)
         {
             headers.TryAddWithoutValidation("Keva-Lock-Place", "keep");
+            headers.TryAddWithoutValidation("Keva-Lock-Holder", request.LockHolder);
         }
 
         if (request.Idempotency is { } number)

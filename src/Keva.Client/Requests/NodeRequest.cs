@@ -39,6 +39,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>For a lock request: whether the session stays in the lock's queue after the wait has timed out.</summary>
     public bool StaysInQueue { get; init; }
 
+    /// <summary>For a lock request: the holder's name, percent-encoded.</summary>
+    public string? LockHolder { get; init; }
+
     /// <summary>For a watch: whether the client can follow several Raft groups.</summary>
     public bool FollowsAllGroups { get; init; }
 

@@ -55,4 +55,7 @@ public readonly record struct ListedKey
 
     /// <summary>Whether the key is bound to a session, and will be deleted when that session ends.</summary>
     public bool IsOfSession { get; init; }
+
+    /// <summary>The id of that session. It is a secret, and does not travel between nodes.</summary>
+    internal UInt128 Session { get; init; }
 }

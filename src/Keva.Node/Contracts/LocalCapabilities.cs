@@ -12,7 +12,8 @@ internal static class LocalCapabilities
     public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
         | NodeAbilities.Relay | NodeAbilities.Fitness
         | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
-        | NodeAbilities.BriefDeletions | NodeAbilities.HistoryCheck | NodeAbilities.SnapshotWindow | NodeAbilities.OrderedRequests;
+        | NodeAbilities.BriefDeletions | NodeAbilities.HistoryCheck | NodeAbilities.SnapshotWindow | NodeAbilities.OrderedRequests
+        | NodeAbilities.SessionRevocation;
 
     /// <summary>Whether no member is known to lack the capability. So a member that is down turns no feature off.</summary>
     public static bool IsCommon(NodeAbilities capability, ClusterView view) =>

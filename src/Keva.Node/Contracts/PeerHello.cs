@@ -108,6 +108,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node can read how many bytes of a snapshot a follower takes at a time.</summary>
     SnapshotWindow = 512,
 
+    /// <summary>The node refuses to renew a session that an operator has revoked.</summary>
+    SessionRevocation = 2048,
+
     /// <summary>The node acknowledges what arrives on a lane, lets lanes move, and understands probes and requests for a relay.</summary>
     Relay = 4096,
 

@@ -53,9 +53,13 @@ internal sealed record Services
 
     public LockService Locks => new(Keys, Routing, Rules, LockRequests, Clock);
 
+    public LockDirectory LockDirectory => new(UnguardedKeys ?? Keys, Routing, Token);
+
     private AccessToken? Token { get; init; }
+
+    private IKeyValueStore? UnguardedKeys { get; init; }
 
     /// <summary>The same services, with only the rights of this token.</summary>
     public Services For(AccessToken token) =>
-        this with { Token = token, Keys = new GuardedStore(Keys, token), Ranges = new GuardedRanges(Ranges, token) };
+        this with { Token = token, UnguardedKeys = Keys, Keys = new GuardedStore(Keys, token), Ranges = new GuardedRanges(Ranges, token) };
 }

@@ -23,6 +23,9 @@ internal static class Examples
     /// <summary>These need a space, and a node that has no replica of it.</summary>
     public static readonly string[] ForSpaces = ["keva space move", "keva space delete"];
 
+    /// <summary>These need a lock that is held.</summary>
+    public static readonly string[] ForHeldLocks = ["keva locks revoke"];
+
     /// <summary>After the first of these commands, the cluster requires a token.</summary>
     public static readonly string[] Locking = ["keva token create", "keva token list", "keva token revoke", "keva token anonymous"];
 
@@ -34,6 +37,11 @@ internal static class Examples
     public static string[]? Kind((Command Command, string Line) example)
     {
         var path = HelpText.PathOf(example.Command);
+        if (ForHeldLocks.Contains(path, StringComparer.Ordinal))
+        {
+            return ForHeldLocks;
+        }
+
         return example.Line.Contains("--watch", StringComparison.Ordinal)
             || LongRunning.Contains(path, StringComparer.Ordinal) ? LongRunning
             : Disruptive.Contains(path, StringComparer.Ordinal) ? Disruptive

@@ -32,6 +32,7 @@ internal sealed class RangeRun(SimulatedCluster cluster, RangePlan plan, SeededR
         var calls = new DelayedCalls(cluster, random.Fork());
         List<LockWorkload> contests = [new(caller, calls, LockWorkload.ClaimAsync), new(caller, calls, LockWorkload.LockAsync)];
         contests.Concat(contests).ToList().ForEach(contest => Start(contest.RunClientAsync));
+        Start(new RevokedHolder(cluster, caller).RunAsync);
         for (var fault = 0; fault < plan.Faults; fault++)
         {
             cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3)));

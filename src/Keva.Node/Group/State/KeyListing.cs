@@ -114,5 +114,6 @@ public static class KeyListing
         Version = record.Version,
         EndsAt = record.Lifetime.EndDate - clockIsBehindBy,
         IsOfSession = record.Lifetime.Session != UInt128.Zero,
+        Session = record.Lifetime.Session,
     };
 }

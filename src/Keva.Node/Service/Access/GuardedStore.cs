@@ -78,7 +78,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         {
             key = name;
         }
-        else if (SystemKeys.IsSession(key, out _) || SystemKeys.IsAnswer(key))
+        else if (SystemKeys.IsSession(key, out _) || SystemKeys.IsSessionDetail(key, out _) || SystemKeys.IsAnswer(key))
         {
             // Session ids and idempotency keys are secrets. So a client that knows a session id or an idempotency key may access the record
             // stored under it, provided that the client's token may write at least one key.

@@ -17,6 +17,8 @@ namespace Keva.Node.Service.Keys;
 /// </remarks>
 internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
 {
+    public const int MaxHolderNameBytes = 256;
+
     private const int MaxIdempotencyKeyBytes = 1024;
 
     // In the log, each condition and each step takes at most this many bytes beside its key and its value.
@@ -113,6 +115,8 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         var isSession = SystemKeys.IsSession(key, out var session) && session != UInt128.Zero;
         return step.Kind switch
         {
+            StepKind.Set when SystemKeys.IsSessionDetail(key, out var owner) =>
+                step.Session == owner && step.Value.Length <= MaxHolderNameBytes,
             StepKind.Set => step.Session == UInt128.Zero && (isSession ? IsTimeToLive(step.Value.Span) : SystemKeys.IsToken(key)),
             StepKind.Touch => isSession,
             StepKind.Delete => isSession || SystemKeys.IsToken(key) || SystemKeys.IsAnswer(key) || SystemKeys.IsQueue(key, out _),

@@ -32,7 +32,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, CancellationToken cancellation = default) =>
         wait < TimeSpan.Zero || wait > MaxWait
             ? Task.FromResult(new LockOutcome { Error = new KevaFailure(KevaError.BadRequest, "A wait for a lock is from zero to a day.") })
-            : AcquireAsync(name, session, wait, staysQueued: false, cancellation);
+            : AcquireAsync(name, session, wait, staysQueued: false, holderName: [], cancellation);
 
     /// <summary>
     /// Waits for the lock. If the wait times out or <paramref name="cancellation"/> is cancelled, the session leaves the queue, unless
@@ -45,9 +45,10 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     /// Whether the session stays in the queue even if the wait ends without the lock. The client is then expected to ask for the lock
     /// again, or to end the session.
     /// </param>
+    /// <param name="holderName">How lists of locks show the session; empty to leave its name as it is.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<LockOutcome> AcquireAsync(
-        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, bool staysQueued, CancellationToken cancellation)
+        ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, bool staysQueued, byte[] holderName, CancellationToken cancellation)
     {
         if (rules.CheckSet(name.Span, value: default) is { } invalid)
         {
@@ -62,8 +63,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         while (!requests.Stopping.IsCancellationRequested)
         {
             using var request = requests.Begin(session, text);
-            var joined = await store.TransactAsync(
-                new Transaction([], [TransactionStep.Join(queue, session), TransactionStep.First(queue)], []), routing);
+            var joined = await store.TransactAsync(Joining(queue, session, holderName), routing);
             if (joined.Error is { } error)
             {
                 return new LockOutcome { Error = error };
@@ -108,6 +108,19 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
 
         var left = await store.TransactAsync(Transaction.Of(TransactionStep.Leave(SystemKeys.Queue(name.Span), session)), routing);
         return left.Transaction is { } done ? left with { Existed = !done.Steps[0].IsNone } : left;
+    }
+
+    private static Transaction Joining(byte[] queue, UInt128 session, byte[] holderName)
+    {
+        var joining = new Transaction([], [TransactionStep.Join(queue, session), TransactionStep.First(queue)], []);
+        if (holderName is [])
+        {
+            return joining;
+        }
+
+        // A waiting client repeats its request. Only the first one takes a revision.
+        var naming = TransactionStep.Set(SystemKeys.HolderName(session), holderName) with { Session = session };
+        return joining with { If = [Condition.ValueIs(naming.Key, holderName)], Else = joining.Then.Add(naming) };
     }
 
     private static bool AreSame(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span);

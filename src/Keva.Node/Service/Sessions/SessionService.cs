@@ -14,6 +14,7 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing,
 
     private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(15);
     private static readonly KevaFailure NoSuchSession = new(KevaError.NotFound, "There is no such session, or it has ended.");
+    private static readonly KevaFailure Revoked = new(KevaError.NotFound, "An operator has revoked the session.");
 
     private static readonly KevaFailure OutOfRange = new(
         KevaError.BadRequest,
@@ -46,10 +47,12 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing,
 
     public async Task<SessionOutcome> RenewAsync(UInt128 session)
     {
-        var outcome = await RunAsync(TransactionStep.Touch(SystemKeys.Session(session), timeToLive: 0));
+        var renewal = Transaction.Of(TransactionStep.Touch(SystemKeys.Session(session), timeToLive: 0));
+        var unlessRevoked = renewal with { If = [Condition.RevisionIs(SystemKeys.Revocation(session), 0)] };
+        var outcome = await store.TransactAsync(unlessRevoked, routing);
         return outcome is { Error: null, Transaction.Steps: [{ IsNone: false } record] }
             ? new SessionOutcome { Session = session, TimeToLive = TimeToLiveIn(record.Value) }
-            : new SessionOutcome { Error = outcome.Error ?? NoSuchSession };
+            : new SessionOutcome { Error = outcome.Error ?? (outcome.Transaction!.Succeeded ? NoSuchSession : Revoked) };
     }
 
     public async Task<KevaFailure?> EndAsync(UInt128 session) =>

@@ -45,6 +45,9 @@ public static class KevaHeaders
     /// <remarks>This is a header and not a property of the body, because nodes of earlier releases refuse unknown properties.</remarks>
     public const string LockPlace = "Keva-Lock-Place";
 
+    /// <summary>In a request for a lock: the name under which lists show the session, percent-encoded.</summary>
+    internal const string LockHolder = "Keva-Lock-Holder";
+
     /// <summary>In a request for a watch: the same as the parameter <c>groups</c>, which earlier releases would refuse.</summary>
     internal const string Groups = "Keva-Groups";
 

@@ -44,7 +44,7 @@ internal sealed class HttpRouter
             new StorageKeysEndpoint(options).Route,
             new WatchEndpoint(options, new CutOffWatches(() => service.View.IsCutOff, services.Clock)).Route,
             .. new SessionsEndpoint().Routes,
-            new LocksEndpoint(options).Route,
+            .. new LocksEndpoint(options).Routes,
             new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),
             new("/v1/cluster", RouteAccess.Clients, ("GET", new ClusterEndpoint(service).HandleAsync)),
             new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),

@@ -13,6 +13,7 @@ internal sealed class MemberCors(MemberOrigins members)
     /// <summary>The prefix of all paths that are only for dashboards.</summary>
     public const string DashboardPath = "/v1/dashboard";
 
+    private const string KeysPath = "/v1/storage/keys";
     private const string SpacesPath = "/v1/spaces";
     private const string SpreadPath = "/v1/spread";
     private const string Methods = "GET, PUT, DELETE";
@@ -36,7 +37,7 @@ internal sealed class MemberCors(MemberOrigins members)
     public bool TryAllowOrigin(HttpExchange exchange)
     {
         var origin = exchange.RequestHeaders.Origin;
-        if (origin.Count != 1 || !IsShared(exchange.Target.Path) || !members.Contains(origin.ToString()))
+        if (origin.Count != 1 || !IsShared(exchange.Method, exchange.Target.Path) || !members.Contains(origin.ToString()))
         {
             return false;
         }
@@ -62,9 +63,10 @@ internal sealed class MemberCors(MemberOrigins members)
         return exchange.SendStatusAsync(StatusCodes.Status204NoContent);
     }
 
-    private static bool IsShared(ReadOnlySpan<char> path) =>
+    private static bool IsShared(string method, ReadOnlySpan<char> path) =>
         path.StartsWith(StorageEndpoint.PathPrefix, StringComparison.Ordinal)
         || path.SequenceEqual(WatchEndpoint.Path)
+        || (path is KeysPath or LocksEndpoint.Path && method is "GET" or "OPTIONS")
         || path.SequenceEqual(SpacesPath)
         || path.SequenceEqual(SpreadPath)
         || (path.StartsWith(DashboardPath, StringComparison.Ordinal)

@@ -35,6 +35,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/event"] = Operators,
         ["/v1/info"] = Operators,
         ["/v1/keys"] = Admins,
+        ["/v1/locks"] = Clients,
         ["/v1/locks/{name}"] = Clients,
         ["/v1/members"] = Operators,
         ["/v1/members/force-leave"] = Operators,

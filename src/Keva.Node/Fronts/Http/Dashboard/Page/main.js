@@ -9,6 +9,7 @@ import { Events } from './events.js';
 import { bytes, count, milliseconds, nothing, rate, shortMilliseconds, shortRate } from './format.js';
 import { History } from './history.js';
 import { KeyBrowser } from './keys.js';
+import { refreshLocks } from './locks.js';
 import { listSpaces, readLayout } from './requests.js';
 import { Ring } from './ring.js';
 import { showDisks, showMembers, showShares, showSpaces } from './tables.js';
@@ -28,7 +29,9 @@ const latency = new Chart(byId('latency'), [
   { name: 'reads', className: 'first', value: (point) => point.readLatency, note: (point) => noteOnMedian(point.readMedian) },
   { name: 'writes', className: 'second', value: (point) => point.writeLatency, note: (point) => noteOnMedian(point.writeMedian) },
 ], milliseconds, shortMilliseconds);
-const browser = new KeyBrowser(() => connections.primary?.origin ?? location.origin);
+const views = ['overview', 'keys', 'locks'];
+const currentOrigin = () => connections.primary?.origin ?? location.origin;
+const browser = new KeyBrowser(currentOrigin);
 const secondsBetweenSpaces = 5;
 let secondsUntilSpaces = 0;
 let leaderlessSince = null;
@@ -165,12 +168,14 @@ function totalOf({ store, inSpaces }, what, format) {
 }
 
 function showView() {
-  const isKeys = location.hash === '#keys';
-  byId('overview').hidden = isKeys;
-  byId('keys').hidden = !isKeys;
-  setAttribute(byId('to-overview'), 'aria-current', isKeys ? null : 'page');
-  setAttribute(byId('to-keys'), 'aria-current', isKeys ? 'page' : null);
-  if (isKeys && !document.hidden) {
+  const shown = views.find((view) => location.hash === `#${view}`) ?? 'overview';
+  for (const view of views) {
+    byId(view).hidden = view !== shown;
+    setAttribute(byId(`to-${view}`), 'aria-current', view === shown ? 'page' : null);
+  }
+
+  refreshLocks(currentOrigin());
+  if (shown === 'keys' && !document.hidden) {
     browser.open();
   } else {
     browser.close();
@@ -183,6 +188,7 @@ function onSecond() {
   }
 
   connections.tick();
+  refreshLocks(currentOrigin());
   const now = Date.now();
   history.add(now, connections.pictures);
   traffic.show(history.points, events.marks, now);

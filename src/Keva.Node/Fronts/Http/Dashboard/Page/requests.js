@@ -1,4 +1,4 @@
-// The page's requests for keys and spaces.
+// The page's requests for keys, locks and spaces.
 
 import { authorized, noteRefusal } from './access.js';
 import { openStream } from './stream.js';
@@ -30,6 +30,21 @@ export async function listSpaces(origin) {
 /** Each node's share of the spread keys, and the move that is under way. */
 export async function readLayout(origin) {
   return (await send(`${origin}/v1/spread`)).json();
+}
+
+/** The first page of the locks. */
+export async function listLocks(origin) {
+  return (await send(`${origin}/v1/locks`)).json();
+}
+
+/** The first page of the prefixes that end with the next slash after this prefix. */
+export async function listFolders(origin, prefix, limit) {
+  return (await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&delimiter=/&limit=${limit}`)).json();
+}
+
+export async function countKeys(origin, prefix) {
+  const response = await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&count=true&limit=1`);
+  return (await response.json()).count;
 }
 
 /** The value with its metadata, or null if the key does not exist. Without a leader, reads the node's local state. */

@@ -72,7 +72,7 @@ function levelOfSpace({ health }) {
   return health.has_quorum === false ? 'bad' : health.problems.length > 0 ? 'look' : null;
 }
 
-function show(table, columns, items, keyOf, cluster) {
+export function show(table, columns, items, keyOf, cluster) {
   keepChildren(table.tBodies[0], items, keyOf, () => createRow(columns), (row, item) => {
     setAttribute(row, 'class', item.isUp === false && item.status !== 'joining' ? 'gone' : null);
     columns.forEach((column, index) => {

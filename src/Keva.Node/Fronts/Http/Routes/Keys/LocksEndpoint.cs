@@ -1,15 +1,23 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Platform.Security;
+using Keva.Node.Service.Keys;
 using Microsoft.AspNetCore.Http;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
 
-/// <summary><c>/v1/locks/{name}</c>: POST acquires a lock for a session, DELETE releases it.</summary>
+/// <summary><c>/v1/locks</c>: GET shows locks, POST acquires one for a session, and DELETE releases it or revokes its holder.</summary>
 internal sealed class LocksEndpoint
 {
+    public const string Path = "/v1/locks";
+
     private static readonly JsonBodyRules BodyRules = new(64 * 1024) { MayBeEmpty = true };
 
     private readonly KevaHttpOptions options;
@@ -17,10 +25,37 @@ internal sealed class LocksEndpoint
     public LocksEndpoint(KevaHttpOptions options)
     {
         this.options = options;
-        Route = new HttpRoute("/v1/locks/{name}", RouteAccess.Keys, ("POST", AcquireAsync), ("DELETE", ReleaseAsync));
+        Route = new HttpRoute(Path + "/{name}", RouteAccess.Keys, ("GET", ShowAsync), ("POST", AcquireAsync), ("DELETE", DeleteAsync));
     }
 
-    public HttpRoute Route { get; }
+    public IEnumerable<HttpRoute> Routes => [new(Path, RouteAccess.Keys, ("GET", ListAsync)), Route];
+
+    private HttpRoute Route { get; }
+
+    private static async ValueTask<KevaFailure?> ListAsync(HttpExchange exchange)
+    {
+        if (!UrlParameters.TryParse(exchange.Target.Query, ["prefix", "after"], out var parameters, out var failure))
+        {
+            return failure;
+        }
+
+        var (error, page) = await exchange.Services.LockDirectory.ListAsync(
+            Encoding.UTF8.GetBytes(parameters.Last("prefix") ?? ""), Encoding.UTF8.GetBytes(parameters.Last("after") ?? ""));
+        return error ?? await SendAsync(exchange, page!, ApiJson.Default.LocksModel);
+    }
+
+    private async ValueTask<KevaFailure?> ShowAsync(HttpExchange exchange)
+    {
+        var failure = ReadParameters.RefuseAny(exchange.Target.Query);
+        if (failure is not null
+            || !KeyDecoder.TryDecode(Route.ParameterIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
+        {
+            return failure;
+        }
+
+        var (error, found) = await exchange.Services.LockDirectory.FindAsync(name);
+        return error ?? await SendAsync(exchange, found!, ApiJson.Default.LockModel);
+    }
 
     private async ValueTask<KevaFailure?> AcquireAsync(HttpExchange exchange)
     {
@@ -30,8 +65,9 @@ internal sealed class LocksEndpoint
         var session = UInt128.Zero;
         TimeSpan? wait = null;
         var keepsPlace = false;
+        byte[]? holder = null;
         var failure = request.Failure ?? SessionIdText.Read(sessionText, out session);
-        failure ??= ReadPlace(exchange, out keepsPlace);
+        failure ??= ReadPlace(exchange, out keepsPlace) ?? ReadHolder(exchange, out holder);
         failure ??= waitText is { } text ? DurationParser.Read("wait", text, DurationParser.MaxWait, out wait) : null;
         if (failure is not null
             || !KeyDecoder.TryDecode(Route.ParameterIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
@@ -40,7 +76,8 @@ internal sealed class LocksEndpoint
         }
 
         exchange.BeginWait();
-        var outcome = await exchange.Services.Locks.AcquireAsync(name, session, wait ?? TimeSpan.Zero, keepsPlace, exchange.Aborted);
+        var outcome = await exchange.Services.Locks.AcquireAsync(
+            name, session, wait ?? TimeSpan.Zero, keepsPlace, holder!, exchange.Aborted);
         exchange.EndWait();
         if (outcome.Error is { } error)
         {
@@ -56,24 +93,33 @@ internal sealed class LocksEndpoint
         return null;
     }
 
-    private async ValueTask<KevaFailure?> ReleaseAsync(HttpExchange exchange)
+    private async ValueTask<KevaFailure?> DeleteAsync(HttpExchange exchange)
     {
         BodyReader.LeaveUnread(exchange);
-        var failure = ReadSession(exchange, out var session);
+        var failure = ReadSessionOrFence(exchange, out var session, out var fence);
         if (failure is not null
             || !KeyDecoder.TryDecode(Route.ParameterIn(exchange.Target.Path), options.MaxKeyBytes, out var name, out failure))
         {
             return failure;
         }
 
-        var outcome = await exchange.Services.Locks.ReleaseAsync(name, session);
-        if (outcome.Error is { } error)
+        var error = fence > 0
+            ? await exchange.Services.LockDirectory.RevokeAsync(name, fence)
+            : (await exchange.Services.Locks.ReleaseAsync(name, session)).Error;
+        if (error is not null)
         {
             return error;
         }
 
         AfterHeader.SetMainRevision(exchange);
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
+        return null;
+    }
+
+    private static async ValueTask<KevaFailure?> SendAsync<T>(HttpExchange exchange, T answer, JsonTypeInfo<T> type)
+    {
+        JsonSerializer.Serialize(exchange.StartJson(), answer, type);
+        await exchange.SendReadJsonAsync();
         return null;
     }
 
@@ -98,26 +144,33 @@ internal sealed class LocksEndpoint
             : new KevaFailure(KevaError.BadRequest, $"The header '{KevaHeaders.LockPlace}' must be '{KevaHeaders.Keep}' or be left out.");
     }
 
-    private static KevaFailure? ReadSession(HttpExchange exchange, out UInt128 session)
+    private static KevaFailure? ReadHolder(HttpExchange exchange, out byte[]? holder)
     {
-        session = UInt128.Zero;
-        var query = exchange.Target.Query;
-        KevaFailure? failure = null;
-        while (failure is null && ReadParameters.TryTake(ref query, out var name, out var value))
-        {
-            if (name is not "session")
-            {
-                return new KevaFailure(
-                    KevaError.BadRequest,
-                    $"There is no query parameter '{ReadParameters.Truncate(name)}'; the release of a lock takes 'session'.");
-            }
+        var given = exchange.RequestHeaders[KevaHeaders.LockHolder].ToString();
+        return KeyDecoder.TryDecodePart(given, "holder", RequestRules.MaxHolderNameBytes, out holder, out _)
+            ? null
+            : new KevaFailure(
+                KevaError.BadRequest,
+                $"The header '{KevaHeaders.LockHolder}' must be at most {RequestRules.MaxHolderNameBytes} bytes of UTF-8, "
+                + "percent-encoded like a key.");
+    }
 
-            failure = session != UInt128.Zero ? ReadParameters.GivenTwice("session") : SessionIdText.Read(value, out session);
+    private static KevaFailure? ReadSessionOrFence(HttpExchange exchange, out UInt128 session, out long fence)
+    {
+        (session, fence) = (UInt128.Zero, 0);
+        if (!UrlParameters.TryParse(exchange.Target.Query, ["session", "fence"], out var parameters, out var failure))
+        {
+            return failure;
         }
 
-        return failure
-            ?? (session == UInt128.Zero
-                ? new KevaFailure(KevaError.BadRequest, "To release a lock, send ?session= with the session that holds the lock.")
-                : null);
+        return (parameters.All("session").ToArray(), parameters.All("fence").ToArray()) switch
+        {
+            ([var id], []) => SessionIdText.Read(id, out session),
+            ([], [var digits]) when long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out fence) && fence > 0 => null,
+            _ => new KevaFailure(
+                KevaError.BadRequest,
+                "To release a lock, send ?session= with the session that holds the lock. To revoke its holder, send only ?fence= with "
+                + "the holder's fence."),
+        };
     }
 }

@@ -85,6 +85,8 @@ public sealed partial class MemberCorsTests : IAsyncLifetime
     [Theory]
     [InlineData("POST", "/")]
     [InlineData("DELETE", "/v1/spaces/a")]
+    [InlineData("DELETE", "/v1/storage/keys?prefix=a")]
+    [InlineData("DELETE", "/v1/locks/a?fence=1")]
     [InlineData("POST", "/v1/cluster/leave")]
     [InlineData("GET", "/v1/cluster")]
     [InlineData("GET", "/v1/dashboardx")]

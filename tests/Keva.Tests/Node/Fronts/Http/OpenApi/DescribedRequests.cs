@@ -96,6 +96,12 @@ internal static class DescribedRequests
         new("POST", "/v1/locks/a", 400, """{"session":"x"}"""),
         new("DELETE", "/v1/locks/a?session=" + NoSession, 204),
         new("DELETE", "/v1/locks/a", 400),
+        new("DELETE", "/v1/locks/a?fence=1", 404),
+        new("DELETE", "/v1/locks/a?fence=0", 400),
+        new("DELETE", "/v1/locks/a?fence=1&session=" + NoSession, 400),
+        new("GET", "/v1/locks?prefix=a&after=a", 200),
+        new("GET", "/v1/locks?limit=1", 400),
+        new("GET", "/v1/locks/a", 404),
     ];
 
     private static IEnumerable<DescribedRequest> ForCommands =>

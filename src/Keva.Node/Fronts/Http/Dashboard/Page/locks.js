@@ -1,0 +1,79 @@
+// The view of locks and job queues.
+
+import { byId, setText } from './dom.js';
+import { count, nothing } from './format.js';
+import { countKeys, listFolders, listLocks } from './requests.js';
+import { show } from './tables.js';
+
+const queueRoot = 'queue/';
+const maxQueues = 25;
+const refreshInterval = 3000;
+
+const nameOf = (claim) => claim.name ?? 'unnamed';
+
+const lockColumns = [
+  { label: 'Lock', isHeader: true, of: (lock) => lock.name },
+  { label: 'Holder', of: (lock) => nameOf(lock.holder) },
+  { label: 'State', of: (lock) => (lock.holder.revoked ? 'revoked' : 'held'), level: (lock) => (lock.holder.revoked ? 'look' : null) },
+  { label: 'Fence', isNumber: true, of: (lock) => lock.holder.fence }, // plain digits, as keva locks revoke takes them
+  { label: 'Waiting', isNumber: true, of: (lock) => count(lock.waiting) },
+  { label: 'Next', of: (lock) => lock.waiters.map(nameOf).join(', ') || nothing },
+];
+
+const queueColumns = [
+  { label: 'Queue', isHeader: true, of: (queue) => queue.name },
+  { label: 'Jobs', isNumber: true, of: (queue) => count(queue.jobs) },
+  { label: 'Delayed', isNumber: true, of: (queue) => count(queue.delayed) },
+  { label: 'Running', isNumber: true, of: (queue) => count(queue.claims) },
+  { label: 'Dead', isNumber: true, of: (queue) => count(queue.dead), level: (queue) => (queue.dead > 0 ? 'look' : null) },
+];
+
+const panels = [
+  { id: 'lock', columns: lockColumns, read: readLocks, empty: 'No lock that you may read is held.', command: 'keva locks', dueAt: 0 },
+  { id: 'queue', columns: queueColumns, read: readQueues, empty: 'No queue has jobs.', command: 'keva queue show', dueAt: 0 },
+];
+
+/** Call this often. Each panel is read again a few seconds after its last answer, while the view is open. */
+export function refreshLocks(origin) {
+  if (!byId('locks').hidden) {
+    panels.filter((panel) => performance.now() >= panel.dueAt).forEach((panel) => refresh(panel, origin));
+  }
+}
+
+async function refresh(panel, origin) {
+  panel.dueAt = Infinity;
+  try {
+    const { rows, hasMore } = await panel.read(origin);
+    const note = rows.length === 0 ? panel.empty : '';
+    draw(panel, rows, hasMore ? `There are more. '${panel.command}' lists them all.` : note);
+  } catch (failure) {
+    draw(panel, [], failure.message);
+  }
+
+  panel.dueAt = performance.now() + refreshInterval;
+}
+
+function draw({ id, columns }, rows, note) {
+  byId(`${id}-table`).hidden = rows.length === 0;
+  show(byId(`${id}-table`), columns, rows, (row) => row.name, null);
+  setText(byId(`${id}-note`), note);
+}
+
+async function readLocks(origin) {
+  const { locks, next } = await listLocks(origin);
+  return { rows: locks.sort((one, other) => one.name.localeCompare(other.name)), hasMore: next !== undefined };
+}
+
+async function readQueues(origin) {
+  const { prefixes = [], more } = await listFolders(origin, queueRoot, maxQueues);
+  const rows = [];
+  for (const prefix of prefixes) {
+    const counts = await Promise.all(['jobs/', 'delayed/', 'claims/', 'dead/'].map((folder) => countKeys(origin, prefix + folder)));
+    const [jobs, delayed, claims, dead] = counts;
+    if (counts.some((number) => number > 0)) {
+      rows.push({ name: prefix.slice(queueRoot.length, -1), jobs, delayed, claims, dead });
+    }
+  }
+
+  return { rows, hasMore: more };
+}

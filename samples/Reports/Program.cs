@@ -1,6 +1,5 @@
 using Reports;
 
 var builder = Host.CreateApplicationBuilder(args);
-builder.Services.AddKevaClient();
-builder.Services.AddHostedService<ReportWriter>();
+builder.Services.AddKevaLeader<ReportWriter>("reports");
 await builder.Build().RunAsync();

@@ -68,7 +68,7 @@ public sealed class KevaDistributedLock : IDistributedLock
         await result.ConfigureAwait(false);
 
     /// <summary>Validates a timeout by the rules of the DistributedLock library. Returns null for an infinite timeout.</summary>
-    private static TimeSpan? WaitOf(TimeSpan timeout)
+    internal static TimeSpan? WaitOf(TimeSpan timeout)
     {
         if (timeout == Timeout.InfiniteTimeSpan)
         {
@@ -80,7 +80,7 @@ public sealed class KevaDistributedLock : IDistributedLock
         return timeout;
     }
 
-    private async Task<KevaDistributedLockHandle?> TryAcquireCoreAsync(
+    internal async Task<KevaDistributedLockHandle?> TryAcquireCoreAsync(
         KevaClient asking, TimeSpan? wait, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();

@@ -24,6 +24,12 @@ if (args is ["work", var queue, var addresses])
     return;
 }
 
+if (args is ["contend", var url, var nodes])
+{
+    await Contender.RunAsync(url, nodes);
+    return;
+}
+
 var given = args.Skip(1).Chunk(2).ToLookup(pair => pair[0], pair => pair[1], StringComparer.Ordinal);
 var builder = Host.CreateApplicationBuilder();
 if (Environment.GetEnvironmentVariable("KEVA_OUTSIDE") is not null)

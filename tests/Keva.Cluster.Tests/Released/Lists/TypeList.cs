@@ -14,7 +14,7 @@ internal static class TypeList
     // Keva.Aspire.Hosting is missing: Aspire needs later versions of some packages than the tests have.
     private static readonly string[] Packages =
     [
-        "Keva.Akka", "Keva.Client", "Keva.DistributedLock", "Keva.Extensions", "Keva.Journal",
+        "Keva.Akka", "Keva.AspNetCore", "Keva.Client", "Keva.DistributedLock", "Keva.Extensions", "Keva.FusionCache", "Keva.Journal",
         "Keva.Node", "Keva.Raft", "Keva.Serf", "Keva.Store",
     ];
 

@@ -24,6 +24,15 @@ internal static class RecipeProgram
     /// <summary>By heading: code that uses an example's running application, through <c>app</c> and <c>http</c>.</summary>
     private static readonly Dictionary<string, string> Drivers = new(StringComparer.Ordinal)
     {
+        ["A rate limit"] = """
+            while ((await http.GetAsync("/search")).IsSuccessStatusCode) { }
+            Console.WriteLine((await http.GetAsync("/search")).StatusCode); // prints TooManyRequests
+            """,
+        ["Invalidate other instances' caches"] = """
+            var price = await http.GetStringAsync("/price");
+            await http.DeleteAsync("/price");
+            Console.WriteLine($"A new price: {price != await http.GetStringAsync("/price")}"); // prints A new price: True
+            """,
         ["A job queue"] = """(await http.PostAsync("/mail/ann", null)).EnsureSuccessStatusCode();""",
     };
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Verification;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Backups;
@@ -53,8 +54,13 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
         broken.Start();
         var breaking = BreakOffAsync(broken, answer);
 
+        // The second node fails its readiness checks, so that the command begins at the first node even on a busy machine.
+        var notReady = new Answer(HttpStatusCode.ServiceUnavailable, [], new Dictionary<string, string>());
+        await using var second = new TamperingProxy(
+            cluster.Nodes[0], (request, forward) => request.Path == "/health/ready" ? Task.FromResult(notReady) : forward());
+
         var backup = await KevaProcess.RunAsync(
-            "backup", target == "-" ? target : file, "--address", $"http://{broken.LocalEndpoint},{cluster.Nodes[0].Url}");
+            "backup", target == "-" ? target : file, "--address", $"http://{broken.LocalEndpoint},{second.Url}");
 
         Assert.True(backup.ExitCode == exitCode, backup.Errors);
         if (exitCode == 0)
@@ -68,7 +74,7 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
         await breaking;
     }
 
-    /// <summary>Answers liveness checks with 200 and every other request with the given bytes, then closes the connection.</summary>
+    /// <summary>Answers health checks with 200 and every other request with the given bytes, then closes the connection.</summary>
     private static async Task BreakOffAsync(TcpListener listener, string answer)
     {
         try
@@ -91,15 +97,15 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
         {
             using var request = new StreamReader(client.GetStream(), leaveOpen: true);
 
-            // Given several nodes, the program picks one that answers the liveness check.
-            var isAlive = (await request.ReadLineAsync())?.Contains("/health/live", StringComparison.Ordinal) == true;
+            // Given several nodes, the program picks one that answers the readiness check.
+            var isProbe = (await request.ReadLineAsync())?.Contains("/health/", StringComparison.Ordinal) == true;
             while (await request.ReadLineAsync() is { Length: > 0 })
             {
                 // To close a connection with unread bytes resets it, and the client may lose the answer.
             }
 
             await client.GetStream()
-                .WriteAsync(Encoding.ASCII.GetBytes(isAlive ? "HTTP/1.1 200 OK\r\nKeva-Node: host9\r\nContent-Length: 0\r\n\r\n" : answer));
+                .WriteAsync(Encoding.ASCII.GetBytes(isProbe ? "HTTP/1.1 200 OK\r\nKeva-Node: host9\r\nContent-Length: 0\r\n\r\n" : answer));
         }
         catch (IOException)
         {

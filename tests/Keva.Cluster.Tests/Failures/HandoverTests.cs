@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Keva.Benchmarks.Hosts;
+using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -59,6 +60,29 @@ public sealed class HandoverTests(ITestOutputHelper output)
         Assert.Contains("--cancel", (await first.OperateAsync("cluster", "transfer", first.Name)).Errors, StringComparison.Ordinal);
         await first.DoAsync("cluster", "step-down", first.Name, "--cancel");
         await cluster.MakeLeaderAsync(first);
+    }
+
+    [FactIfProgram("cc")]
+    public async Task A_leader_whose_disk_hangs_refuses_no_write_and_ends_on_SIGTERM()
+    {
+        string[] settings = [.. ElectionTimeouts.Quick, "http.request-timeout=18s", "http.leader-wait=15s", "actors.shutdown-timeout=2s"];
+        await using var cluster = new ClusterUnderTest(output, settings: settings);
+        var disks = await SlowDisks.CreateAsync(cluster.DirectoryPath, CancellationToken.None);
+        var (victim, witness) = (cluster.Nodes[0], cluster.Nodes[1]);
+        victim.Environment = disks.EnvironmentOf(victim.Name);
+        cluster.StartAll();
+        await cluster.WaitUntilReadyAsync();
+        await cluster.MakeLeaderAsync(victim);
+
+        disks.SetDelay(victim.Name, TimeSpan.FromMinutes(10));
+        var handover = WaitUntilOthersLeadAsync(witness, victim);
+        while (!handover.IsCompleted)
+        {
+            await AssertWritesAsync(witness, [1]);
+        }
+
+        await handover;
+        Assert.Equal(0, (await victim.StopAsync()).ExitCode);
     }
 
     private static async Task AssertWritesAsync(NodeUnderTest node, byte[] value) => Assert.All(

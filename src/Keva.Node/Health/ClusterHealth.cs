@@ -22,6 +22,9 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     private readonly int minSpare = SpareAmong(members, brokenLinks, Serves);
     private readonly int maxSpare = SpareAmong(members, brokenLinks, member => Serves(member) || member.Standing == MemberStanding.Unknown);
 
+    // A voter with a slow disk stores entries, but may store its vote too late for any election. So no tolerance relies on that voter.
+    private readonly int promptSpare = SpareAmong(members, brokenLinks, ServesPromptly);
+
     public IReadOnlyList<MemberHealth> Members => members;
 
     public IReadOnlyList<BrokenLink> BrokenLinks => brokenLinks;
@@ -60,7 +63,7 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     /// The number of further failures that the cluster survives, no matter which voters fail. A negative value, -N, means that the cluster
     /// accepts no writes until N more voters are healthy. The value is also zero if it is unknown whether a majority is healthy.
     /// </summary>
-    public int Spare => minSpare >= 0 ? minSpare : Math.Min(maxSpare, 0);
+    public int Spare => minSpare >= 0 ? Math.Max(promptSpare, 0) : Math.Min(maxSpare, 0);
 
     /// <summary>
     /// The members that an operator can safely stop. The cluster keeps accepting writes if any one of them stops, but not necessarily if
@@ -76,8 +79,12 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     public bool SurvivesWithout(NodeId stopped) => SurvivesWithout([stopped]);
 
     /// <summary>Whether the cluster will certainly accept writes after all these members have stopped.</summary>
-    public bool SurvivesWithout(IReadOnlyCollection<NodeId> stopped) =>
-        SpareAmong(members, brokenLinks, member => !stopped.Contains(member.Id) && Serves(member)) >= 0;
+    public bool SurvivesWithout(IReadOnlyCollection<NodeId> stopped)
+    {
+        var losesPromptVoter = members.Any(member => stopped.Contains(member.Id) && member.IsVoter && ServesPromptly(member));
+        Func<MemberHealth, bool> counts = losesPromptVoter ? ServesPromptly : Serves;
+        return SpareAmong(members, brokenLinks, member => !stopped.Contains(member.Id) && counts(member)) >= 0;
+    }
 
     /// <summary>Whether the other voters would be a majority if all of them were healthy.</summary>
     public bool CanHaveMajorityWithout(IReadOnlyCollection<NodeId> lost) =>
@@ -109,6 +116,8 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     private static bool IsVoter(MemberHealth member) => member.Part.HasFlag(VotingPart.Voter);
 
     private static bool Serves(MemberHealth member) => member.Standing == MemberStanding.Serves;
+
+    private static bool ServesPromptly(MemberHealth member) => Serves(member) && member.Fitness.Handicap != Handicap.SlowDisk;
 
     /// <summary>
     /// The number of failures that the cluster survives, no matter which voters fail. Only voters for which <paramref name="counts"/> is

@@ -30,7 +30,8 @@ internal sealed class SpaceHealthMonitor(SpaceDirectory directory, Func<TimeSpan
     {
         var reported = refill is null && status is { Error: null, Health.Voters: > 0 } ? status : null;
         var heard = reported?.Health ?? new ClusterHealth(UnheardOf(HoldersOf(space, refill)), [], hasLeader: false);
-        var replicas = new ClusterHealth([.. heard.Members.Select(member => Check(member, view))], heard.BrokenLinks, heard.HasLeader)
+        var members = heard.Members.Select(member => Check(member, view) with { Fitness = view.FindMember(member.Id)?.Fitness ?? default });
+        var replicas = new ClusterHealth([.. members], heard.BrokenLinks, heard.HasLeader)
         {
             EvaluatedBy = heard.EvaluatedBy,
         };
@@ -96,6 +97,8 @@ internal sealed class SpaceHealthMonitor(SpaceDirectory directory, Func<TimeSpan
         (MemberStanding.Unknown, MemberStanding.Silent) => member with { Standing = MemberStanding.Silent },
         (MemberStanding.Serves, MemberStanding.Silent or MemberStanding.DiskFull or MemberStanding.DiskStalls) =>
             member with { Standing = MemberStanding.Unknown },
+        (MemberStanding.Serves, _) when view.FindMember(member.Id) is { Fitness.IsStalled: true } =>
+            member with { Standing = MemberStanding.LagsBehind },
         _ => member,
     };
 

@@ -148,6 +148,9 @@ public sealed record ClusterView(
     /// <summary>This node's <see cref="MemberHealth.HasUnusableCertificate"/> at the time of the call.</summary>
     internal Func<bool> HasUnusableCertificate { get; init; } = static () => false;
 
+    /// <summary>The detours in which this node takes part at the time of the call.</summary>
+    internal Func<IReadOnlyList<Detour>> Detours { get; init; } = static () => [];
+
     /// <summary>The size of each Raft group of the cluster, as far as the leader knows.</summary>
     internal IReadOnlyList<GroupSize> GroupSizes { get; init; } = [];
 
@@ -181,7 +184,7 @@ public sealed record ClusterView(
     {
         var leaving = Members.Where(member => IsLeaving(member.Id)).Select(member => member.Name);
         var main = HasUnusableCertificate() ? Health.WithUnusableCertificate(Self) : Health;
-        return new OverallHealth(main, SpaceSummaries.Summarize(spaces) with { Leaving = [.. leaving] });
+        return new OverallHealth(main, SpaceSummaries.Summarize(spaces) with { Leaving = [.. leaving] }) { Detours = Detours() };
     }
 
     /// <summary>Whether the node is in the Raft configuration. A node that only asks to join is not.</summary>

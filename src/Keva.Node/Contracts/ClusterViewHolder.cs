@@ -36,8 +36,13 @@ public sealed class ClusterViewHolder(ClusterView initial)
         {
             view = view with
             {
-                View =
-                    view.View with { SpaceEvaluator = evaluator, IsLeaving = IsLeaving, HasUnusableCertificate = HasUnusableCertificate },
+                View = view.View with
+                {
+                    SpaceEvaluator = evaluator,
+                    IsLeaving = IsLeaving,
+                    HasUnusableCertificate = HasUnusableCertificate,
+                    Detours = Detours,
+                },
             };
         }
 
@@ -54,6 +59,9 @@ public sealed class ClusterViewHolder(ClusterView initial)
 
     /// <inheritdoc cref="ClusterView.HasUnusableCertificate"/>
     internal Func<bool> HasUnusableCertificate { get; set; } = static () => false;
+
+    /// <inheritdoc cref="ClusterView.Detours"/>
+    internal Func<IReadOnlyList<Detour>> Detours { get; init; } = static () => [];
 
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; private set; }

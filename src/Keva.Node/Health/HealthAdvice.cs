@@ -26,7 +26,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
             $"{health}: NO QUORUM, nothing can be written until {Count(-health.Spare)} more {(health.Spare == -1 ? "serves" : "serve")}",
         _ when spaces.WithoutQuorum + spaces.Restoring + spaces.Unknown > 0 => $"{health}, but {SpaceAdvice.ProblemsOf(spaces).First()}",
         _ => $"{health}: {SpaceAdvice.DescribeTolerance(overall.Spare)}"
-            + (overall.Spare < health.Spare ? $", because a {spaces.Noun} has fewer voters" : ""),
+            + (spaces.Count > 0 && spaces.Spare < health.Spare ? $", because a {spaces.Noun} has fewer voters" : ""),
     };
 
     /// <summary>What is wrong. Empty if all voters are healthy and reach each other, and all spaces are whole.</summary>
@@ -37,6 +37,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 or { Fitness.Fault: not null } or { Quarantine: not null })
             .Select(member => member.Problem),
         .. health.BrokenLinks.Select(link => $"{NameOf(link.One)} and {NameOf(link.Other)} do not reach each other"),
+        .. overall.Detours.Select(detour => $"{detour.One} and {detour.Other} reach each other only through {detour.Relay}"),
         .. health.UnusableCertificates.Select(name => $"{name} has an unusable certificate"),
         .. SpaceAdvice.ProblemsOf(spaces),
     ];
@@ -91,7 +92,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
     private string[] RequiredNodes =>
     [
         .. Names(member => member.Standing == MemberStanding.Serves && !health.SurvivesWithout(member.Id))
-            .Union(spaces.Needed, StringComparer.Ordinal)
+            .Union(spaces.Needed.Concat(overall.Relays), StringComparer.Ordinal)
             .Order(StringComparer.Ordinal),
     ];
 
@@ -102,7 +103,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
         { Spare: 0 } when !Problems.Any() =>
             $"any failure stops writes: add nodes until there are {MinToSurviveOne} voters "
             + $"(keva start --join {health.Members[0].Address})",
-        _ when overall.Spare <= 0 && RequiredNodes is { Length: > 0 } needed =>
+        _ when (overall.Spare <= 0 || overall.Detours.Count > 0) && RequiredNodes is { Length: > 0 } needed =>
             $"{(Problems.Any() ? "until then" : "while replicas move")}, do not stop {List(needed, "or")}"
             + (health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1 ? "; stop the others only one at a time" : ""),
         _ => $"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped",
@@ -146,6 +147,11 @@ internal sealed class HealthAdvice(OverallHealth overall)
         foreach (var link in health.BrokenLinks)
         {
             yield return $"look at the network between {NameOf(link.One)} and {NameOf(link.Other)}, on keva_port";
+        }
+
+        foreach (var detour in overall.Detours.DistinctBy(known => (known.One, known.Other)))
+        {
+            yield return $"look at the network between {detour.One} and {detour.Other}, on keva_port";
         }
 
         foreach (var member in spaces.Leaving)

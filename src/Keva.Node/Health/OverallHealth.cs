@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Raft.Messages;
 
 namespace Keva.Node.Health;
 
@@ -10,9 +11,25 @@ namespace Keva.Node.Health;
 /// <param name="Spaces">The other groups.</param>
 internal sealed record OverallHealth(ClusterHealth Main, SpaceSummary Spaces)
 {
+    /// <summary>A node knows the detours in which it takes part. <c>keva cluster status</c> knows all.</summary>
+    public IReadOnlyList<Detour> Detours { get; init; } = [];
+
+    public string[] Relays => [.. Detours.Select(detour => detour.Relay).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+
     /// <summary>How many more failures every group survives; negative if a group accepts no writes, and zero if that is unknown.</summary>
-    public int Spare => Spaces.Count == 0 ? Main.Spare : Math.Min(Main.Spare, Spaces.Spare);
+    public int Spare => Spaces.Count == 0 ? MainSpare : Math.Min(MainSpare, Spaces.Spare);
 
     /// <summary>The members that no group needs. Any one of them may stop, but not necessarily several.</summary>
-    public IEnumerable<MemberHealth> MayStop => Main.MayStop.Where(member => !Spaces.Needed.Contains(member.Name, StringComparer.Ordinal));
+    public IEnumerable<MemberHealth> MayStop =>
+        Main.MayStop.Where(member => !Spaces.Needed.Concat(Relays).Contains(member.Name, StringComparer.Ordinal));
+
+    // A relayed link works now, but it fails with its relay.
+    private int MainSpare => Detours.Count == 0 || Main.Spare <= 0
+        ? Main.Spare
+        : Math.Max(0, new ClusterHealth(Main.Members, [.. Main.BrokenLinks, .. RelayedLinks], Main.HasLeader).Spare);
+
+    private IEnumerable<BrokenLink> RelayedLinks => Detours
+        .Select(detour => Main.Members.Where(member => member.Name == detour.One || member.Name == detour.Other).ToArray())
+        .Where(ends => ends.Length == 2)
+        .Select(ends => BrokenLink.Between(ends[0].Id, ends[1].Id));
 }

@@ -44,7 +44,7 @@ internal sealed class NodeResources : IAsyncDisposable
         network = foundation.Network;
         network.AdoptGossip = gossipNetwork.TryAdopt;
         Inbound = new InboundPeers(logger, TimeProvider.System) { OnMembers = network.SetMembers };
-        Views = new ClusterViewHolder(InitialView());
+        Views = new ClusterViewHolder(InitialView()) { Detours = () => network.Traffic.DetoursOf(settings.Identity) };
         Telemetry = new NodeTelemetry(
             TelemetrySetupFactory.Create(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
         checkpoints = Telemetry.Instrument(stored);

@@ -57,6 +57,19 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
+    public void Three_nodes_with_a_broken_link_must_keep_their_relay()
+    {
+        var warning = new WarningModel("link_broken", Since: null, "", Hint: null, [new DetourModel("host1", "host2")]);
+        var answer = Answer("host3", WithHealth("host3", "host2")) with { Warnings = [warning] };
+
+        var report = ReportOf(ModelOf("host2", "host1"), [.. Answers("host1", "host2"), answer]);
+
+        Assert.Equal(["host1", "host3"], report.MayStop);
+        Assert.EndsWith("survives no more failure", report.QuorumSentence, StringComparison.Ordinal);
+        Assert.Contains("do not stop host2", report.Advice.Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void After_a_failure_status_advises_which_node_to_start_and_which_not_to_stop()
     {
         var model = ModelOf("host2", "host1", failed: ["host3"]);

@@ -74,7 +74,7 @@ internal sealed class ClusterStatusReport
         var summary = views.Where(view => view.Ready == true).OrderBy(view => view != basis)
             .Select(view => view.Health?.Spaces)
             .FirstOrDefault(reported => reported is not null);
-        Overall = new OverallHealth(Health, summary ?? spaces.Summarize());
+        Overall = new OverallHealth(Health, summary ?? spaces.Summarize()) { Detours = SurveyedHealth.DetoursOf(answers) };
         advice = new HealthAdvice(Overall);
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)))];
         Warnings = [.. answers.SelectMany(answer => answer.Warnings.Select(warning =>

@@ -48,6 +48,15 @@ internal static class SurveyedHealth
         return new ClusterHealth(members, [.. links], hasLeader);
     }
 
+    public static Detour[] DetoursOf(IReadOnlyList<MemberAnswer> answers) =>
+    [
+        .. answers
+            .SelectMany(
+                answer => answer.Warnings.SelectMany(warning => warning.Detours ?? []),
+                (answer, detour) => Detour.Between(answer.Name, detour.Peer, detour.Relay))
+            .Distinct(),
+    ];
+
     // Nodes of older releases only warn.
     private static bool HasUnusableCertificate(MemberAnswer answer) =>
         answer.View?.Health?.CertificateUnusable ?? answer.Warnings.Any(warning => warning.Code == CertificateUnusable);

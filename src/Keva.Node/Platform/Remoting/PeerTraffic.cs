@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Keva.Node.Health;
 
 namespace Keva.Node.Remoting;
 
@@ -18,6 +19,17 @@ public sealed class PeerTraffic
 
     /// <summary>The number of connections that this node relays for other members.</summary>
     internal int Splices { get; set; }
+
+    /// <summary>The names at both ends of each lane that this node relays.</summary>
+    internal IReadOnlyList<(string From, string To)> RelayedLanes { get; set; } = [];
+
+    /// <summary>The detours that this node uses, and those for which it is the relay.</summary>
+    internal Detour[] DetoursOf(string self) =>
+    [
+        .. peers.Select(peer => peer.Value.Relay is { } relay ? Detour.Between(self, peer.Key, relay) : null)
+            .OfType<Detour>()
+            .Union(RelayedLanes.Select(lane => Detour.Between(lane.From, lane.To, self))),
+    ];
 
     /// <summary>The counters of the peer of this name.</summary>
     public PeerCounters Of(string name)

@@ -119,11 +119,14 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
     }
 
     /// <summary>Compares the name, too, because a certificate proves a name and not an id.</summary>
-    public bool IsMember(PeerHello node)
+    public bool IsMember(PeerHello node) => NameOf(node.Node) == node.Name;
+
+    /// <summary>Null if the node is not a member.</summary>
+    public string? NameOf(NodeId node)
     {
         lock (gate)
         {
-            return links.GetValueOrDefault(node.Node)?.Member.Name == node.Name;
+            return links.GetValueOrDefault(node)?.Member.Name;
         }
     }
 

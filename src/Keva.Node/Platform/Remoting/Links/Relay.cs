@@ -26,13 +26,15 @@ internal sealed class Relay(PeerNetworkOptions options, LinkMonitor links, PeerT
 
         // This is no rejection: whenever a member is down, the others ask for it.
         var target = caller.Purpose.Target;
-        if (!options.Settings.Relay || !PeerAddress.TryParse(links.DirectAddressOf(target) ?? "", out var host, out var port))
+        if (!options.Settings.Relay
+            || links.NameOf(target) is not { } name
+            || !PeerAddress.TryParse(links.DirectAddressOf(target) ?? "", out var host, out var port))
         {
             return null;
         }
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, caller.Channel.OnAuthorityRemoved.Token);
-        var splice = new Splice(caller.Remote, target, ending);
+        var splice = new Splice(caller.Remote, target, name, IsLane: caller.Purpose.LaneId != 0, ending);
         if (!TryAdd(splice))
         {
             return $"too many splices: the limit is {options.MaxSplicesPerMember} for each member, and {options.MaxSplices} in all";
@@ -53,7 +55,7 @@ internal sealed class Relay(PeerNetworkOptions options, LinkMonitor links, PeerT
             lock (gate)
             {
                 splices.Remove(splice);
-                traffic.Splices = splices.Count;
+                Publish();
             }
         }
     }
@@ -84,10 +86,16 @@ internal sealed class Relay(PeerNetworkOptions options, LinkMonitor links, PeerT
             }
 
             splices.Add(splice);
-            traffic.Splices = splices.Count;
+            Publish();
             return true;
         }
     }
 
-    private sealed record Splice(PeerHello Caller, NodeId Target, CancellationTokenSource Ending);
+    private void Publish()
+    {
+        traffic.Splices = splices.Count;
+        traffic.RelayedLanes = [.. splices.Where(splice => splice.IsLane).Select(splice => (splice.Caller.Name, splice.TargetName))];
+    }
+
+    private sealed record Splice(PeerHello Caller, NodeId Target, string TargetName, bool IsLane, CancellationTokenSource Ending);
 }

@@ -31,7 +31,7 @@ internal sealed class RouteDialer(PeerNetworkOptions options, PeerTls? tls)
 
         try
         {
-            var request = new ConnectionPurpose(PurposeKind.Splice, Target: route.Peer);
+            var request = new ConnectionPurpose(PurposeKind.Splice, purpose.LaneId, Target: route.Peer);
             var splice = await DialAsync(new PeerRoute(relay.Node, relay.Addresses.PeerAddress), lane, own, request, closing);
             splice.Reader.Dispose();
             return await OutboundHandshake.DialAsync(

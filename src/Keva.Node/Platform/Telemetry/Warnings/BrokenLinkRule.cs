@@ -1,4 +1,5 @@
 using Keva.Api;
+using Keva.Node.Health;
 using Keva.Node.Remoting;
 using Keva.Node.Telemetry.Warnings;
 
@@ -33,7 +34,7 @@ internal sealed class BrokenLinkRule(PeerTraffic traffic) : IWarningRule
     // Both ends use the same words, so that status prints their warnings as one.
     private static string Describe(string self, DetourModel detour)
     {
-        var (first, second) = string.CompareOrdinal(self, detour.Peer) < 0 ? (self, detour.Peer) : (detour.Peer, self);
-        return $"The link between {first} and {second} has failed, so its traffic goes through {detour.Relay}.";
+        var (one, other, relay) = Detour.Between(self, detour.Peer, detour.Relay);
+        return $"The link between {one} and {other} has failed, so its traffic goes through {relay}.";
     }
 }

@@ -17,15 +17,19 @@ internal sealed class RawHttpWatcher : IAsyncDisposable
     private readonly Task running;
     private volatile string id;
     private int streams;
+    private long lastRevision;
 
     /// <param name="query">The watch's parameters, except where it begins.</param>
-    public RawHttpWatcher(IReadOnlyList<string> urls, string query, string since)
+    public RawHttpWatcher(IReadOnlyList<string> urls, string query, string since, ClientSide? side = null)
     {
         id = since;
-        running = RunAsync(urls, query);
+        running = RunAsync(urls, query, side ?? new ClientSide());
     }
 
     public string Id => id;
+
+    /// <summary>The revision of the last change in <see cref="Received"/>.</summary>
+    public long LastRevision => Volatile.Read(ref lastRevision);
 
     /// <summary>How often a node has accepted the watch.</summary>
     public int Streams => Volatile.Read(ref streams);
@@ -38,19 +42,25 @@ internal sealed class RawHttpWatcher : IAsyncDisposable
     {
         var list = await nodes[0].Client.SendAsync(HttpMethod.Get, $"/v1/storage/keys?limit=1&prefix={prefix}");
         Assert.True(list.IsSuccess, list.ToString());
-        return new([.. nodes.Select(node => node.Url)], $"prefix={prefix}", list.Revision.ToString(CultureInfo.InvariantCulture));
+        var since = list.Revision.ToString(CultureInfo.InvariantCulture);
+        return new([.. nodes.Select(node => node.Url)], $"prefix={prefix}", since, nodes[0].ClientSide);
+    }
+
+    public async Task StopAsync()
+    {
+        await stop.CancelAsync();
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await stop.CancelAsync();
-        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await StopAsync();
         stop.Dispose();
     }
 
-    private async Task RunAsync(IReadOnlyList<string> urls, string query)
+    private async Task RunAsync(IReadOnlyList<string> urls, string query, ClientSide side)
     {
-        using var http = new HttpClient();
+        using var http = new HttpClient(side.CreateHandler());
         for (var attempt = 0; !stop.IsCancellationRequested; attempt++)
         {
             try
@@ -68,7 +78,8 @@ internal sealed class RawHttpWatcher : IAsyncDisposable
                 Interlocked.Increment(ref streams);
                 await ReadAsync(await answer.Content.ReadAsStreamAsync(stop.Token));
             }
-            catch (Exception exception) when (exception is HttpRequestException or SocketException or IOException)
+            catch (Exception exception) when (
+                exception is HttpRequestException or SocketException or IOException or { InnerException: TimeoutException })
             {
                 // The node is down.
             }
@@ -78,7 +89,7 @@ internal sealed class RawHttpWatcher : IAsyncDisposable
     private async Task ReadAsync(Stream body)
     {
         using var reader = new StreamReader(body);
-        var begun = new List<(long, string)>();
+        var begun = new List<(long Revision, string Key)>();
         string? next = null;
         while (await reader.ReadLineAsync(stop.Token) is { } line)
         {
@@ -95,6 +106,7 @@ internal sealed class RawHttpWatcher : IAsyncDisposable
             {
                 // Changes count only with the id that follows them.
                 begun.ForEach(received.Enqueue);
+                Volatile.Write(ref lastRevision, begun is [.., var last] ? last.Revision : lastRevision);
                 begun.Clear();
                 (id, next) = (next, null);
             }

@@ -115,6 +115,19 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
             new RaftScenarios(cluster, random).RunOne();
             Await("every node is ready after the drill", MaxWaitForSnapshot, IsEveryNodeReady);
             AwaitEqualReplicas();
+            CheckRelay();
+        }
+    }
+
+    private void CheckRelay()
+    {
+        if (Machines.Count >= 3 && cluster.Seed % 3 == 0)
+        {
+            new RelayScenario(cluster, random).Run(machine => RetryUntilDone(
+                machine,
+                $"a write through {machine.Name} behind a cut link",
+                done => Prober.Write(machine, cluster.History.Key(0), done),
+                MaxWaitForSnapshot));
         }
     }
 

@@ -119,7 +119,7 @@ internal sealed class SimulatedConnection(
 
     public void OnReceiverEnded()
     {
-        if (network.IsCut(to, from.Machine))
+        if (network.IsBlocked(to, from.Machine))
         {
             // The sender cannot learn of this while the network is cut. The connection looks alive to it until its timeout.
             Cluster.After(Limits.DeadPeerTimeout, () => End("the peer is silent", TimeSpan.Zero));
@@ -158,7 +158,7 @@ internal sealed class SimulatedConnection(
             return;
         }
 
-        var isUnreachable = network.IsCut(from.Machine, to) || network.IsCut(to, from.Machine);
+        var isUnreachable = network.IsBlocked(from.Machine, to) || network.IsBlocked(to, from.Machine);
         if (isUnreachable || to.Process is { Host.IsPaused: true })
         {
             // No answer. Try again until the timeout.
@@ -219,7 +219,7 @@ internal sealed class SimulatedConnection(
             return;
         }
 
-        if (network.IsCut(from.Machine, to) || network.IsTooLarge(from.Machine, to, inOrder.Peek().Length))
+        if (network.IsBlocked(from.Machine, to) || network.IsTooLarge(from.Machine, to, inOrder.Peek().Length))
         {
             Stall();
             return;
@@ -247,7 +247,7 @@ internal sealed class SimulatedConnection(
 
     private void Deliver(byte[] frame)
     {
-        if (AcceptedBy is not { IsEnded: false } receiver || network.IsCut(from.Machine, to))
+        if (AcceptedBy is not { IsEnded: false } receiver || network.IsBlocked(from.Machine, to))
         {
             return;
         }

@@ -35,6 +35,9 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
     /// <summary>Returns how much longer than usual the next message takes from one machine to another.</summary>
     public Func<SimulatedMachine, SimulatedMachine, TimeSpan> Distance { get; set; } = static (_, _) => TimeSpan.Zero;
 
+    /// <summary>The lanes that may use a relay. All others stay direct, as between older releases, so that Raft meets each cut.</summary>
+    public List<SimulatedRoute> Routes { get; } = [];
+
     public IReadOnlyList<SimulatedConnection> Connections => connections;
 
     public void Add(SimulatedConnection connection) => connections.Add(connection);
@@ -54,6 +57,10 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
         cluster.Machines.FirstOrDefault(machine => machine.GossipAddress.Equals(address));
 
     public bool IsCut(SimulatedMachine from, SimulatedMachine to) => isCut[from.Number, to.Number];
+
+    /// <summary>Whether the lanes between two machines stall, on the route that they use now.</summary>
+    public bool IsBlocked(SimulatedMachine from, SimulatedMachine to) =>
+        Routes.Find(route => route.From == from && route.To == to) is { } chosen ? !chosen.Works : IsCut(from, to);
 
     public bool IsTooLarge(SimulatedMachine from, SimulatedMachine to, int bytes) =>
         bytes > NarrowBytes && (Narrow.Contains(from) || Narrow.Contains(to));

@@ -122,7 +122,7 @@ internal sealed class SimulatedActorCluster : IActorCluster
     }
 
     private bool Reaches(SimulatedProcess other) =>
-        !cluster.Network.IsCut(process.Machine, other.Machine) && !cluster.Network.IsCut(other.Machine, process.Machine);
+        !cluster.Network.IsBlocked(process.Machine, other.Machine) && !cluster.Network.IsBlocked(other.Machine, process.Machine);
 
     private void Later(Action action) => cluster.After(random.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2)), () =>
     {

@@ -179,20 +179,26 @@ internal sealed class Story(ITestOutputHelper output) : IAsyncDisposable
     private async Task CheckWritesAsync(KevaClient client)
     {
         await Task.WhenAll(probes.Values.Select(probe => probe.StopRoundsAsync()));
-        var stored = await client.ListAsync(NodeProbe.Prefix).Select(entry => (entry.Revision, entry.Key)).ToArrayAsync();
+        var stored = await client.ListAsync(NodeProbe.Prefix)
+            .Where(entry => IsOfProbe(entry.Key))
+            .Select(entry => (entry.Revision, entry.Key))
+            .ToArrayAsync();
         var lost = probes.Values.SelectMany(probe => probe.Acknowledged).Except(stored).ToArray();
         Check(lost.Length == 0, $"acknowledged writes are lost: {string.Join(", ", lost.Take(5))}");
         foreach (var (node, probe) in probes)
         {
             var last = retired.Contains(probe) ? probe.Watch.LastRevision : stored.Max(write => write.Revision);
             await BecomesTrueAsync(() => Task.FromResult(probe.Watch.LastRevision >= last));
-            var shown = probe.Watch.Received;
+            var shown = probe.Watch.Received.Where(write => IsOfProbe(write.Key)).ToArray();
             var due = stored.Where(write => write.Revision <= last).ToArray();
             Check(!due.Except(shown).Any(), $"the watch at {node.Name} has a gap: {string.Join(", ", due.Except(shown).Take(5))}");
             Check(
                 shown.Select(write => write.Revision).SequenceEqual(due.Select(write => write.Revision).Order()),
                 $"the watch at {node.Name} does not show each write once, in order");
         }
+
+        // keva verify overwrites and deletes keys below the same prefix, and checks them itself.
+        static bool IsOfProbe(string key) => !key.Contains("keva-verify/", StringComparison.Ordinal);
     }
 
     private async Task CheckVerdictAsync(KevaProcess verify)

@@ -41,6 +41,7 @@ public sealed class RevocationTests(ITestOutputHelper output)
         Assert.InRange(sinceRenewal.Elapsed, TimeSpan.FromSeconds(4.99), TimeSpan.MaxValue);
         Assert.True(session.LostToken.IsCancellationRequested);
         Assert.Equal(new KevaLockHolder("next", next!.Fence), await keva.GetLockHolderAsync("nightly-report"));
+        await node.WaitForLogAsync($"with the fence {fence} was revoked by somebody without a token");
 
         async Task<string> ListAsync() => (await node.Client.SendAsync(HttpMethod.Get, "/v1/locks")).Text;
 

@@ -17,6 +17,9 @@ internal static partial class AccessLog
     [LoggerMessage(3104, LogLevel.Information, "Rights of requests without a token from now on: {Rights}; set by {Setter}")]
     public static partial void AnonymousRightsSet(ILogger logger, string rights, string setter);
 
+    [LoggerMessage(3105, LogLevel.Information, "The holder of the lock '{Name}' with the fence {Fence} was revoked by {Revoker}")]
+    public static partial void HolderRevoked(ILogger logger, string name, long fence, string revoker);
+
     [LoggerMessage(3103, LogLevel.Warning, "The first token cannot be created on this node until the node restarts: {Problem}")]
     public static partial void NoBootstrap(ILogger logger, string problem);
 

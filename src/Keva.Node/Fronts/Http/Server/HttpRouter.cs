@@ -8,6 +8,7 @@ using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Service;
+using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Fronts.Http.Server;
 
@@ -24,7 +25,7 @@ internal sealed class HttpRouter
     private readonly SortedDictionary<string, string> listed = new(StringComparer.Ordinal);
 
     /// <param name="guard">Decides who may send which request; null to allow all requests.</param>
-    public HttpRouter(KevaHttpOptions options, Services services, IEnumerable<HttpRoute> more, AccessGuard? guard = null)
+    public HttpRouter(KevaHttpOptions options, Services services, IEnumerable<HttpRoute> more, ILogger logger, AccessGuard? guard = null)
     {
         this.services = services;
         this.guard = guard;
@@ -44,7 +45,7 @@ internal sealed class HttpRouter
             new StorageKeysEndpoint(options).Route,
             new WatchEndpoint(options, new CutOffWatches(() => service.View.IsCutOff, services.Clock)).Route,
             .. new SessionsEndpoint().Routes,
-            .. new LocksEndpoint(options).Routes,
+            .. new LocksEndpoint(options, logger).Routes,
             new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),
             new("/v1/cluster", RouteAccess.Clients, ("GET", new ClusterEndpoint(service).HandleAsync)),
             new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),

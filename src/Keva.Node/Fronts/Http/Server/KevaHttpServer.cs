@@ -57,7 +57,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
             : null;
         kestrelOptions = CreateKestrelOptions(options, tls);
         kestrel = new KestrelServer(Options.Create(kestrelOptions), connections, loggerFactory);
-        var router = new HttpRouter(options, services, moreRoutes ?? [], guard);
+        var router = new HttpRouter(options, services, moreRoutes ?? [], logger, guard);
         ServedRoutes = [.. router.ServedRoutes];
         locks = services.LockRequests;
         RequestBytes = new ByteQuota(options.Settings.MaxQueuedBytes);

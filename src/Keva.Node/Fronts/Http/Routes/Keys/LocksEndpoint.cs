@@ -4,12 +4,15 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Api;
 using Keva.Node.Access;
+using Keva.Node.Base.Text;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Platform.Security;
+using Keva.Node.Service.Access;
 using Keva.Node.Service.Keys;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Fronts.Http.Routes.Keys;
 
@@ -21,10 +24,12 @@ internal sealed class LocksEndpoint
     private static readonly JsonBodyRules BodyRules = new(64 * 1024) { MayBeEmpty = true };
 
     private readonly KevaHttpOptions options;
+    private readonly ILogger logger;
 
-    public LocksEndpoint(KevaHttpOptions options)
+    public LocksEndpoint(KevaHttpOptions options, ILogger logger)
     {
         this.options = options;
+        this.logger = logger;
         Route = new HttpRoute(Path + "/{name}", RouteAccess.Keys, ("GET", ShowAsync), ("POST", AcquireAsync), ("DELETE", DeleteAsync));
     }
 
@@ -104,7 +109,7 @@ internal sealed class LocksEndpoint
         }
 
         var error = fence > 0
-            ? await exchange.Services.LockDirectory.RevokeAsync(name, fence)
+            ? await RevokeAsync(exchange, name, fence)
             : (await exchange.Services.Locks.ReleaseAsync(name, session)).Error;
         if (error is not null)
         {
@@ -114,6 +119,19 @@ internal sealed class LocksEndpoint
         AfterHeader.SetMainRevision(exchange);
         await exchange.SendStatusAsync(StatusCodes.Status204NoContent);
         return null;
+    }
+
+    private async Task<KevaFailure?> RevokeAsync(HttpExchange exchange, byte[] name, long fence)
+    {
+        var caller = exchange.Token is { IsAnonymous: false } token ? token.Name : $"somebody without a token at {exchange.ClientAddress}";
+        var error = await exchange.Services.LockDirectory.RevokeAsync(name, fence);
+        if (error is null)
+        {
+            var printable = PrintableText.Sanitize(Encoding.UTF8.GetString(name));
+            AccessLog.HolderRevoked(logger, printable, fence, caller);
+        }
+
+        return error;
     }
 
     private static async ValueTask<KevaFailure?> SendAsync<T>(HttpExchange exchange, T answer, JsonTypeInfo<T> type)

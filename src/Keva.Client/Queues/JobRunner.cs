@@ -63,8 +63,10 @@ internal sealed class JobRunner(WorkerContext context, Func<JobClaim, Cancellati
     private async Task AttemptAsync(JobClaim claim, CancellationToken stop)
     {
         var failure = await HandleAsync(claim, stop).ConfigureAwait(false);
-        var isInterrupted = failure is OperationCanceledException && stop.IsCancellationRequested;
-        if (failure is not null && !isInterrupted)
+
+        // Some libraries report a cancellation with an exception of their own.
+        var isInterrupted = stop.IsCancellationRequested;
+        if (failure is not null && !(isInterrupted && failure is OperationCanceledException))
         {
             context.Log.LogFailed(failure, claim.Id, Keys.Name, claim.Attempt);
         }

@@ -182,6 +182,27 @@ public sealed class QueueTests(QueueNode shared) : IClassFixture<QueueNode>
     }
 
     [Fact]
+    public async Task A_stop_uses_no_attempt_whichever_exception_the_handler_throws()
+    {
+        await Queue.AddAsync("job");
+        await using (var stopping = new RunningWorker(Queue, AbortAsync, new() { MaxAttempts = 1, ClaimTime = TimeSpan.FromHours(1) }))
+        {
+            await stopping.WaitForBegunAsync(1);
+        }
+
+        await using var next = new RunningWorker(Queue, SucceedAsync);
+
+        await keva.WaitForKeysAsync(Prefix, 0);
+        Assert.Equal(1, Assert.Single(next.Begun).Attempt);
+
+        static async Task AbortAsync(KevaJob<string> job, CancellationToken cancellation)
+        {
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => HangAsync(job, cancellation));
+            throw new IOException("The request was aborted.");
+        }
+    }
+
+    [Fact]
     public async Task Jobs_whose_worker_has_died_have_their_last_attempt_alone()
     {
         // The second write of each key looks like the claim of a worker that has died.

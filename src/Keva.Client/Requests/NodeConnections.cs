@@ -105,7 +105,8 @@ internal sealed class NodeConnections : IDisposable
                 ? new KevaException("key_too_large", $"The key is longer than {node} accepts.") { Status = (int)response.StatusCode }
                 : new HttpRequestException(
                     HttpRequestError.InvalidResponse,
-                    response.IsSuccessStatusCode ? "" : $"{(int)response.StatusCode} {response.ReasonPhrase}");
+                    response.IsSuccessStatusCode ? "" : $"{(int)response.StatusCode} {response.ReasonPhrase}",
+                    statusCode: response.StatusCode);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 
 namespace Keva.Client.Requests;
@@ -45,9 +46,14 @@ internal static class NodeFailure
     };
 
     /// <summary>Whether it is certain that the request never reached a node.</summary>
-    private static bool IsUnsent(Exception? cause) => cause is OperationCanceledException { InnerException: TimeoutException }
-        || (cause as HttpRequestException)?.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
-            or HttpRequestError.SecureConnectionError or HttpRequestError.InvalidResponse;
+    private static bool IsUnsent(Exception? cause) => cause switch
+    {
+        // A reverse proxy also answers like this if the node has taken the request, and has then died or hung.
+        HttpRequestException { StatusCode: HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout } => false,
+        HttpRequestException { HttpRequestError: var error } => error is HttpRequestError.ConnectionError
+            or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError or HttpRequestError.InvalidResponse,
+        _ => cause is OperationCanceledException { InnerException: TimeoutException },
+    };
 
     private static string Describe(Uri node, Exception exception, TimeSpan timeout) => exception switch
     {

@@ -79,6 +79,24 @@ public sealed class ReadinessProbeTests
         Assert.Equal(isRepeated, NodeFailure.IsSafeElsewhere(request, new KevaException("any", "refused") { Status = status }));
     }
 
+    [Theory]
+    [InlineData(HttpStatusCode.BadGateway, false)]
+    [InlineData(HttpStatusCode.GatewayTimeout, false)]
+    [InlineData(HttpStatusCode.NotFound, true)]
+    public async Task A_command_does_not_repeat_a_change_that_a_proxy_may_have_passed_on(HttpStatusCode status, bool isRepeated)
+    {
+        var node = new Uri("http://host1:3800");
+        var request = new NodeRequest("event", HttpMethod.Post, "/");
+        using var proxy = new FakeNodeHandler((_, _) => Task.FromResult(new HttpResponseMessage(status)));
+        using var connections = new NodeConnections(
+            ClientSettings.Resolve(new KevaClientOptions { Addresses = node.OriginalString, Handler = proxy }));
+
+        var cause = await Assert.ThrowsAsync<HttpRequestException>(
+            () => connections.SendAsync(node, request, CallTimeout, CancellationToken.None).AsTask());
+
+        Assert.Equal(isRepeated, NodeFailure.IsSafeElsewhere(request, NodeFailure.ToException(node, cause, CallTimeout)));
+    }
+
     private FakeNodeHandler TwoBadNodes(bool areSilent) => new(async (request, cancellation) =>
     {
         var isProbe = RecordIsProbe(request);

@@ -34,7 +34,7 @@ public sealed class DiskFullTests(ITestOutputHelper output)
         var refused = await FillUntilRefusedAsync(node, acknowledged);
         Assert.Equal(HttpStatusCode.InsufficientStorage, refused.Status);
         Assert.Equal("disk_full", refused.Code);
-        Assert.Contains("The journal takes no writes; this node still serves reads.", node.Log, StringComparison.Ordinal);
+        await node.WaitForLogAsync("The journal takes no writes; this node still serves reads.");
         Assert.Equal("kept", (await node.Client.GetAsync("before")).Text);
         Assert.Equal("kept", (await node.Client.GetStaleAsync("before")).Text);
 

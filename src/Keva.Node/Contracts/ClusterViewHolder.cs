@@ -1,6 +1,7 @@
 using Keva.Node.Consensus;
 using Keva.Node.Health;
 using Keva.Raft;
+using Keva.Raft.Messages;
 
 namespace Keva.Node.Gateway;
 
@@ -11,7 +12,9 @@ public sealed class ClusterViewHolder(ClusterView initial)
     private volatile ViewPublished latest = new(initial, null);
     private volatile bool wasReady;
 
-    public ClusterView Current => latest.View;
+    public ClusterView Current => IsStuck() && latest.View is { IsReady: true } view
+        ? view with { IsReady = false, NotReadyReason = $"the node {new MemberFitness(Handicap.Stuck).Fault}" }
+        : latest.View;
 
     /// <summary>Whether this node has been ready to serve at some time since it started.</summary>
     public bool WasReady => wasReady;
@@ -53,6 +56,9 @@ public sealed class ClusterViewHolder(ClusterView initial)
 
     /// <summary>Each view that is published from now on gets this <see cref="ClusterView.SpaceEvaluator"/>.</summary>
     internal Func<ClusterView, IReadOnlyList<SpaceHealth>>? SpaceEvaluator { get; set; }
+
+    /// <summary>A stuck gateway publishes no views, so its last view would keep saying that the node is ready.</summary>
+    internal Func<bool> IsStuck { get; set; } = static () => false;
 
     /// <inheritdoc cref="ClusterView.IsLeaving"/>
     internal Func<NodeId, bool> IsLeaving { get; set; } = static _ => false;

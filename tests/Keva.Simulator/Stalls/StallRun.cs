@@ -95,6 +95,7 @@ internal sealed class StallRun(SimulatedCluster cluster, StallPlan plan, SeededR
             Require(LeaderOf(group) is { } leader && leader != victim, Progress, $"{fault} on {victim}: group {group} has no new leader");
         }
 
+        Require(handicap != Handicap.Stuck || !victim.IsReady, "a stuck node is not ready", $"{victim} is ready despite {fault}");
         foreach (var node in cluster.Running.Where(process => process != victim))
         {
             CheckDiagnosis(node, victim, handicap);

@@ -33,6 +33,7 @@ internal sealed class NodeFitness(NodeId self, Func<TimeSpan> clock)
     private TimeSpan? reportedAt;
     private volatile bool doubtsLinks;
     private volatile bool isInquiring;
+    private volatile bool isStuck;
     private volatile bool hasSteppedDown;
 
     public Func<JournalStatistics> Journal { get; init; } = static () => default;
@@ -45,6 +46,9 @@ internal sealed class NodeFitness(NodeId self, Func<TimeSpan> clock)
 
     /// <summary>Whether the nodes are comparing themselves, so that <see cref="Check"/> must be called on time.</summary>
     public bool IsInquiring => isInquiring;
+
+    /// <summary>Whether this node's handicap is <see cref="Handicap.Stuck"/>. Takes no lock, because requests read it.</summary>
+    public bool IsStuck => isStuck;
 
     public int LedGroups
     {
@@ -117,6 +121,7 @@ internal sealed class NodeFitness(NodeId self, Func<TimeSpan> clock)
             var before = own.Handicap;
             var inquiry = Evaluate(now);
             isInquiring = inquiry != Inquiry.None;
+            isStuck = own.Handicap == Handicap.Stuck;
             var isRepetitionDue = own.Handicap != Handicap.None && now - reportedAt >= HandicapInterval;
             if (!isInquiring && own.Handicap == before && !isRepetitionDue)
             {

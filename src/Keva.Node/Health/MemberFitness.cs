@@ -27,7 +27,7 @@ internal readonly record struct MemberFitness(Handicap Handicap, long? SyncMilli
     {
         Handicap.SlowDisk => string.Create(
             CultureInfo.InvariantCulture, $"has a much slower disk than its peers: a write takes {SyncMilliseconds} ms"),
-        Handicap.Stuck => "is stuck: its store or its gateway handles no requests",
+        Handicap.Stuck => "is stuck: its store, its gateway or its forwarding handles no requests",
         Handicap.LinksStall => "has stalled links: heartbeats pass, but entries and other large messages do not",
         _ => null,
     };

@@ -19,7 +19,7 @@ internal enum Handicap : byte
     /// <summary>The node's disk is much slower than the disks of its peers.</summary>
     SlowDisk = 4,
 
-    /// <summary>A store or a gateway of the node handles no messages.</summary>
+    /// <summary>A store, a gateway or the responder of the node handles no messages.</summary>
     Stuck = 5,
 
     /// <summary>Small messages pass between the node and its peers, but large messages do not.</summary>
@@ -39,7 +39,7 @@ internal enum Inquiry : byte
 /// term.
 /// </summary>
 /// <param name="SyncTime">The median duration of the journal's latest transactions; zero if the journal is idle.</param>
-/// <param name="IsStuck">Whether a store or a gateway has left its messages waiting for a second.</param>
+/// <param name="IsStuck">Whether a store, a gateway or the responder has left its messages waiting for a second.</param>
 /// <param name="Hears">The members from which a large message has just arrived.</param>
 internal sealed record FitnessReport(Handicap Handicap, Inquiry Asks, TimeSpan SyncTime, bool IsStuck, ImmutableArray<NodeId> Hears)
     : RaftMessage(Term.Zero);

@@ -28,6 +28,7 @@ internal sealed class NodeFitness(NodeId self, Func<TimeSpan> clock)
     private readonly SyncTimes syncs = new();
     private readonly SortedDictionary<NodeId, Peer> peers = [];
     private readonly List<WatchedReplica> replicas = [];
+    private readonly List<ActorProgress> sharedActors = [];
     private FitnessReport own = new(Handicap.None, Inquiry.None, TimeSpan.Zero, IsStuck: false, []);
     private TimeSpan? checkedAt;
     private TimeSpan? reportedAt;
@@ -68,6 +69,15 @@ internal sealed class NodeFitness(NodeId self, Func<TimeSpan> clock)
         {
             var report = member == self ? own : peers.GetValueOrDefault(member)?.ReportSince(clock() - HandicapLifetime);
             return report is null ? default : MemberFitness.From(report);
+        }
+    }
+
+    /// <summary>Watches an actor that serves all replicas, and runs as long as the node.</summary>
+    public void Watch(ActorProgress actor)
+    {
+        lock (gate)
+        {
+            sharedActors.Add(actor);
         }
     }
 
@@ -154,7 +164,7 @@ internal sealed class NodeFitness(NodeId self, Func<TimeSpan> clock)
         var since = now - EvidenceLifetime;
         var reports = peers.Where(peer => peer.Value.ReportSince(since) is not null)
             .ToDictionary(peer => peer.Key, peer => peer.Value.ReportSince(since)!);
-        var stuck = replicas.SelectMany(replica => replica.Actors).Where(actor => actor.IsStuck(now)).ToArray();
+        var stuck = replicas.SelectMany(replica => replica.Actors).Concat(sharedActors).Where(actor => actor.IsStuck(now)).ToArray();
         own = own with
         {
             SyncTime = syncs.Sample(Journal(), now),

@@ -1,5 +1,6 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Fitness;
 using Keva.Node.Remoting;
 using Keva.Raft;
 
@@ -17,6 +18,9 @@ internal sealed record ForwardingSetup(
 
     /// <summary>Called while a write has waited for a second. The leader may be unable to receive large messages.</summary>
     public Action OnWriteOverdue { get; init; } = static () => { };
+
+    /// <summary>Watches the responder's progress; null if nothing does.</summary>
+    public NodeFitness? Fitness { get; init; }
 
     /// <summary>The node's counter of revisions.</summary>
     public RevisionClock Revisions { get; init; } = new(Clock);

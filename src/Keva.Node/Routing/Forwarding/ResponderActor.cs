@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Platform.Fitness;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Messages;
@@ -28,9 +29,13 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
     private readonly Dictionary<GroupId, ServedReplica> replicas = [];
     private readonly List<RequestReceived> arrived = [];
     private bool isFlushScheduled;
+    private long receivedCount;
+
+    protected override void PreStart() => setup.Fitness?.Watch(new ActorProgress(Self, () => Volatile.Read(ref receivedCount)));
 
     protected override void OnReceive(object received)
     {
+        Volatile.Write(ref receivedCount, receivedCount + 1);
         switch (received)
         {
             case RequestReceived message:

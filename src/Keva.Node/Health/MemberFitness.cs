@@ -36,7 +36,7 @@ internal readonly record struct MemberFitness(Handicap Handicap, long? SyncMilli
         new(report.Handicap, report.Handicap == Handicap.SlowDisk ? (long)report.SyncTime.TotalMilliseconds : null);
 
     /// <summary>An unknown label counts as no handicap.</summary>
-    public static MemberFitness Parse(string? label, long? syncMilliseconds) => Enum.GetValues<Handicap>()
+    public static MemberFitness FromLabel(string? label, long? syncMilliseconds) => Enum.GetValues<Handicap>()
         .Select(handicap => new MemberFitness(handicap, syncMilliseconds))
         .FirstOrDefault(fitness => fitness.Label == label);
 

@@ -36,7 +36,7 @@ internal static class SurveyedHealth
             var part = member.IsVoter ? VotingPart.Voter : VotingPart.None;
             return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, Combine(byLeader, answer, hasLeader))
             {
-                Fitness = MemberFitness.Parse(line.Handicap, line.SyncMs),
+                Fitness = MemberFitness.FromLabel(line.Handicap, line.SyncMs),
                 Answered = answer?.View is not null,
                 HasUnusableCertificate = answer is not null && HasUnusableCertificate(answer),
             }.In(Quarantine.Named(answer?.View?.Find(member.Name)?.Quarantine ?? member.Quarantine));

@@ -57,10 +57,15 @@ internal sealed class Contender : IKevaLeader
     /// </summary>
     private static async Task ReportAsync(string name, long fence, int times, CancellationToken lost)
     {
+        var due = Stopwatch.GetElapsedTime(0);
         for (var i = 0; i < times; i++)
         {
             var moment = Stopwatch.GetTimestamp();
-            await Task.Delay(TimeSpan.FromMilliseconds(100), lost);
+            var now = Stopwatch.GetElapsedTime(0, moment);
+            var wasPaused = now - due > TimeSpan.FromSeconds(1);
+            var delay = TimeSpan.FromMilliseconds(wasPaused ? 3_000 : 100);
+            due = now + delay;
+            await Task.Delay(delay, lost);
             lost.ThrowIfCancellationRequested();
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{name} {fence} {moment} held"));
         }

@@ -137,14 +137,20 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
         else if (now >= current.NextRoundAt)
         {
             current.NextRoundAt = now + stallTicks * Math.Min(++current.Rounds, MaxSearchPauseInStalls);
-            ProbeRoutes([.. relays]);
+            current.RelaysToProbe = Math.Min(relays.Count(), RelaysPerSearch);
+            StartUnlessRunning(NodeId.None);
+        }
+        else if (current.RelaysToProbe > 0)
+        {
+            // One route in each tick, so the first answer saves the other probes. All links may have stalled at once.
+            current.RelaysToProbe--;
+            ProbeNextRelay([.. relays]);
         }
     }
 
-    private void ProbeRoutes(NodeId[] relays)
+    private void ProbeNextRelay(NodeId[] relays)
     {
-        StartUnlessRunning(NodeId.None);
-        for (var i = 0; i < Math.Min(relays.Length, RelaysPerSearch); i++)
+        if (relays.Length > 0)
         {
             nextRelay = (nextRelay + 1) % relays.Length;
             StartUnlessRunning(relays[nextRelay]);
@@ -202,6 +208,8 @@ internal sealed class RoutePolicy(TimeSpan deadPeerTimeout, Action<RouteProbe> s
         public int Rounds { get; set; }
 
         public long NextRoundAt { get; set; }
+
+        public int RelaysToProbe { get; set; }
 
         public long? DirectAnsweredAt { get; set; }
 

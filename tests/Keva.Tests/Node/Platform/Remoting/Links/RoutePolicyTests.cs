@@ -51,6 +51,7 @@ public sealed class RoutePolicyTests
         var link = new Link { ForgottenGeneration = 0 };
         link.Run(3 * Second);
         Assert.Equal((1, false), (link.Policy.Generation, link.HasRelayed));
+        Assert.Equal(1, link.Probes);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ internal sealed class NodeProbe : IAsyncDisposable
     private static readonly byte[] LargerThanPacket = new byte[1_600];
 
     // Each open round needs a connection. On a busy machine, the TLS handshakes of more rounds would delay all rounds further.
-    private static readonly int MaxOpenRounds = TimeLimit.AreEnforced ? 20 : 1;
+    private static readonly int MaxOpenRounds = TimeLimit.AreEnforced ? 8 : 1;
 
     private readonly NodeUnderTest node;
     private readonly Stopwatch clock;

@@ -24,6 +24,9 @@ internal sealed class ForwardedRequest(long number, RemoteGroup group, object re
 
     public bool IsWrite => Kind.Delivery == Delivery.Write;
 
+    /// <summary>How long a healthy member may hold the request, while it waits for a change.</summary>
+    public TimeSpan MaxWait => (request as ReadWatch)?.MaxWait ?? TimeSpan.Zero;
+
     /// <summary>The memory that counts towards the limit on waiting writes.</summary>
     public long Bytes { get; init; }
 

@@ -163,7 +163,9 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     }
 
     private static bool IsLate(ForwardedRequest request, TimeSpan now) =>
-        request.Kind.Delivery is Delivery.Read or Delivery.Survey && now - request.SentAt >= ReadRetryDelay;
+        (request.Kind.Delivery is Delivery.Read or Delivery.Survey || request.Request is ReadWatch)
+        && now - request.SentAt >= ReadRetryDelay
+        && now - request.Arrived >= request.MaxWait + ReadRetryDelay;
 
     // A follower needs one more round trip for each step of a list. So a list finds the leader for its next step, and for the next list.
     private static bool PrefersLeader(ForwardedRequest request) =>
@@ -180,7 +182,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     private bool HasTimedOut(ForwardedRequest request, TimeSpan now) => now - request.Arrived >=
         (request.SentTo.IsNone && request.LastFailure?.Error != KevaError.Busy
             ? setup.Gateway.LeaderWait
-            : setup.Gateway.RequestTimeout + ((request.Request as ReadWatch)?.MaxWait ?? TimeSpan.Zero));
+            : setup.Gateway.RequestTimeout + request.MaxWait);
 
     private void OnAnswer(ForwardedRequest request, NodeId from, Wire.Answer wire, TimeSpan now)
     {
@@ -224,9 +226,12 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         }
         else if (NextMember(request, now) is { IsNone: false } member)
         {
-            var content = request.Request is ClientWrite write
-                ? write with { OnlyInTerm = group.Term, After = setup.Revisions.Floor }
-                : request.Request;
+            var content = request.Request switch
+            {
+                ClientWrite write => write with { OnlyInTerm = group.Term, After = setup.Revisions.Floor },
+                ReadWatch watch when now - request.Arrived >= watch.MaxWait => watch with { MaxWait = TimeSpan.Zero },
+                var other => other,
+            };
             request.OnSent(member, now);
             peers.Send(member, group.Id, new ClientRequest(request.Number, SpaceRequests.Encode(content)));
             if (PrefersLeader(request))

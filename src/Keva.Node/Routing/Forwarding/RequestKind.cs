@@ -15,7 +15,7 @@ internal enum Delivery
     /// <summary>Like a read, but each member is asked only once: that nobody answers is a finding, too.</summary>
     Survey,
 
-    /// <summary>One member at a time, because the member keeps something open for the request.</summary>
+    /// <summary>One member at a time, because the member keeps something open for the request. Only a late watch moves on.</summary>
     Stream,
 
     /// <summary>All members. There is no answer.</summary>

@@ -143,6 +143,19 @@ public sealed class ForwarderTests
     }
 
     [Fact]
+    public void A_watch_leaves_a_hung_member_a_second_after_its_answer_was_due()
+    {
+        hung.Add(2);
+
+        Ask(new ReadWatch(1, "s/"u8.ToArray(), new WatchPosition(1, 0), TimeSpan.FromSeconds(1)), seconds: 1.9);
+        Assert.Empty(answers);
+        world.AdvanceBy(TimeSpan.FromSeconds(0.2));
+
+        Assert.Equal([(2, 1), (3, 0)], sent.Select(one => (one.To, ((ReadWatch)one.Request).MaxWait.Seconds)));
+        Assert.Equal(3, ((WatchPage)Assert.Single(answers)).Revision);
+    }
+
+    [Fact]
     public void A_read_waits_while_no_member_has_room_for_its_answer()
     {
         refusals[2] = refusals[3] = refusals[4] = new KevaFailure(KevaError.Busy, "no room");
@@ -203,6 +216,7 @@ public sealed class ForwarderTests
             AskSpaceStatus =>
                 new SpaceStatus(null, null, 0, 0, new ClusterHealth([], [], true) { EvaluatedBy = new NodeId(leadership.Leader) }),
             _ when refusals.TryGetValue(member, out var refusal) => refusal,
+            ReadWatch => new WatchPage(null, [], (long)member),
             ClientWrite => new WriteOutcome(null, (long)member, false, default),
             _ => new ReadOutcome(null, false, default, 0, (long)member, ReadConsistency.Linearizable, null),
         };

@@ -2,7 +2,8 @@ namespace Keva.Simulator.Plans;
 
 /// <summary>The plan of a run in which machines return with old copies of their disks.</summary>
 /// <param name="IsInSpace">Whether the copies lack only writes of a space, instead of writes of the main group.</param>
-internal sealed record RollbackPlan(bool IsInSpace)
+/// <param name="HasRareCheckpoints">Whether a crashed node has its last writes only in its journal, as with the default settings.</param>
+internal sealed record RollbackPlan(bool IsInSpace, bool HasRareCheckpoints)
 {
     private const int Period = 48;
 
@@ -11,5 +12,5 @@ internal sealed record RollbackPlan(bool IsInSpace)
 
     public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(OwnsSeed);
 
-    public static RollbackPlan Of(int seed) => new(IsInSpace: seed / Period % 2 == 1);
+    public static RollbackPlan Of(int seed) => new(IsInSpace: seed / Period % 2 == 1, HasRareCheckpoints: seed / Period % 4 < 2);
 }

@@ -146,7 +146,12 @@ internal sealed record SimulationPlan
 
     public SimulationPlan With(StallPlan stalls) => WithHealthy(stalls.Nodes, int.MaxValue) with { Stalls = stalls };
 
-    public SimulationPlan With(RollbackPlan rollback) => WithHealthy(nodes: 3, int.MaxValue) with { Rollback = rollback };
+    public SimulationPlan With(RollbackPlan rollback)
+    {
+        var plan = WithHealthy(nodes: 3, int.MaxValue) with { Rollback = rollback };
+        var rare = plan.Settings.Journal with { CheckpointInterval = TimeSpan.FromMinutes(5), CheckpointMaxLogBytes = 16 * 1024 * 1024 };
+        return rollback.HasRareCheckpoints ? plan with { Settings = plan.Settings with { Journal = rare } } : plan;
+    }
 
     public SimulationPlan With(RangePlan ranges) => WithHealthy(ranges.Nodes, int.MaxValue) with { Ranges = ranges };
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Verification;
@@ -38,6 +39,9 @@ internal sealed class TamperingProxy : IAsyncDisposable
     }
 
     public string Url { get; }
+
+    /// <summary>Whether the list of members has this proxy's address for the node. If not, a client can fail over to the node.</summary>
+    public bool HidesNode { get; set; }
 
     public async ValueTask DisposeAsync()
     {
@@ -86,6 +90,12 @@ internal sealed class TamperingProxy : IAsyncDisposable
                     request.Path,
                     context.Request.HasEntityBody ? body.ToArray() : null,
                     context.Request.ContentType));
+
+            if (HidesNode && request.Path == "/v1/cluster")
+            {
+                var view = given.Text.Replace(watches.BaseAddress!.Authority, new Uri(Url).Authority, StringComparison.Ordinal);
+                given = given with { Body = Encoding.UTF8.GetBytes(view) };
+            }
 
             var response = context.Response;
             response.StatusCode = (int)given.Status;

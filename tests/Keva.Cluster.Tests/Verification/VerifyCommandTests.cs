@@ -173,6 +173,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             Interlocked.Increment(ref lies);
             return Task.FromResult(loading);
         });
+        proxy.HidesNode = true;
         await using var run = KevaProcess.Start(["verify", "--address", proxy.Url]);
         await WaitForOutputAsync(run, Enough);
 
@@ -199,6 +200,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         await using var first = new TamperingProxy(cluster.Nodes[0], async (request, forward) => isListed && request.Path == "/v1/cluster"
             ? Edited(await forward(), view => view["members"]!.AsArray().Add(JsonSerializer.SerializeToNode(member)))
             : await forward());
+        first.HidesNode = true;
         await using var run = KevaProcess.Start(["verify", "--address", first.Url]);
         await WaitForOutputAsync(run, Enough);
 

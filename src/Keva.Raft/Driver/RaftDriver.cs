@@ -262,6 +262,8 @@ public sealed class RaftDriver
 
     public void OnJournalStalled()
     {
+        // These proposals were admitted while the disk still worked.
+        router.ProposeFromInbox();
         CanPersist = false;
         ticksUntilHandover = 0;
         core.SetCanPersist(false);

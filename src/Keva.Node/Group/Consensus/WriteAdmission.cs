@@ -195,7 +195,8 @@ internal sealed class WriteAdmission : IGatedLog
         var (from, term, proposals) = submission;
 
         // If only the leader's disk fails, the leader is handing over. The gateway keeps the writes for the next leader.
-        reason = reason == ProposalRefusal.DiskFull && !driver.CanPersist && OthersTakeWrites() ? ProposalRefusal.Stopping : reason;
+        var isHandingOver = !driver.CanPersist && (!driver.IsLeader || OthersTakeWrites());
+        reason = reason == ProposalRefusal.DiskFull && isHandingOver ? ProposalRefusal.Stopping : reason;
         var refusal = new ForwardRefused(term, term, [.. proposals.Select(proposal => proposal.Id)], reason)
         {
             Fullest = reason == ProposalRefusal.StoreFull ? Fullest : null,

@@ -156,6 +156,21 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
+    public void A_proposal_that_arrives_just_before_the_disk_stalls_enters_the_log()
+    {
+        var leader = Clusters.LeaderOfThree();
+        var before = leader.Driver.Core.Log.LastIndex;
+
+        leader.Do(driver =>
+        {
+            driver.Propose(driver.Core.Term, [new(default, "a"u8.ToArray())]);
+            driver.OnJournalStalled();
+        });
+
+        Assert.Equal(before.Next(), leader.Driver.Core.Log.LastIndex);
+    }
+
+    [Fact]
     public void A_server_with_a_full_disk_does_not_campaign_even_on_TimeoutNow()
     {
         var follower = Clusters.FollowerOf2(ServerSetup.InTerm(1));

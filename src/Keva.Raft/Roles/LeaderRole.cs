@@ -394,7 +394,8 @@ internal sealed class LeaderRole : Role
             return ProposalRefusal.DiskFull;
         }
 
-        if (transfer is not null)
+        // A successor wins its election only with the whole log, so the log must stop growing.
+        if (transfer is not null || !State.Configuration.IsVoter(State.Self))
         {
             return ProposalRefusal.Stopping;
         }
@@ -521,9 +522,8 @@ internal sealed class LeaderRole : Role
     }
 
     // §4.2.2: a leader that is not in the new configuration leads until that configuration is committed. It then notifies the others of the
-    // commit, and asks the follower with the most entries to campaign at once. The leader does not wait for that follower to
-    // catch up: under load, no follower has the whole log. But the chosen follower has all committed entries, and most likely all entries
-    // that were sent.
+    // commit, and asks the follower with the most entries to campaign at once. The leader has refused all proposals since that
+    // configuration, so a majority has the whole log.
     private void StepDownAsNonVoter()
     {
         foreach (var (id, progress) in followers.ByNode)

@@ -202,18 +202,19 @@ public sealed class MembershipChangeTests
     }
 
     /// <summary>
-    /// §4.2.2: the other servers should not have to wait for an election time-out. Under load, no follower is ever fully caught up.
+    /// §4.2.2: the other servers should not have to wait for an election time-out. TimeoutNow may overtake entries on their way.
     /// </summary>
     [Fact]
-    public void A_leader_that_is_removed_under_load_still_sends_TimeoutNow()
+    public void A_leader_appends_nothing_after_its_removal_so_that_its_successor_has_the_whole_log()
     {
         var leader = Clusters.LeaderOfThree();
         Change(leader, ConfigurationChange.ToRemove(Node(1)));
         Accept(leader, from: 2);
         Accept(leader, from: 3);
         var removal = leader.Log.LastIndex;
-        leader.Propose("a").Forget();
-        Assert.True(leader.Log.LastIndex > removal);
+        leader.Propose("a");
+        Assert.Equal(ProposalRefusal.Stopping, Assert.Single(leader.Refused).Reason);
+        Assert.Equal(removal, leader.Log.LastIndex);
 
         leader.Receive(2, new AppendEntriesAccepted(leader.Term, removal)).Receive(3, new AppendEntriesAccepted(leader.Term, removal));
         Assert.False(leader.Driver.IsLeader);

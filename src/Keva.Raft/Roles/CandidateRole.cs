@@ -15,6 +15,18 @@ internal sealed class CandidateRole(RaftState state, IRoleTransitions changes) :
     }
 
     /// <summary>
+    /// The requests for votes leave only when this server's own vote is on disk. The election timeout begins then, so that a slow disk
+    /// does not use up the voters' time.
+    /// </summary>
+    public override void Tick()
+    {
+        if (ownVoteCounted || !State.CanPersist)
+        {
+            base.Tick();
+        }
+    }
+
+    /// <summary>
     /// Counts this server's own vote once the vote is on disk. Like any other server's vote, it must be durable before it counts.
     /// </summary>
     public override void OnPersisted()

@@ -125,6 +125,17 @@ public sealed class ElectionTests
         Assert.Equal(2, server.SentOf<VoteRequest>().Count);
     }
 
+    [Fact]
+    public void A_candidate_with_a_slow_disk_gives_the_voters_a_whole_election_timeout()
+    {
+        var server = new ServerUnderTest(1) { HoldsWrites = true };
+        server.Campaign().Tick(2 * ServerUnderTest.Options.ElectionTicks);
+
+        server.Persist().Tick(ServerUnderTest.Options.ElectionTicks - 1).Receive(2, new VoteResponse(server.Term, Granted: true));
+
+        Assert.True(server.Driver.IsLeader);
+    }
+
     /// <summary>Figure 3.1: "If votes received from majority of servers: become leader".</summary>
     [Fact]
     public void A_candidate_with_the_votes_of_a_majority_leads()

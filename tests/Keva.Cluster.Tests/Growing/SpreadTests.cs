@@ -35,6 +35,7 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
 
         // The command talks to the node that dies first.
         await using var spread = KevaProcess.Start(["spread", "--yes", "--parts", "4", "--address", leader.Url]);
+        await Eventually.BecomesTrueAsync(() => spread.Output.Contains("has begun", StringComparison.Ordinal), "the move has begun");
         var moved = await WaitForProgressAsync(other, beyond: 0);
         await leader.KillAsync();
         leader.Start();

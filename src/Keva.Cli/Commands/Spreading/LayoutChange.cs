@@ -58,6 +58,7 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
                 Print($"The plan has changed meanwhile. {SpreadPlanText.KeptOf(begun)}");
             }
 
+            Print("the move has begun; Ctrl-C only stops the waiting");
             plan = begun;
         }
 

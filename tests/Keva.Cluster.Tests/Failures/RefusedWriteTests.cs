@@ -36,11 +36,15 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
         Assert.Equal("outcome_unknown", answer.Code);
 
         follower.Resume();
-        await cluster.LeaderAsync();
-        var found = await Eventually.ResultOfAsync(
-            async () => await leader.Client.GetAsync("in doubt") is { IsSuccess: true } read ? read : null, "the cluster serves again");
+
+        // The write may still take effect, until a later entry is committed.
+        await Eventually.BecomesTrueAsync(async () => (await leader.Client.SetAsync("later", "x")).IsSuccess, "the cluster serves again");
+        var found = await ReadAsync(leader);
         Assert.True(found.Status == HttpStatusCode.NoContent || found.Text == "perhaps", found.ToString());
-        Assert.Equal(found.Text, (await follower.Client.GetAsync("in doubt")).Text);
+        Assert.Equal(found.Text, (await ReadAsync(follower)).Text);
+
+        static Task<Answer> ReadAsync(NodeUnderTest node) => Eventually.ResultOfAsync(
+            async () => await node.Client.GetAsync("in doubt") is { IsSuccess: true } read ? read : null, $"{node.Name} answers");
     }
 
     [Fact]

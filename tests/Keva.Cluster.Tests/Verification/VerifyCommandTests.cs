@@ -123,6 +123,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
             var empty = $$"""{"revision":{{given.Json.GetProperty("revision")}},"keys":[],"more":false}""";
             return given with { Body = Encoding.UTF8.GetBytes(empty) };
         });
+        proxy.HidesNode = true;
 
         await using var run = KevaProcess.Start(["verify", "--address", proxy.Url]);
         await Eventually.BecomesTrueAsync(() => lists >= 2, "the command lists its keys");

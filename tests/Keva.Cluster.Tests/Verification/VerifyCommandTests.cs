@@ -308,7 +308,9 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         var lies = 0;
         await using var proxy = new TamperingProxy(node, (request, forward) =>
         {
-            if (request.Method != "PUT" || !request.Path.StartsWith("/v1/storage/key/cache", StringComparison.Ordinal))
+            // Nobody reads the keys that check the order of writes, so their loss would prove nothing.
+            if (request.Method != "PUT" || !request.Path.StartsWith("/v1/storage/key/cache", StringComparison.Ordinal)
+                || request.Path.Contains("order-", StringComparison.Ordinal))
             {
                 return forward();
             }

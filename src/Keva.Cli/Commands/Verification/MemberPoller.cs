@@ -34,13 +34,15 @@ internal sealed class MemberPoller(NodeConnection connection, NodeBalancer balan
         {
             foreach (var url in urls)
             {
-                if (await NameOfAsync(url, cancellation) is { } name)
+                // The first node has usually just answered. A short stall must not make the run forget its address.
+                if (await NameOfAsync(url, url == urls[0] ? RequestTimeout : Timeout, cancellation) is { } name)
                 {
                     given.TryAdd(name, url);
                 }
             }
 
-            await UpdateAsync(cancellation);
+            // Unlike a later poll, this one ends the command if it fails.
+            await UpdateAsync(new KevaClient(connection.ForCluster(RequestTimeout)), cancellation);
         }
         catch (KevaException exception) when (exception.Code is "forbidden" or "unauthenticated")
         {
@@ -63,7 +65,7 @@ internal sealed class MemberPoller(NodeConnection connection, NodeBalancer balan
             {
                 try
                 {
-                    await UpdateAsync(stop);
+                    await UpdateAsync(anyNode, stop);
                 }
                 catch (KevaException)
                 {
@@ -81,7 +83,7 @@ internal sealed class MemberPoller(NodeConnection connection, NodeBalancer balan
     {
         try
         {
-            return await NameOfAsync(url, cancellation) is not null;
+            return await NameOfAsync(url, Timeout, cancellation) is not null;
         }
         catch (KevaException)
         {
@@ -91,11 +93,11 @@ internal sealed class MemberPoller(NodeConnection connection, NodeBalancer balan
     }
 
     /// <summary>Asks a node for its name; null if it does not answer.</summary>
-    private async Task<string?> NameOfAsync(Uri url, CancellationToken cancellation)
+    private async Task<string?> NameOfAsync(Uri url, TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
-            return (await connection.ForNode(url, Timeout).Operations.GetClusterAsync(cancellation)).Node;
+            return (await connection.ForNode(url, timeout).Operations.GetClusterAsync(cancellation)).Node;
         }
         catch (KevaException exception) when (exception.Code == KevaException.NoAnswer)
         {
@@ -103,9 +105,9 @@ internal sealed class MemberPoller(NodeConnection connection, NodeBalancer balan
         }
     }
 
-    private async Task UpdateAsync(CancellationToken cancellation)
+    private async Task UpdateAsync(KevaClient asked, CancellationToken cancellation)
     {
-        var cluster = await anyNode.Operations.GetClusterAsync(cancellation);
+        var cluster = await asked.Operations.GetClusterAsync(cancellation);
         Cluster = cluster.Name;
 
         // A node that is not ready may list too few members. A node that is still loading its data lists no members at all.

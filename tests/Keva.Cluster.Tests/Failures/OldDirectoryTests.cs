@@ -104,13 +104,13 @@ public sealed class OldDirectoryTests(ITestOutputHelper output)
     private async Task AwaitAdviceAsync(NodeUnderTest node, NodeUnderTest healthy, string reason, string step)
     {
         await node.WaitForLogAsync("quarantined");
+        await node.WaitUntilNotReadyAsync("--join");
         await Eventually.BecomesTrueAsync(
             async () => (await healthy.HealthAsync()).GetProperty("to_do")[0].GetString()!.StartsWith(step, StringComparison.Ordinal),
             $"{healthy.Name} gives the advice");
         var status = (await node.OperateAsync("cluster", "status")).Output;
         output.WriteLine(status);
         Assert.Contains(step, status, StringComparison.Ordinal);
-        Assert.Contains("--join", await node.NotReadyReasonAsync(), StringComparison.Ordinal);
         Assert.Equal("not_ready", (await node.Client.GetStaleAsync("key")).Code);
         var metrics = (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text;
         Assert.Contains($"keva_server_quarantined{{reason=\"{reason}\"}} 1", metrics, StringComparison.Ordinal);

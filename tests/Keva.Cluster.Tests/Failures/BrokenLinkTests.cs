@@ -30,7 +30,7 @@ public sealed class BrokenLinkTests(ITestOutputHelper output) : IAsyncLifetime
         guest = cluster.AllBut(await cluster.ReplicasOfAsync(Space)).Single();
         await guest.WriteToAllAsync([Space]);
         await guest.WaitForWholeSpacesAsync();
-        leader = cluster[(await guest.SpacesAsync()).Single().GetProperty("leader").GetString()!];
+        leader = await SpaceLeaderAsync();
     }
 
     public async Task DisposeAsync() => await cluster.DisposeAsync();
@@ -103,6 +103,8 @@ public sealed class BrokenLinkTests(ITestOutputHelper output) : IAsyncLifetime
         await WriteAsync(guest, Space + "before");
         Assert.True(await watch.MoveNextAsync());
 
+        // The cluster balances its leaders ten seconds after it has created the space.
+        leader = await SpaceLeaderAsync();
         var clock = Stopwatch.StartNew();
         breakLink();
         foreach (var node in cluster.AllBut(guest).Prepend(guest))
@@ -119,6 +121,10 @@ public sealed class BrokenLinkTests(ITestOutputHelper output) : IAsyncLifetime
         output.WriteLine(status);
         Assert.Contains($"through {relay}", status, StringComparison.Ordinal);
     }
+
+    private async Task<NodeUnderTest> SpaceLeaderAsync() => cluster[await Eventually.ResultOfAsync(
+        async () => (await guest.SpacesAsync()).Single().TryGetProperty("leader", out var name) ? name.GetString() : null,
+        "the guest knows the space's leader")];
 
     private void AssertShortPause(Stopwatch clock)
     {

@@ -90,9 +90,11 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
         var fourth = cluster.Add("host4", cluster.Nodes[0]);
         fourth.Start();
         await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);
+        var killed = Stopwatch.GetTimestamp();
         await fourth.KillAsync();
         var three = cluster.AllBut(fourth);
-        var took = await three.WaitForMembersAsync(three, voters: 3);
+        await three.WaitForMembersAsync(three, voters: 3);
+        var took = Stopwatch.GetElapsedTime(killed);
         output.WriteLine($"removed after {took.TotalSeconds:f1} s");
         Assert.True(took >= cleanup - TimeSpan.FromSeconds(0.5), $"removed after {took.TotalSeconds:f1} s only");
 

@@ -59,7 +59,7 @@ public sealed class JoinTests(ITestOutputHelper output)
         joiner.Start();
         output.WriteLine($"a voter after {await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4)}");
         await joiner.WaitUntilReadyAsync();
-        Assert.Contains("Installed the snapshot of entry", joiner.Log, StringComparison.Ordinal);
+        await joiner.WaitForLogAsync("Installed the snapshot of entry");
         foreach (var key in new[] { 0, Keys / 2, Keys - 1 })
         {
             Assert.Equal(HttpStatusCode.OK, (await joiner.Client.GetStaleAsync(BulkLoad.KeyOf(key))).Status);

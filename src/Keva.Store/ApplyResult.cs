@@ -1,5 +1,6 @@
 using Keva.Store.Commands;
 using Keva.Store.Ranges;
+using Keva.Store.Rounds;
 
 namespace Keva.Store;
 
@@ -20,6 +21,9 @@ public readonly record struct ApplyResult(
 
     /// <summary>Whether the command did nothing, because its key is in a space (a key prefix with its own Raft group).</summary>
     public bool IsElsewhere { get; init; }
+
+    /// <summary>Only with <see cref="IsElsewhere"/>: the key is in this group, but a round holds it.</summary>
+    internal bool IsHeld { get; init; }
 
     /// <summary>
     /// The timestamp that the leader wrote into the command, in milliseconds since 1970; 0 if the command has no timestamp.
@@ -50,6 +54,16 @@ public sealed record TransactionResult(bool Succeeded, IReadOnlyList<KeyValueRec
 
     /// <summary>The result of a <see cref="RangeTransaction"/>; null for any other transaction.</summary>
     internal RangeResult? Ranges { get; init; }
+
+    /// <summary>For <see cref="RoundCommand.Decide"/>: the result of each transaction, in order.</summary>
+    internal IReadOnlyList<DecidedTransaction>? Decided { get; init; }
+
+    /// <summary>For <see cref="RoundCommand.Resolve"/>: the aborted hold, if a recovery may have lost its decision.</summary>
+    internal Hold? InDoubt { get; init; }
+
+    internal static TransactionResult Done { get; } = new(true, [], 0);
+
+    internal static TransactionResult Refused(TransactionRefusal reason) => new(false, [], 0) { Refusal = reason };
 }
 
 /// <summary>Why the store refuses a transaction.</summary>
@@ -97,4 +111,7 @@ public enum TransactionRefusal
 
     /// <summary>A key that should move to another Raft group belongs to a session.</summary>
     KeyOfSession,
+
+    /// <summary>A transaction over several Raft groups holds one of the keys, or the request must become such a transaction.</summary>
+    Held,
 }

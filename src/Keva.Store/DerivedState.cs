@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Keva.Store.Layouts;
+using Keva.Store.Rounds;
 using Keva.Store.Spaces;
 
 namespace Keva.Store;
@@ -33,6 +34,8 @@ internal sealed class DerivedState
 
     /// <summary>The spaces, which are key prefixes that have a Raft group of their own.</summary>
     public SpaceTable Spaces { get; private set; } = SpaceTable.Empty;
+
+    public RoundState Rounds { get; private set; } = RoundState.Empty;
 
     /// <summary>Whether a client has ever asked to create a space (<see cref="SystemKeys.Spaces"/>).</summary>
     public bool AreSpacesWanted { get; private set; }
@@ -79,6 +82,7 @@ internal sealed class DerivedState
         }
 
         SystemCount += change;
+        Rounds = Rounds.After(record, isAdded: change > 0, Lifetimes);
         SessionCount += SystemKeys.IsSession(key, out _) ? change : 0;
         if (SystemKeys.IsAnswer(key))
         {

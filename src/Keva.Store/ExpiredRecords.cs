@@ -1,3 +1,5 @@
+using Keva.Store.Rounds;
+
 namespace Keva.Store;
 
 /// <summary>Removes records that have expired.</summary>
@@ -15,7 +17,8 @@ internal static class ExpiredRecords
     public static bool Remove(RecordTable table, long time, long term, long revision)
     {
         var hasRemoved = false;
-        foreach (var key in table.Derived.Lifetimes.ExpiredAt(time, MaxBatchSize, table.Derived.Spaces.StoredLayout))
+        var layout = table.Derived.Spaces.StoredLayout;
+        foreach (var key in table.Derived.Lifetimes.ExpiredAt(time, MaxBatchSize, layout, due => !AwaitsRound(table, due)))
         {
             // The record may already have been removed, together with its session.
             if (table.Records.TryGet(key.Span, out var record) && !KeptAnswers.TryExtend(table, record, time, term))
@@ -27,4 +30,9 @@ internal static class ExpiredRecords
 
         return hasRemoved;
     }
+
+    /// <summary>Whether a round holds the record, or must end its session.</summary>
+    public static bool AwaitsRound(RecordTable table, KeyValueRecord record) => SystemKeys.IsSession(record.KeySpan, out var session)
+        ? SpreadSessions.NeedsRound(table, session)
+        : table.Derived.Rounds.Hold?.Contains(record.KeySpan) == true;
 }

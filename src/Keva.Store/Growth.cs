@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Ranges;
+using Keva.Store.Rounds;
 
 namespace Keva.Store;
 
@@ -48,9 +49,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     public static bool SetsKeys(ReadOnlyMemory<byte> payload) =>
         CommandCodec.TryReadCommand(payload, out var command) && command switch
         {
-            Transaction transaction => transaction.Then.Concat(transaction.Else)
-                .Any(step => step.Kind is StepKind.Set or StepKind.Increment or StepKind.Join or StepKind.CreateSpace
-                    || (step.Kind == StepKind.ChangeLayout && LayoutCodec.ClosingRevisionOf(step.Value) is not null)),
+            Transaction transaction => HasSettingStep(transaction),
             RangeTransaction ranges => ranges.AllSteps.Any(step => step is RangeStep.Put),
             _ => command is SetCommand,
         };
@@ -71,20 +70,57 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         {
             case SetCommand set:
                 return ForSet(TransactionStep.Set(set.Key, set.Value), state);
+            case Transaction transaction when RoundCommand.In(transaction) is { } phase:
+                return ForRound(phase, state);
             case Transaction transaction when !IsRetry(transaction, state):
-                var then = Measure(transaction, transaction.Then, state);
-                var otherwise = Measure(transaction, transaction.Else, state);
-                return new Growth(Math.Max(then.Data, otherwise.Data), Math.Max(then.Bookkeeping, otherwise.Bookkeeping))
-                {
-                    IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
-                        step => step.Session != UInt128.Zero || SystemKeys.Contains(step.Key.Span) || step.Form.Target == StepTarget.Space),
-                    OnlyDeletes = DeletesExistingKeys(transaction, state),
-                };
+                return ForTransaction(transaction, state);
             case RangeTransaction ranges:
                 return Measure(ranges, state);
             default:
                 return default;
         }
+    }
+
+    private static bool HasSettingStep(Transaction transaction) => RoundCommand.In(transaction) switch
+    {
+        RoundCommand.Prepare prepare => prepare.Shares.Any(HasSettingStep),
+        RoundCommand.Decide decide => decide.Transactions.Any(HasSettingStep),
+        _ => transaction.Then.Concat(transaction.Else)
+            .Any(step => step.Kind is StepKind.Set or StepKind.Increment or StepKind.Join or StepKind.CreateSpace
+                || (step.Kind == StepKind.ChangeLayout && LayoutCodec.ClosingRevisionOf(step.Value) is not null)),
+    };
+
+    // Each group weighs its share before the round is decided. The commands that end a round weigh nothing, so they always pass.
+    private static Growth ForRound(RoundCommand command, StateMachine state)
+    {
+        var shares = command switch
+        {
+            RoundCommand.Prepare prepare => prepare.Shares,
+            RoundCommand.Decide decide => decide.Transactions.SelectMany(new Shares(state.Spaces, state.Rounds).Divide)
+                .Where(share => share.Key.Length == 0)
+                .Select(share => share.Value),
+            _ => [],
+        };
+        var growths = shares.Where(share => !IsRetry(share, state))
+            .Select(share => ForTransaction(share, state))
+            .Where(growth => !growth.OnlyDeletes)
+            .ToArray();
+        return new Growth(growths.Sum(growth => growth.Data), growths.Sum(growth => growth.Bookkeeping))
+        {
+            IsForCoordination = growths.All(growth => growth.IsForCoordination),
+        };
+    }
+
+    private static Growth ForTransaction(Transaction transaction, StateMachine state)
+    {
+        var then = Measure(transaction, transaction.Then, state);
+        var otherwise = Measure(transaction, transaction.Else, state);
+        return new Growth(Math.Max(then.Data, otherwise.Data), Math.Max(then.Bookkeeping, otherwise.Bookkeeping))
+        {
+            IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
+                step => step.Session != UInt128.Zero || SystemKeys.Contains(step.Key.Span) || step.Form.Target == StepTarget.Space),
+            OnlyDeletes = DeletesExistingKeys(transaction, state),
+        };
     }
 
     // Adds up the puts of all branches, because nested transactions can combine their branches in many ways.

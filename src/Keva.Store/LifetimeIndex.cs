@@ -20,6 +20,9 @@ internal sealed class LifetimeIndex
     /// <summary>When the next record expires, in milliseconds since 1970; null if no record has an expiry time.</summary>
     public long? FirstExpiry => byExpiry.FirstDeadline;
 
+    /// <summary>The sessions that have records here, in no particular order.</summary>
+    public IReadOnlyCollection<UInt128> Sessions => countBySession.Keys;
+
     public int CountOf(UInt128 session) => countBySession.GetValueOrDefault(session);
 
     public void Add(KeyValueRecord record)
@@ -73,8 +76,13 @@ internal sealed class LifetimeIndex
     /// Returns up to <paramref name="limit"/> keys that have expired by the given time. The key that expired first comes first.
     /// </summary>
     /// <param name="layout">Keys that this layout has closed are left out.</param>
-    public List<ReadOnlyMemory<byte>> ExpiredAt(long time, int limit, Layout? layout = null) =>
-        [.. byExpiry.ExpiredAt(time).Where(record => layout?.IsClosed(record.KeySpan) != true).Take(limit).Select(record => record.Key)];
+    public List<ReadOnlyMemory<byte>> ExpiredAt(long time, int limit, Layout? layout, Func<KeyValueRecord, bool> isWanted) =>
+    [
+        .. byExpiry.ExpiredAt(time)
+            .Where(record => layout?.IsClosed(record.KeySpan) != true && isWanted(record))
+            .Take(limit)
+            .Select(record => record.Key),
+    ];
 
     /// <summary>The keys of all sessions, including their places in lock queues.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> AllSessionKeys() => bySession.All().Select(entry => entry.Key[SessionSize..]);

@@ -2,6 +2,7 @@ using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Ranges;
+using Keva.Store.Rounds;
 
 namespace Keva.Store;
 
@@ -83,6 +84,11 @@ public sealed class StateMachine
     /// </summary>
     public SpaceTable Spaces => table.Derived.Spaces;
 
+    internal RoundState Rounds => table.Derived.Rounds;
+
+    /// <inheritdoc cref="LifetimeIndex.Sessions"/>
+    internal IReadOnlyCollection<UInt128> SessionsWithKeys => table.Derived.Lifetimes.Sessions;
+
     /// <summary>
     /// The command version to which the cluster should move. It is higher once a user has asked for an opt-in feature. That request is
     /// stored in the replicated state, so that it survives a change of leader.
@@ -153,9 +159,9 @@ public sealed class StateMachine
         switch (envelope.Kind)
         {
             case CommandKind.Set when CommandCodec.TryReadSet(envelope.Body, out var set):
-                if (!Spaces.Serves(set.Key.Span))
+                if (!Spaces.Serves(set.Key.Span) || IsHeld(set.Key))
                 {
-                    return RefuseElsewhere(envelope, index, term);
+                    return RefuseElsewhere(envelope, index, term) with { IsHeld = IsHeld(set.Key) };
                 }
 
                 var revision = checked(Revision + 1);
@@ -164,9 +170,9 @@ public sealed class StateMachine
                 SetApplied(index, term);
                 return new ApplyResult(envelope.Origin, CommandKind.Set, Revision, existed, Previous: default);
             case CommandKind.Delete when CommandCodec.TryReadDelete(envelope.Body, out var delete):
-                if (!Spaces.Serves(delete.Key.Span))
+                if (!Spaces.Serves(delete.Key.Span) || IsHeld(delete.Key))
                 {
-                    return RefuseElsewhere(envelope, index, term);
+                    return RefuseElsewhere(envelope, index, term) with { IsHeld = IsHeld(delete.Key) };
                 }
 
                 var removed = table.Remove(delete.Key.Span, KeyChangeKind.Deleted, checked(Revision + 1));
@@ -303,7 +309,13 @@ public sealed class StateMachine
         RecordOverlay.Before(table.Records, keys, changes);
 
     /// <summary>How many records an <see cref="EndDueCommand"/> with this time would find, but at most <paramref name="limit"/>.</summary>
-    internal int CountExpiredAt(long time, int limit) => table.Derived.Lifetimes.ExpiredAt(time, limit, Spaces.StoredLayout).Count;
+    internal int CountExpiredAt(long time, int limit) =>
+        table.Derived.Lifetimes.ExpiredAt(time, limit, Spaces.StoredLayout, due => !ExpiredRecords.AwaitsRound(table, due)).Count;
+
+    /// <summary>The keys of the expired sessions that only a round can end.</summary>
+    internal IReadOnlyList<ReadOnlyMemory<byte>> OverdueSessionsAt(long time, int limit) => Rounds.SessionGroups.IsEmpty
+        ? []
+        : table.Derived.Lifetimes.ExpiredAt(time, limit, layout: null, due => ExpiredRecords.AwaitsRound(table, due));
 
     /// <inheritdoc cref="DirtyRecords.EstimateRuns"/>
     internal long EstimateDirtyRuns() => table.Dirty.EstimateRuns(table.Records);
@@ -359,6 +371,13 @@ public sealed class StateMachine
     /// <param name="next">The revision that the changes get, if there are any.</param>
     private TransactionResult Execute(Transaction transaction, long index, long term, long next, out long revisionAfter)
     {
+        if (transaction.Then is [{ Kind: StepKind.Round }])
+        {
+            (Revision, var phase) = ExecuteRound(RoundCommand.In(transaction), transaction.Time, term);
+            revisionAfter = Revision;
+            return phase;
+        }
+
         var isRepeatable = !transaction.IdempotencyKey.IsEmpty;
         if (isRepeatable && KeptAnswers.Find(table, transaction, out revisionAfter) is { } before)
         {
@@ -379,6 +398,18 @@ public sealed class StateMachine
         Revision = revisionAfter;
         return result;
     }
+
+    private (long Revision, TransactionResult Result) ExecuteRound(RoundCommand? command, long time, long term) => command switch
+    {
+        RoundCommand.Prepare prepare => new ParticipantExecutor(table, time, term, Revision).Prepare(prepare),
+        RoundCommand.Decide decide => new DecisionExecutor(table, decide, time, term).Execute(Revision),
+        RoundCommand.Abort abort => DecisionExecutor.Abort(table, abort.Round, Revision),
+        RoundCommand.Resolve resolve => new ParticipantExecutor(table, time, term, Revision).Resolve(resolve),
+        RoundCommand.Sweep sweep => new ParticipantExecutor(table, time, term, Revision).Sweep(sweep),
+        _ => (Revision, TransactionResult.Refused(TransactionRefusal.Elsewhere)),
+    };
+
+    private bool IsHeld(ReadOnlyMemory<byte> key) => Rounds.Hold?.Contains(key.Span) == true;
 
     private void CheckNext(long index, long term)
     {

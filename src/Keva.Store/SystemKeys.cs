@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 
 namespace Keva.Store;
 
@@ -13,6 +14,7 @@ namespace Keva.Store;
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's entry in a lock queue; no value
 /// ff 'a' | idempotency key                                   an idempotency record, as <see cref="KeptAnswers"/> describes
 /// ff 'c'                                                     the <see cref="Ranges.CompactionFloor"/> of etcd's clients
+/// ff 'd' | session : 16 bytes | 'g'                          the other groups that may have keys of the session; ends with the session
 /// ff 'd' | session : 16 bytes | 'n'                          the name under which the session holds locks; ends with the session
 /// ff 'd' | session : 16 bytes | 'r'                          an operator has revoked the session; no value; ends with the session
 /// ff 'e' | name                                              an emptied group that has ended: no key changed after this revision, int64
@@ -31,6 +33,9 @@ namespace Keva.Store;
 /// ff 'u'                                                     only the memory limits the number of sessions; no value
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
 /// ff 'w' | node : uint64                                     a backup on that node keeps the next slice from beginning; no value
+/// ff 'x'                                                     the keys that this space or part holds for a round (<c>RoundCodec</c>)
+/// ff 'y' | name                                              the last decision for that group; with no name: the counter of rounds
+/// ff 'z' | prefix                                            never stored: a read of this key waits while keys with the prefix are held
 /// </code>
 /// Numbers in keys are big endian, so that the order of the keys is the order of the numbers.
 /// </remarks>
@@ -63,6 +68,10 @@ public static class SystemKeys
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };
     internal static readonly ReadOnlyMemory<byte> Sessions = new byte[] { Mark, (byte)'s' };
+
+    internal static readonly ReadOnlyMemory<byte> Hold = new byte[] { Mark, (byte)'x' };
+
+    internal static readonly ReadOnlyMemory<byte> Rounds = new byte[] { Mark, (byte)'y' };
 
     internal static readonly ReadOnlyMemory<byte> Queues = new byte[] { Mark, (byte)'q' };
 
@@ -168,6 +177,21 @@ public static class SystemKeys
         session = isSession ? BinaryPrimitives.ReadUInt128BigEndian(key[PrefixSize..]) : UInt128.Zero;
         return isSession;
     }
+
+    internal static byte[] Decision(string group) => [.. Rounds.Span, .. Encoding.UTF8.GetBytes(group)];
+
+    internal static byte[] HoldProbe(ReadOnlySpan<byte> prefix) => [Mark, (byte)'z', .. prefix];
+
+    internal static bool IsHoldProbe(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> prefix)
+    {
+        var isProbe = key is [Mark, (byte)'z', ..];
+        prefix = isProbe ? key[PrefixSize..] : default;
+        return isProbe;
+    }
+
+    internal static byte[] SessionGroups(UInt128 session) => [Mark, (byte)'d', .. Session(session).AsSpan(PrefixSize), (byte)'g'];
+
+    internal static bool IsSessionGroups(ReadOnlySpan<byte> key) => key is [Mark, (byte)'d', .., (byte)'g'];
 
     internal static byte[] HolderName(UInt128 session) => [Mark, (byte)'d', .. Session(session).AsSpan(PrefixSize), (byte)'n'];
 

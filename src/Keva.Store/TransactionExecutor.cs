@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Text;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Rounds;
 
 namespace Keva.Store;
 
@@ -43,6 +45,11 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
         if (IsElsewhere())
         {
             return new TransactionResult(false, [], 0) { Refusal = TransactionRefusal.Elsewhere };
+        }
+
+        if (AwaitsRound())
+        {
+            return TransactionResult.Refused(TransactionRefusal.Held);
         }
 
         var succeeded = transaction.If.All(new ConditionEvaluator(table).Holds);
@@ -92,6 +99,24 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
         };
     }
 
+    private bool AwaitsRound() =>
+        table.Derived.Rounds.Hold?.Blocks(transaction) == true
+        || EndsSpreadSession(transaction.Then)
+        || EndsSpreadSession(transaction.Else);
+
+    private bool EndsSpreadSession(ImmutableArray<TransactionStep> steps)
+    {
+        foreach (var step in steps)
+        {
+            if (SpreadSessions.IsEndedBy(step, out var session) && SpreadSessions.NeedsRound(table, session))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>A new space must lie where group 0 has the keys and keeps them. A part must not end while it has keys.</summary>
     private bool FitsLayout(in TransactionStep step) => table.Derived.Spaces.StoredLayout is not { } layout || step.Kind switch
     {
@@ -106,6 +131,7 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
     {
         var name = Encoding.UTF8.GetString(step.Key.Span);
         result = table.Remove(SystemKeys.Space(step.Key.Span), KeyChangeKind.Deleted, revision);
+        table.Remove(SystemKeys.Decision(name), KeyChangeKind.Deleted, revision);
         if (!result.IsNone && table.Derived.Spaces.StoredLayout is { } layout && layout.Groups.Contains(name, StringComparer.Ordinal))
         {
             // Reopen first. Otherwise group 0 would keep the copies of a slice that was on its way from the space.
@@ -116,7 +142,7 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
         return !result.IsNone;
     }
 
-    private TransactionRefusal RefusalOf(in TransactionStep step, int steps)
+    public TransactionRefusal RefusalOf(in TransactionStep step, int steps)
     {
         if (step.Kind == StepKind.Refuse || !FitsLayout(step))
         {
@@ -157,7 +183,7 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
     }
 
     /// <returns>Whether the step changed something and so needs a new revision.</returns>
-    private bool ExecuteStep(in TransactionStep step, out KeyValueRecord result, ref int deleted)
+    public bool ExecuteStep(in TransactionStep step, out KeyValueRecord result, ref int deleted)
     {
         var key = step.Key.Span;
         result = default;
@@ -208,6 +234,8 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
                 return !result.IsNone && !table.Remove(result.KeySpan, KeyChangeKind.Deleted, revision).IsNone;
             case StepKind.First:
                 result = table.FirstOf(key);
+                return false;
+            case StepKind.Round:
                 return false;
             case StepKind.Get:
                 result = table.Records.TryGet(key, out var record) ? record : default;

@@ -179,6 +179,12 @@ internal static partial class NodeLog
     [LoggerMessage(527, LogLevel.Warning, "The space {Space} is rebuilt from this node's replica, with {Keys} keys")]
     public static partial void SpaceRebuilt(ILogger logger, string space, long keys);
 
+    [LoggerMessage(
+        540,
+        LogLevel.Warning,
+        "The recovery may have lost the decision on a transaction. Other Raft groups may have its writes, and these keys do not: {Keys}")]
+    public static partial void HoldInDoubt(ILogger logger, string keys);
+
     [LoggerMessage(528, LogLevel.Error, "The space {Space} cannot be rebuilt now: {Problem}")]
     public static partial void SpaceNotRebuilt(ILogger logger, string space, string problem);
 

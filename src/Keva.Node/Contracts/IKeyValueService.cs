@@ -107,6 +107,22 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
     internal static KevaFailure WrongGroup { get; } =
         new(KevaError.NotReady, "The keys are moving to another Raft group; nothing was done, try again.") { IsWrongGroup = true };
 
+    /// <summary>A round holds the keys. The router then hands a write to the coordinator.</summary>
+    internal static KevaFailure Held { get; } =
+        new(KevaError.NotReady, "The keys are held by a transaction that waits for the main Raft group; nothing was done, try again.")
+        {
+            IsWrongGroup = true,
+            IsHeld = true,
+        };
+
+    /// <summary>Like <see cref="Held"/>, for a request that has waited long enough.</summary>
+    internal static KevaFailure StillHeld { get; } = Held with { IsWrongGroup = false };
+
+    internal bool IsHeld { get; init; }
+
+    /// <summary>Whether the coordinator of rounds has answered. The failure then need not concern the group of the first key.</summary>
+    internal bool IsOfCoordinator { get; init; }
+
     /// <summary>For <see cref="KevaError.StoreFull"/>: how many bytes the fullest node uses.</summary>
     internal long? Used { get; init; }
 

@@ -26,12 +26,20 @@ internal sealed class RevisionClock(TimeProvider clock)
     private long mainRevision;
     private volatile bool isEnabled;
     private volatile bool hasGroups;
+    private volatile bool hasRounds;
 
     /// <summary>Whether the cluster's command version has the one order.</summary>
     public bool IsEnabled
     {
         get => isEnabled;
         set => isEnabled = value;
+    }
+
+    /// <summary>Whether the cluster's command version lets one revision change keys of several groups.</summary>
+    public bool HasRounds
+    {
+        get => hasRounds;
+        set => hasRounds = value;
     }
 
     /// <summary>Whether the cluster has a space or a part.</summary>

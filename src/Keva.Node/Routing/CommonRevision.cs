@@ -63,6 +63,12 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
         }
 
         var reads = await ReadAsync([.. groups], ReadConsistency.Linearizable);
+        if (clock.HasRounds && clock.IsInUse && revision > clock.Now)
+        {
+            // Until a round is resolved, only group 0 has its revision.
+            await ReadAsync([null], ReadConsistency.Linearizable);
+        }
+
         var latest = reads.Max(read => read.StoreRevision);
         return revision <= (clock.IsInUse ? clock.Now : latest)
             ? null

@@ -41,9 +41,13 @@ internal sealed class GroupStores(
             ? await store.ListAsync(range, consistency)
             : new ListOutcome { Error = StillLoading, Served = consistency };
 
-    public async Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency) => await GetAsync(space) is { } store
-        ? await store.GetAsync(SystemKeys.Spaces, consistency)
-        : new ReadOutcome(StillLoading, false, default, 0, 0, consistency, null);
+    public Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency) =>
+        GetKeyAsync(space, SystemKeys.Spaces, consistency);
+
+    public async Task<ReadOutcome> GetKeyAsync(Space? space, ReadOnlyMemory<byte> key, ReadConsistency consistency) =>
+        await GetAsync(space) is { } store
+            ? await store.GetAsync(key, consistency)
+            : new ReadOutcome(StillLoading, false, default, 0, 0, consistency, null);
 
     public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)
     {

@@ -1,9 +1,11 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
+using Keva.Node.Routing.Rounds;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.Routing;
 
@@ -33,6 +35,9 @@ internal sealed class KeyRouter(
     /// </summary>
     public GatewayStatistics Statistics { get; init; } = new();
 
+    /// <summary>Null if no request may span groups.</summary>
+    public CoordinatorClient? Coordinator { get; init; }
+
     private KeyGroups Groups => new(directory.Table);
 
     private WatchRouter Watches => new(directory, stores.GetAsync, GroupStores.StillLoading);
@@ -42,10 +47,14 @@ internal sealed class KeyRouter(
     public ClusterView View => readiness.AddTo(cluster.View);
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
-        directory.Table.IsEmpty ? cluster.SetAsync(key, value, routing) : WriteAsync(key, store => store.SetAsync(key, value, routing));
+        directory.Table.IsEmpty
+            ? cluster.SetAsync(key, value, routing)
+            : WriteAsync(key, new SetCommand(key, value), store => store.SetAsync(key, value, routing));
 
     public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
-        directory.Table.IsEmpty ? cluster.DeleteAsync(key, routing) : WriteAsync(key, store => store.DeleteAsync(key, routing));
+        directory.Table.IsEmpty
+            ? cluster.DeleteAsync(key, routing)
+            : WriteAsync(key, new DeleteCommand(key), store => store.DeleteAsync(key, routing));
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         directory.Table.IsEmpty ? cluster.GetAsync(key, consistency) : ReadAsync(key, consistency);
@@ -114,7 +123,7 @@ internal sealed class KeyRouter(
         if (transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
             && GroupsWithoutLayout.CanDeleteRanges(directory.Table))
         {
-            return DeleteEachAsync(new PrefixDeletion(stores, step.Key));
+            return DeleteEachAsync(new PrefixDeletion(stores, step.Key, Coordinator));
         }
 
         return RetryWriteAsync(transaction.FirstKey, () => AttemptAsync(transaction, routing), transaction.OnlyReads);
@@ -126,13 +135,22 @@ internal sealed class KeyRouter(
     private async Task<WriteOutcome> AttemptAsync(Transaction transaction, WriteRouting routing)
     {
         var groups = Groups;
-        if (groups.Validate(transaction) is { } refusal)
+        var maySpanGroups = Coordinator is not null && StemRules.AreLiftedByRounds(transaction);
+        var hasRounds = maySpanGroups && directory.Revisions.HasRounds;
+        if (!hasRounds && groups.Validate(transaction) is { } refusal)
         {
             if (transaction.IsConditionalRead)
             {
                 var each = new MultiGroupRead(stores, groups, reads => TransactAsync(reads with { IsBatch = transaction.IsBatch }));
                 var isAtOneRevision = directory.Revisions.IsEnabled && !transaction.IsBatch;
                 return await ConditionalRead.RunAsync(transaction, reads => each.ReadAsync(reads, isAtOneRevision));
+            }
+
+            if (maySpanGroups && !refusal.IsWrongGroup)
+            {
+                // Clients take the refusal as final, and this node may be the last to hear of an upgrade.
+                await stores.ReadRevisionAsync(space: null, ReadConsistency.Linearizable);
+                refusal = directory.Revisions.HasRounds ? KevaFailure.WrongGroup : StemRules.AdviseUpgrade(refusal);
             }
 
             // The keys may have been in one group when the client first sent this transaction.
@@ -146,8 +164,38 @@ internal sealed class KeyRouter(
         }
 
         var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && idempotent.RecordWrite(space);
-        return (mayBeDone ? await FindDoneInGroupZeroAsync(transaction, routing) : null)
-            ?? await stores.TransactAsync(space, transaction, routing);
+        if (mayBeDone && await FindDoneInGroupZeroAsync(transaction, routing) is { } done)
+        {
+            return done;
+        }
+
+        if (hasRounds && Shares.SpanGroups(groups.Table.Layout, transaction))
+        {
+            return await RunInRoundAsync(space, transaction);
+        }
+
+        // Group 0 holds no keys. It gives this refusal to the end of a session with keys in other groups.
+        var outcome = await stores.TransactAsync(space, transaction, routing);
+        return IsForCoordinator(outcome) ? await Coordinator!.WriteAsync(transaction, spansGroups: space is null) : outcome;
+    }
+
+    private bool IsForCoordinator(WriteOutcome outcome) => outcome.Error is { IsHeld: true, IsWrongGroup: true } && Coordinator is not null;
+
+    /// <param name="keeper">The group of the first key.</param>
+    private async Task<WriteOutcome> RunInRoundAsync(Space? keeper, Transaction transaction)
+    {
+        var outcome = await Coordinator!.WriteAsync(transaction, spansGroups: true);
+        if (transaction.IdempotencyKey.IsEmpty
+            || outcome.Error?.Error is not (KevaError.StoreFull or KevaError.DiskFull or KevaError.ValueTooLarge))
+        {
+            return outcome;
+        }
+
+        // Clients take these refusals as final, and the group that has refused cannot know whether an earlier attempt was done.
+        var stored = await stores.GetKeyAsync(keeper, SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Linearizable);
+        return stored.Found
+            ? await stores.TransactAsync(keeper, KeptAnswers.RefusalOf(transaction))
+            : Refused(stored.Error ?? outcome.Error);
     }
 
     /// <summary>
@@ -222,11 +270,19 @@ internal sealed class KeyRouter(
         var search = new Transaction([], [.. possible.Select(step => TransactionStep.Get(step.Key))], []);
         var found = possible.Length == 0 ? null : (await store.TransactAsync(search)).Transaction;
         var deletion = new Transaction([], [.. certain, .. possible.Where((_, index) => found?.Steps[index].IsNone == false)], []);
-        return deletion.Then.IsEmpty ? default : await store.TransactAsync(deletion);
+
+        // A client gets the answer of a round before the group has stored that answer.
+        return deletion.Then.IsEmpty
+            ? default
+            : await RetryAsync(() => store.TransactAsync(deletion), outcome => outcome.Error is { IsHeld: true } held ? held : null);
     }
 
-    private Task<WriteOutcome> WriteAsync(ReadOnlyMemory<byte> key, Func<IKeyValueStore, Task<WriteOutcome>> ask) => RetryWriteAsync(
-        key, async () => await stores.GetAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading));
+    private Task<WriteOutcome> WriteAsync<T>(ReadOnlyMemory<byte> key, T command, Func<IKeyValueStore, Task<WriteOutcome>> ask)
+        where T : ICommand => RetryWriteAsync(key, async () =>
+    {
+        var outcome = await stores.GetAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading);
+        return IsForCoordinator(outcome) ? await Coordinator!.WriteAsync(command, spansGroups: false) : outcome;
+    });
 
     private async Task<WriteOutcome> RetryWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt, bool onlyReads = false)
     {
@@ -265,7 +321,8 @@ internal sealed class KeyRouter(
         return read with { Error = GroupRefusals.Explain(failure, directory.Table, key.Span) };
     }
 
-    private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) => failure.IsWrongGroup || Groups.Find(key) is not null;
+    private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) =>
+        failure.IsWrongGroup || failure.IsOfCoordinator || Groups.Find(key) is not null;
 
     /// <summary>
     /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing

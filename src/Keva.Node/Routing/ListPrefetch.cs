@@ -10,13 +10,15 @@ namespace Keva.Node.Routing;
 /// same requests bring that group's pages. A group with a replica here needs no round trip for its pages.
 /// </summary>
 /// <param name="wanted">The revision that the client has asked for; 0 for now.</param>
-internal sealed class ListPrefetch(GroupStores stores, SpaceDirectory directory, long wanted) : IGroupRevisions
+internal sealed class ListPrefetch(GroupStores stores, SpaceDirectory directory, ReadOnlyMemory<byte> prefix, long wanted) : IGroupRevisions
 {
     // The list may end before it needs its later ranges. So their pages must be short, and together no larger than one page.
     private const int MaxLaterPages = 64;
     private const int MaxLaterKeys = 100;
     private const int MaxLaterBytes = 64 << 10;
 
+    // A group's revision includes an acknowledged round only once its hold has ended. Waiting for that spares asking group 0.
+    private readonly byte[] probe = SystemKeys.HoldProbe(prefix.Span);
     private readonly List<Fetch> fetches = [];
     private readonly Dictionary<(uint Group, long Revision), Task<KevaFailure?>> advances = [];
 
@@ -60,8 +62,8 @@ internal sealed class ListPrefetch(GroupStores stores, SpaceDirectory directory,
     {
         // Any replica that has reached a revision has the same keys at that revision, so no leader need confirm them.
         var least = wanted > 0 ? ReadConsistency.Stale : consistency;
-        var read = await FetchAsync(space, least, wanted, mayAdvance: false) ?? await stores.ReadRevisionAsync(space, least);
-        return read.Error is null && read.StoreRevision < wanted ? await stores.ReadRevisionAsync(space, consistency) : read;
+        var read = await FetchAsync(space, least, wanted, mayAdvance: false) ?? await stores.GetKeyAsync(space, probe, least);
+        return read.Error is null && read.StoreRevision < wanted ? await stores.GetKeyAsync(space, probe, consistency) : read;
     }
 
     public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)

@@ -33,7 +33,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             ? [owner]
             : RangesOf(range).SelectMany(within => within.Home.Groups).Distinct(StringComparer.Ordinal);
         Space?[] groups = [.. names.Select(table.Named).Distinct().Where(space => isInOneGroup || !IsSkipped(space, range))];
-        var prefetch = new ListPrefetch(stores, directory, range.Revision);
+        var prefetch = new ListPrefetch(stores, directory, range.Prefix, range.Revision);
         prefetch.Plan(table, isInOneGroup ? [InOneGroup(range)] : LikelyRangesOf(range).Select(within => ShareOf(range, within)));
         await prefetch.BeginAdvancesAsync(groups);
         var common = new CommonRevision(prefetch, directory);

@@ -1,11 +1,13 @@
 using Keva.Node.Gateway;
+using Keva.Node.Routing.Rounds;
 using Keva.Store;
+using Keva.Store.Commands;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Routing;
 
 /// <summary>Deletes all keys with a prefix, group by group. An attempt may be repeated, and the counts add up.</summary>
-internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> prefix)
+internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> prefix, CoordinatorClient? coordinator)
 {
     private int deleted;
     private long revision;
@@ -22,6 +24,15 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
                 deleted = deleted + (outcome.Transaction?.Deleted ?? 0);
                 revision = Math.Max(revision, outcome.Revision);
             }
+        }
+
+        if (failure is { IsHeld: true } && coordinator is not null)
+        {
+            // Some key of a busy prefix may always be held, so a round deletes the rest.
+            var rest = await coordinator.WriteAsync(Transaction.Of(TransactionStep.DeletePrefix(prefix)), spansGroups: true);
+            failure = rest.Error;
+            deleted += rest.Transaction?.Deleted ?? 0;
+            revision = Math.Max(revision, rest.Revision);
         }
 
         return new WriteOutcome(failure, revision, false, default) { Transaction = new TransactionResult(true, [default], deleted) };

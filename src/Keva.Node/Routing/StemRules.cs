@@ -3,12 +3,13 @@ using Keva.Node.Group.Requests;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.Routing;
 
 /// <summary>
-/// Decides which requests a layout allows. Spread keys count as together only within one stem, even if chance has put two stems into the
-/// same part. So a program that works today still works with more parts.
+/// Decides which requests a layout allows without rounds. Spread keys count as together only within one stem, even if chance has put two
+/// stems into the same part. So a program that works today still works with more parts.
 /// </summary>
 internal static class StemRules
 {
@@ -55,6 +56,18 @@ internal static class StemRules
                 $"The keys under '{excerpt}' are not together, so only --no-atomic (in HTTP: atomic=false) can delete them")
             : new KevaFailure(KevaError.BadRequest, $"The keys under '{excerpt}' are in several Raft groups: delete them space by space.");
     }
+
+    /// <summary>
+    /// Whether a cluster with rounds runs the transaction on any keys. Reads need no round, the keys of etcd's leases stay in group 0, and
+    /// the refusal of a batch tells its client that the layout has changed.
+    /// </summary>
+    public static bool AreLiftedByRounds(Transaction transaction) =>
+        transaction is { OnlyReads: false, IsConditionalRead: false }
+        && (!transaction.IsBatch || transaction.Then.Any(Shares.IsPrefix))
+        && !transaction.Then.Concat(transaction.Else).Any(step => Leases.IsLease(step.Session));
+
+    public static KevaFailure AdviseUpgrade(KevaFailure refusal) =>
+        refusal with { Message = $"{refusal.Message.TrimEnd('.')}. To allow this on any keys: keva cluster upgrade" };
 
     /// <summary>For a prefix that is not in one group: why no watch can follow it; null if a watch of several groups can.</summary>
     public static KevaFailure? ValidateWatch(Layout layout, ReadOnlyMemory<byte> prefix)

@@ -5,6 +5,7 @@ using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Rounds;
 using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;
 using Keva.Node.Service.Operations;
@@ -51,9 +52,9 @@ internal sealed class ServiceLayer
 
     private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout) { Backlog = setup.Backlog };
 
-    private IActorRef? FindMerges() => setup.Actors.TryGet<SpacesActor>(out var spaces) ? spaces : null;
+    private IActorRef? FindSpaces() => setup.Actors.TryGet<SpacesActor>(out var spaces) ? spaces : null;
 
-    private IActorRef? FindSuccessor() => setup.Spaces.Revisions.IsInUse && !setup.Views.Current.IsStopping ? FindMerges() : null;
+    private IActorRef? FindSuccessor() => setup.Spaces.Revisions.IsInUse && !setup.Views.Current.IsStopping ? FindSpaces() : null;
 
     private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
         new KeyValueService(gateway, setup.Views, setup.AnswerTimeout, requests) { Backlog = setup.Backlog, FindSuccessor = FindSuccessor },
@@ -67,7 +68,7 @@ internal sealed class ServiceLayer
             FindSuccessor = route.Replica is null ? static () => null : FindSuccessor,
         })
     {
-        Merges = () => Open(FindMerges() ?? gateway),
+        Merges = () => Open(FindSpaces() ?? gateway),
     };
 
     private CheckedStore OpenKeys(GroupStores groups)
@@ -75,6 +76,7 @@ internal sealed class ServiceLayer
         var router = new KeyRouter(groups, setup.Spaces, setup.Readiness, setup.LeaderWait, setup.Clock)
         {
             Statistics = setup.Statistics.Gateway,
+            Coordinator = new CoordinatorClient(FindSpaces, setup.Views, setup.AnswerTimeout, setup.Statistics.Gateway.Rounds),
         };
         return new CheckedStore(router, setup.Rules) { Upgrade = upgrade };
     }

@@ -34,6 +34,9 @@ public static class CommandVersions
     /// <summary>The opt-in version that has <see cref="StepKind.Compact"/>, so that etcd's compaction takes no revision.</summary>
     internal const int Compaction = 13;
 
+    /// <summary>The opt-in version that has <see cref="StepKind.Round"/>, so that a transaction can span Raft groups.</summary>
+    internal const int Rounds = 13;
+
     // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 

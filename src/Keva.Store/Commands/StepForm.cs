@@ -59,6 +59,9 @@ public enum StepKind : byte
     /// Sets the oldest revision that etcd's clients may read to the step's value. The store's revision does not change. Only nodes use it.
     /// </summary>
     Compact = 14,
+
+    /// <summary>One phase of a two-phase commit over several Raft groups. It must be the only step. Only nodes use it.</summary>
+    Round = 15,
 }
 
 /// <summary>
@@ -90,6 +93,7 @@ public sealed record StepForm(StepKind Kind, int Version)
         new(StepKind.ChangeLayout, CommandVersions.Layouts) { Target = StepTarget.Space, IsOptIn = true },
         new(StepKind.Refuse, CommandVersions.Layouts) { IsOptIn = true },
         new(StepKind.Compact, CommandVersions.Compaction) { IsOptIn = true },
+        new(StepKind.Round, CommandVersions.Rounds) { IsOptIn = true },
     ];
 
     public StepTarget Target { get; private init; } = StepTarget.Key;

@@ -61,9 +61,7 @@ public static class KeptAnswers
         revision = 0;
         if (!table.Records.TryGet(SystemKeys.Answer(transaction.IdempotencyKey.Span), out var record))
         {
-            return table.Derived.IdempotencyCount >= Most || table.Derived.IdempotencyBytes >= MostBytes
-                ? new TransactionResult(false, [], 0) { Refusal = TransactionRefusal.TooManyAnswers }
-                : null;
+            return HasCapacity(table) ? null : TransactionResult.Refused(TransactionRefusal.TooManyAnswers);
         }
 
         var answer = record.Value.Span;
@@ -83,13 +81,25 @@ public static class KeptAnswers
         };
     }
 
-    internal static void Save(RecordTable table, Transaction transaction, TransactionResult result, long term, long revision, long keptAt)
+    internal static bool HasCapacity(RecordTable table) =>
+        table.Derived.IdempotencyCount < Most && table.Derived.IdempotencyBytes < MostBytes;
+
+    /// <param name="limitInRound">A round's own limit for the values, because the record must fit into a log entry.</param>
+    internal static void Save(
+        RecordTable table,
+        Transaction transaction,
+        TransactionResult result,
+        long term,
+        long revision,
+        long keptAt,
+        int? limitInRound = null)
     {
         var steps = result.Succeeded ? transaction.Then : transaction.Else;
         var isBrief = transaction.IsKeptInBrief;
+        var limit = Math.Min(MostValueBytes, limitInRound ?? MostValueBytes);
         var lacksValues = isBrief
             && result.Steps.Where((step, i) => IsRead(steps, i, isBrief) && !step.IsNone).Sum(step => (long)step.Value.Length)
-                > MostValueBytes;
+                > limit;
         var parts = new ReadOnlyMemory<byte>[steps.Length];
         for (var i = 0; i < parts.Length; i++)
         {
@@ -97,7 +107,7 @@ public static class KeptAnswers
         }
 
         var isRefusal = result.Refusal != TransactionRefusal.None;
-        var key = table.Derived.Spaces.StoredLayout is not null || isRefusal ? transaction.FirstKey : default;
+        var key = table.Derived.Spaces.StoredLayout is not null || isRefusal || limitInRound is not null ? transaction.FirstKey : default;
         if (!key.IsEmpty)
         {
             var length = new byte[sizeof(int)];
@@ -141,10 +151,16 @@ public static class KeptAnswers
             return false;
         }
 
+        Renew(table, record, time, term, record.ModRevision);
+        return true;
+    }
+
+    /// <summary>Stores the idempotency record with a full time to live, by the clock of this term's leader.</summary>
+    internal static void Renew(RecordTable table, KeyValueRecord record, long time, long term, long revision)
+    {
         var answer = record.Value.ToArray();
         BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(TermAt), term);
-        table.Set(record.KeySpan, answer, new Lifetime(time + TimeToLive, UInt128.Zero), record.ModRevision, out _);
-        return true;
+        table.Set(record.KeySpan, answer, new Lifetime(time + TimeToLive, UInt128.Zero), revision, out _);
     }
 
     /// <summary>

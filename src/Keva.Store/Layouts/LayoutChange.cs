@@ -7,6 +7,8 @@ namespace Keva.Store.Layouts;
 /// <param name="Configuration">The encoded configuration with which the group starts.</param>
 internal sealed record NewGroup(string Name, ReadOnlyMemory<byte> Configuration);
 
+internal sealed record MovedSessions(string Group, IReadOnlyList<UInt128> Sessions);
+
 /// <summary>
 /// What a <see cref="StepKind.ChangeLayout"/> does. A change that comes too late is refused with
 /// <see cref="TransactionRefusal.LayoutChanged"/>, so any change may be repeated or delayed.
@@ -27,7 +29,14 @@ internal abstract record LayoutChange
     }
 
     /// <summary>In group 0: announces, switches or reopens a slice, unless the layout's number has changed.</summary>
-    public sealed record Replace(long Expected, Layout Next) : LayoutChange;
+    public sealed record Replace(long Expected, Layout Next) : LayoutChange
+    {
+        /// <summary>
+        /// The groups that have got keys of sessions with the slice. Null below <see cref="CommandVersions.Rounds"/>, where such keys
+        /// cannot move.
+        /// </summary>
+        public IReadOnlyList<MovedSessions>? Sessions { get; init; }
+    }
 
     /// <summary>In group 0: gives up the slice that is being moved, whichever it is.</summary>
     public sealed record Reopen : LayoutChange;

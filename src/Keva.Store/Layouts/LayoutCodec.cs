@@ -1,3 +1,4 @@
+using Keva.Store.Rounds;
 using Keva.Store.Snapshots;
 
 namespace Keva.Store.Layouts;
@@ -23,6 +24,7 @@ internal static class LayoutCodec
         Survey = 6,
         Read = 7,
         Install = 8,
+        ReplaceWithSessions = 9,
     }
 
     /// <summary>The value of a group's record of the layout (<see cref="SystemKeys.Layout"/>).</summary>
@@ -48,6 +50,9 @@ internal static class LayoutCodec
             LayoutChange.Plan plan => writer.Begin(Kind.Plan).Rules(plan.Expected).Rules(plan.Wanted)
                 .List(plan.Groups, group => writer.Text(group.Name).Bytes(group.Configuration.Span))
                 .Number(plan.Replicas).Number(plan.KeysToMove).Number(plan.ChangesParts ? 1 : 0),
+            LayoutChange.Replace { Sessions: { } moved } replace => writer.Begin(Kind.ReplaceWithSessions)
+                .Number(replace.Expected).Layout(replace.Next)
+                .List(moved, one => writer.Text(one.Group).List(one.Sessions, writer.Session)),
             LayoutChange.Replace replace => writer.Begin(Kind.Replace).Number(replace.Expected).Layout(replace.Next),
             LayoutChange.Delete delete => writer.Begin(Kind.Delete).Range(delete.Range),
             LayoutChange.Survey survey =>
@@ -85,6 +90,10 @@ internal static class LayoutCodec
                 ChangesParts = reader.Number(1) == 1,
             },
             Kind.Replace => new LayoutChange.Replace(reader.Number(), reader.Layout()),
+            Kind.ReplaceWithSessions => new LayoutChange.Replace(reader.Number(), reader.Layout())
+            {
+                Sessions = reader.List(int.MaxValue, () => new MovedSessions(reader.Name(), reader.List(int.MaxValue, reader.Session))),
+            },
             Kind.Reopen => new LayoutChange.Reopen(),
             Kind.Delete => new LayoutChange.Delete(reader.Range()),
             Kind.Adopt => new LayoutChange.Adopt(reader.Name(), reader.Layout()),
@@ -102,7 +111,7 @@ internal static class LayoutCodec
     private static FieldWriter Begin(this FieldWriter writer, Kind kind, LayoutChange.Adopt change) =>
         writer.Begin(kind).Text(change.Group).Layout(change.Layout);
 
-    private static string Name(this FieldReader reader) => reader.Text(LayoutRules.MaxPrefixBytes);
+    public static string Name(this FieldReader reader) => reader.Text(LayoutRules.MaxPrefixBytes);
 
     private static FieldWriter Layout(this FieldWriter writer, Layout layout) => writer
         .Number(layout.Number)
@@ -151,14 +160,14 @@ internal static class LayoutCodec
         reader.Text(Layouts.Home.MaxTogetherBytes),
         reader.Count(LayoutRules.MaxPrefixBytes));
 
-    private static FieldWriter Record(this FieldWriter writer, KeyValueRecord record)
+    public static FieldWriter Record(this FieldWriter writer, KeyValueRecord record)
     {
         var bytes = new byte[SnapshotChunkCodec.RecordOverhead + record.ContentSize];
         SnapshotChunkCodec.WriteRecord(bytes, record.View);
         return writer.Bytes(bytes);
     }
 
-    private static KeyValueRecord Record(this FieldReader reader)
+    public static KeyValueRecord Record(this FieldReader reader)
     {
         var bytes = reader.Bytes().Span;
         return reader.Require(SnapshotChunkCodec.TryReadRecord(ref bytes, out var view) && bytes.IsEmpty)

@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Store.Rounds;
 using Keva.Store.Snapshots;
 
 namespace Keva.Store.Layouts;
@@ -17,6 +18,7 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
     /// <param name="change">Null if the change is malformed.</param>
     public TransactionResult Execute(LayoutChange? change) => change switch
     {
+        not null when table.Derived.Rounds.Hold?.Blocks(change) == true => Refused(TransactionRefusal.Held),
         LayoutChange.Plan plan => Plan(plan),
         LayoutChange.Replace replace => Replace(replace),
         LayoutChange.Reopen => Done(hasChanged: Spaces.StoredLayout is { IsInDoubt: false } layout && Adopt("", layout.Reopened())),
@@ -127,11 +129,20 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
 
         if (replace.Next.Slice is { } slice)
         {
-            // A session can end its keys only in its own group.
-            var bound = table.Records.In(slice.Keys).FirstOrDefault(record => record.Lifetime.Session != UInt128.Zero);
+            // Without rounds, a session can end its keys only in its own group. The keys of etcd's leases always stay there.
+            var bound = table.Records.In(slice.Keys).FirstOrDefault(record =>
+                replace.Sessions is null ? record.Lifetime.Session != UInt128.Zero : Leases.IsLease(record.Lifetime.Session));
             if (!bound.IsNone || Spaces.IsMoveHeld)
             {
                 return bound.IsNone ? LayoutChanged : Refused(TransactionRefusal.KeyOfSession, bound);
+            }
+        }
+
+        foreach (var (group, sessions) in replace.Sessions ?? [])
+        {
+            foreach (var session in sessions)
+            {
+                SpreadSessions.Note(table, session, group, start.Revision);
             }
         }
 
@@ -203,7 +214,7 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
     private TransactionResult Install(LayoutChange.Install install)
     {
         if (install.Layout.Slice is not { } slice || install.ClosedAt == 0 || !install.Records.All(record =>
-            record.ModRevision <= install.ClosedAt && record.Lifetime.Session == UInt128.Zero
+            record.ModRevision <= install.ClosedAt && !Leases.IsLease(record.Lifetime.Session)
             && KeptAnswers.RoutingKeyOf(record) is { IsEmpty: false } key && slice.Keys.Contains(key.Span)))
         {
             return LayoutChanged;

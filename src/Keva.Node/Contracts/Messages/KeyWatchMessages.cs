@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Keva.Node.Gateway;
 using Keva.Store;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.Watching;
 
@@ -16,6 +17,9 @@ public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision
     /// <summary>The group's share of the node's memory for history.</summary>
     internal long HistoryShare { get; init; } = long.MaxValue;
 
+    /// <summary>The group's hold after these changes; null for none. The beginning and the end of a hold each end a message.</summary>
+    internal Hold? Hold { get; init; }
+
     /// <summary>The group's table after these changes.</summary>
     internal SpaceTable Spaces { get; init; } = SpaceTable.Empty;
 }
@@ -25,6 +29,9 @@ public sealed record KeysChanged(IReadOnlyList<KeyChange> Changes, long Revision
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HistoryBegins(long Revision, IReadOnlyList<KeyChange> Before)
 {
+    /// <summary>The group's hold at this revision; null for none.</summary>
+    internal Hold? Hold { get; init; }
+
     /// <summary>The group's table at this revision.</summary>
     internal SpaceTable Spaces { get; init; } = SpaceTable.Empty;
 }

@@ -6,6 +6,7 @@ using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Ranges;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.State;
 
@@ -32,6 +33,9 @@ public sealed record ReadKeys(long BatchId, LogIndex NotBefore, IReadOnlyList<Re
     /// <summary>The revision at which each key is read, or 0 for the present; null if all are read at the present.</summary>
     internal IReadOnlyList<long>? Revisions { get; init; }
 
+    /// <summary>The read waits until this hold has ended; null for none.</summary>
+    internal Hold? After { get; init; }
+
     /// <summary>How far the leader's time is ahead of this node's clock; null if this node does not know it.</summary>
     public TimeSpan? ClockIsBehindBy { get; init; }
 }
@@ -49,6 +53,9 @@ public sealed record KeysRead(long BatchId, IReadOnlyList<KeyValueRecord> Record
 
     /// <summary>The table in the very state that was read. It says whether the group had the keys; null if that is unknown.</summary>
     internal SpaceTable? Spaces { get; init; }
+
+    /// <summary>The hold in the very state that was read; null for none.</summary>
+    internal Hold? Hold { get; init; }
 
     /// <summary>The positions of the keys that the store does not know at their <see cref="ReadKeys.Revisions"/>.</summary>
     internal IReadOnlySet<int>? Unknown { get; init; }

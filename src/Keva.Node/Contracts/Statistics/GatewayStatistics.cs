@@ -1,3 +1,4 @@
+using Keva.Node.Contracts.Statistics;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Gateway;
@@ -31,6 +32,8 @@ public sealed class GatewayStatistics
     /// quick.
     /// </summary>
     public Action<TimeSpan>? ReadIndexWaited { get; set; }
+
+    internal RoundStatistics Rounds { get; } = new();
 
     /// <summary>In the gateway of a space or part: the statistics of group 0, which also get this gateway's refusals and waits.</summary>
     internal GatewayStatistics? Total { get; set; }

@@ -1,4 +1,5 @@
 using Keva.Store;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.State;
 
@@ -20,9 +21,25 @@ public sealed class StoreStatistics
     private long history;
     private long historyBytes;
     private long received;
+    private volatile RoundState rounds = RoundState.Empty;
+    private volatile IReadOnlyList<ReadOnlyMemory<byte>> overdueSessions = [];
 
     /// <summary>How many messages the store has taken from its mailbox. Only the store sets this.</summary>
     internal long Received { get => Volatile.Read(ref received); set => Volatile.Write(ref received, value); }
+
+    /// <summary>The store sets this before it answers the commands that have led to it.</summary>
+    internal RoundState Rounds
+    {
+        get => rounds;
+        set => rounds = value;
+    }
+
+    /// <summary>The keys of the sessions that the last expiry has left to the coordinator of rounds.</summary>
+    internal IReadOnlyList<ReadOnlyMemory<byte>> OverdueSessions
+    {
+        get => overdueSessions;
+        set => overdueSessions = value;
+    }
 
     public long Keys => Volatile.Read(ref keys);
 

@@ -45,7 +45,7 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
         }
     }
 
-    /// <summary>Ends a delta for each cut whose revision the state has reached.</summary>
+    /// <summary>Ends a delta for each cut whose revision the state has reached. A hold must end first: it may hide older changes.</summary>
     /// <param name="unpublished">The applied changes that the history does not have yet.</param>
     public void TakeDue(StateMachine state, ClusterConfiguration configuration, IReadOnlyList<KeyChange> unpublished)
     {
@@ -56,7 +56,7 @@ internal sealed class CheckpointCuts(ICheckpointStore checkpoints, KeyHistory hi
             {
                 waiting.RemoveAt(i);
             }
-            else if (cut.Revision <= state.Revision)
+            else if (cut.Revision <= state.Revision && state.Rounds.Hold is null)
             {
                 waiting.RemoveAt(i);
                 Take(cut, state, configuration, unpublished);

@@ -23,6 +23,10 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     private (long First, long Last)? storedRange;
     private (long First, long Last)? rangeAfterWrite;
 
+    // A round adds changes to revisions that the checkpoint may have already. These are written again, from the lowest new change on.
+    private long lowestUnsaved = long.MaxValue;
+    private long lowestInWrite = long.MaxValue;
+
     public long Bytes => history.Bytes;
 
     /// <summary>How many bytes of changes are kept in memory.</summary>
@@ -45,6 +49,7 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     {
         history.Add(changes, revision, share);
         saved.Add(changes, revision, share);
+        lowestUnsaved = changes.Count > 0 ? Math.Min(lowestUnsaved, changes[0].Revision) : lowestUnsaved;
     }
 
     /// <inheritdoc cref="KeyHistory.Since(long, ReadOnlyMemory{byte})"/>
@@ -62,14 +67,15 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
             return TakeNone();
         }
 
+        (lowestInWrite, lowestUnsaved) = (lowestUnsaved, long.MaxValue);
         var from = saved.From;
-        var added = saved.After(Math.Max(from, storedRange?.Last ?? 0));
+        var added = saved.After(Math.Max(from, Math.Min(storedRange?.Last ?? 0, lowestInWrite - 1)));
         added = saved.Revision > revision ? [.. added.TakeWhile(change => change.Revision <= revision)] : added;
         rangeAfterWrite = saved.FirstRevision is { } first ? (first, added.Count > 0 ? added[^1].Revision : storedRange!.Value.Last) : null;
         return new HistoryDelta(storedRange?.First <= from ? from : null, added)
         {
             // A digest belongs to the oldest revision, and is removed with it.
-            Digest = rangeAfterWrite is not null && rangeAfterWrite?.First != storedRange?.First ? saved.Digest() : null,
+            Digest = rangeAfterWrite is var (oldest, _) && (oldest != storedRange?.First || lowestInWrite < oldest) ? saved.Digest() : null,
         };
     }
 
@@ -83,7 +89,11 @@ internal sealed class CheckpointHistory(long maxBytes, long maxSavedBytes)
     }
 
     /// <summary>Records whether the changes returned by <see cref="TakeDelta"/> are in the checkpoint now.</summary>
-    public void OnWritten(bool isThere) => rangeAfterWrite = storedRange = isThere ? rangeAfterWrite : storedRange;
+    public void OnWritten(bool isThere)
+    {
+        rangeAfterWrite = storedRange = isThere ? rangeAfterWrite : storedRange;
+        lowestUnsaved = isThere ? lowestUnsaved : Math.Min(lowestUnsaved, lowestInWrite);
+    }
 }
 
 /// <summary>How the history in a checkpoint changes. Any thread may read it.</summary>

@@ -321,16 +321,21 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         RequestReadIndexes();
     }
 
-    private void OnKeysRead(KeysRead read) => Answer(reads.OnRead(
-        read.BatchId,
-        read.Records,
-        read.Pages,
-        read.StoreRevision,
-        views.AgeAt(now()),
-        read.ClockIsBehindBy,
-        read.Results,
-        read.Spaces,
-        read.Unknown));
+    private void OnKeysRead(KeysRead read)
+    {
+        Answer(reads.OnRead(
+            read.BatchId,
+            read.Records,
+            read.Pages,
+            read.StoreRevision,
+            views.AgeAt(now()),
+            read.ClockIsBehindBy,
+            read.Results,
+            read.Spaces,
+            read.Unknown,
+            read.Hold));
+        AskStore(reads.TakeParked());
+    }
 
     private void OnProposalsRefused(ProposalsRefused message)
     {
@@ -407,6 +412,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
                 Ranges = wanted.Ranges,
                 Transactions = wanted.Transactions,
                 Revisions = wanted.Revisions,
+                After = wanted.After,
                 ClockIsBehindBy = views.LogTimeAt(now()) - wallClock(),
             });
         }

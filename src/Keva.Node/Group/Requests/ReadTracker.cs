@@ -4,6 +4,7 @@ using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Ranges;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.Group.Requests;
 
@@ -20,6 +21,9 @@ internal readonly record struct StoreRead(
 
     /// <inheritdoc cref="Node.State.ReadKeys.Revisions"/>
     public IReadOnlyList<long>? Revisions { get; init; }
+
+    /// <inheritdoc cref="Node.State.ReadKeys.After"/>
+    public Hold? After { get; init; }
 }
 
 /// <summary>An answer for a client.</summary>
@@ -41,6 +45,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
     private Batch? linearizable;
     private Batch? lease;
     private Batch? stale;
+    private Batch? parked;
     private HashSet<long> abandoned = [];
     private long lastBatch;
     private int inFlight;
@@ -142,7 +147,8 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         TimeSpan clockIsBehindBy = default,
         IReadOnlyList<RangeResult>? results = null,
         SpaceTable? table = null,
-        IReadOnlySet<int>? unknown = null)
+        IReadOnlySet<int>? unknown = null,
+        Hold? hold = null)
     {
         if (!batches.Remove(batchId, out var batch))
         {
@@ -153,6 +159,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         var answers = new List<ReadAnswer<TClient>>(batch.Count);
         var reportedAge = batch.Consistency == ReadConsistency.Stale ? age : null;
         var spaces = new ServedKeys(table ?? options.Spaces(), options);
+        var held = new HeldReads(hold, batch.Consistency);
         for (var i = 0; i < batch.Clients.Count; i++)
         {
             if (!spaces.Contain(batch.Keys[i].Span))
@@ -162,15 +169,22 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
                 continue;
             }
 
+            if (held.MustWait(batch.Keys[i].Span))
+            {
+                var later = Park(batch, hold);
+                later.Keys.Add(batch.Keys[i]);
+                later.Clients.Add(batch.Clients[i]);
+                continue;
+            }
+
             var record = records[i];
             var found = !record.IsNone;
+            var trueUntil = held.RevisionOf(batch.Keys[i].Span, revision);
             var outcome = new ReadOutcome(
                 null,
                 found,
                 found ? record.Value : default,
-                found ? record.ModRevision : 0,
-                revision,
-                batch.Consistency,
+                found ? record.ModRevision : 0, trueUntil, batch.Consistency,
                 reportedAge)
             {
                 EndsAt = found ? record.Lifetime.EndDate - clockIsBehindBy : null,
@@ -180,22 +194,24 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
 
         if (batch.Several is not null)
         {
-            answers.AddRange(AnswerSeveral(batch, records, revision, spaces, unknown));
+            answers.AddRange(AnswerSeveral(batch, records, revision, spaces, unknown, hold));
         }
 
-        for (var i = 0; i < pages?.Count; i++)
-        {
-            var page = spaces.Contain(batch.Listings!.Ranges[i], pages[i]) ? pages[i] : new ListOutcome { Error = KevaFailure.WrongGroup };
-            answers.Add(
-                new ReadAnswer<TClient>(batch.Listings!.Clients[i], page with { Served = batch.Consistency, Age = reportedAge }, null));
-        }
-
+        answers.AddRange(pages is null ? [] : AnswerListings(batch, pages, spaces, reportedAge, hold));
         for (var i = 0; i < results?.Count; i++)
         {
             answers.Add(new ReadAnswer<TClient>(batch.Transactions!.Clients[i], RangeRefusals.OutcomeOf(results[i], revision), null));
         }
 
         return answers;
+    }
+
+    /// <summary>Returns the reads that have met held keys. Call this after each <see cref="OnRead"/>.</summary>
+    public StoreRead? TakeParked()
+    {
+        var taken = parked;
+        parked = null;
+        return taken is null ? null : taken.ToStoreRead(LogIndex.Zero) with { After = taken.After };
     }
 
     /// <summary>
@@ -227,6 +243,10 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
                         "no leader confirmed the read in time; with ?consistency=stale, this node returns its own data, which may be old"),
                     answers);
             }
+            else if (batch.After is not null && waited >= options.LeaderWait)
+            {
+                Fail(batch, KevaFailure.StillHeld, answers);
+            }
             else if (waited >= options.RequestTimeout)
             {
                 Fail(
@@ -253,21 +273,61 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         return answers;
     }
 
-    private static IEnumerable<ReadAnswer<TClient>> AnswerSeveral(
-        Batch batch, IReadOnlyList<KeyValueRecord> records, long present, ServedKeys spaces, IReadOnlySet<int>? unknown)
+    private IEnumerable<ReadAnswer<TClient>> AnswerSeveral(
+        Batch batch, IReadOnlyList<KeyValueRecord> records, long present, ServedKeys spaces, IReadOnlySet<int>? unknown, Hold? hold)
     {
         var at = batch.Clients.Count;
         foreach (var (client, count, revision) in batch.Several!.Clients)
         {
+            var keys = batch.Several.Keys.GetRange(at - batch.Clients.Count, count);
+            if (hold is not null && keys.Exists(key => new HeldReads(hold, batch.Consistency).MustWait(key.Span, revision)))
+            {
+                var later = Park(batch, hold).Several ??= new Several();
+                later.Keys.AddRange(keys);
+                later.Clients.Add((client, count, revision));
+                at += count;
+                continue;
+            }
+
             // If the past is unknown, the router begins again with a later revision.
-            var isElsewhere = batch.Several.Keys.Skip(at - batch.Clients.Count).Take(count).Any(key => !spaces.Contain(key.Span))
-                || unknown?.Overlaps(Enumerable.Range(at, count)) == true;
+            var isElsewhere = keys.Exists(key => !spaces.Contain(key.Span)) || unknown?.Overlaps(Enumerable.Range(at, count)) == true;
             var outcome = isElsewhere
                 ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
                 : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision > 0 ? revision : present);
             yield return new ReadAnswer<TClient>(client, outcome, null);
             at += count;
         }
+    }
+
+    private IEnumerable<ReadAnswer<TClient>> AnswerListings(
+        Batch batch, IReadOnlyList<ListOutcome> pages, ServedKeys spaces, TimeSpan? age, Hold? hold)
+    {
+        foreach (var (range, client, listed) in batch.Listings!.Ranges.Zip(batch.Listings.Clients, pages))
+        {
+            if (new HeldReads(hold, batch.Consistency).MustWait(range, listed))
+            {
+                var later = Park(batch, hold).Listings ??= new Listings();
+                later.Ranges.Add(range);
+                later.Clients.Add(client);
+                continue;
+            }
+
+            var page = spaces.Contain(range, listed) ? listed : new ListOutcome { Error = KevaFailure.WrongGroup };
+            yield return new ReadAnswer<TClient>(client, page with { Served = batch.Consistency, Age = age }, null);
+        }
+    }
+
+    /// <summary>Counts a read for the batch that waits for the end of the hold, and returns that batch. Other reads do not wait.</summary>
+    private Batch Park(Batch from, Hold? hold)
+    {
+        if (parked is null)
+        {
+            parked = new Batch(++lastBatch, from.Consistency, from.Arrived) { Confirmed = true, After = hold };
+            batches.Add(parked.Id, parked);
+        }
+
+        Count++;
+        return parked;
     }
 
     /// <summary>Adds a read to the batch that is collecting reads of the given consistency level, and returns that batch.</summary>
@@ -386,6 +446,9 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
 
         /// <summary>Whether the batch has requested its read index and does not have it yet.</summary>
         public bool IsInFlight { get; set; }
+
+        /// <summary>The hold for whose end the batch waits; null for none.</summary>
+        public Hold? After { get; init; }
 
         /// <summary>Whether the batch was sent to the store.</summary>
         public bool Confirmed { get; set; }

@@ -30,6 +30,13 @@ internal static class TransactionRefusals
         KevaError.PreconditionFailed,
         "Keys with this prefix exist already; nothing was done. To move them into the space, add --move-keys (in HTTP: ?move-keys=true).");
 
+    public static KevaFailure? FailureOfCommand(in ApplyResult result) => result switch
+    {
+        { IsHeld: true } => KevaFailure.Held,
+        { IsElsewhere: true } => Elsewhere,
+        _ => FailureOf(result.Transaction),
+    };
+
     public static KevaFailure? FailureOf(TransactionResult? result) => result?.Refusal switch
     {
         null or TransactionRefusal.None => null,
@@ -46,6 +53,7 @@ internal static class TransactionRefusals
             KevaError.IdempotencyKeyReused,
             "The idempotency key was used for another request within the last ten minutes; nothing was done."),
         TransactionRefusal.Elsewhere => Elsewhere,
+        TransactionRefusal.Held => KevaFailure.Held,
         TransactionRefusal.SpaceOverlaps => SpaceOverlaps,
         TransactionRefusal.SpaceHasKeys => SpaceHasKeys,
         TransactionRefusal.LayoutChanged => new KevaFailure(

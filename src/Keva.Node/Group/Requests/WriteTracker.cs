@@ -235,7 +235,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                 answers.Add(Finish(
                     write,
                     new WriteOutcome(
-                        result.IsElsewhere ? TransactionRefusals.Elsewhere : TransactionRefusals.FailureOf(result.Transaction),
+                        TransactionRefusals.FailureOfCommand(result),
                         result.Revision,
                         result.Existed,
                         result.Previous)

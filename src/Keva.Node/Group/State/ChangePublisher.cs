@@ -23,7 +23,7 @@ internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory h
         var before = state.TakeChangesBefore();
         publishedRevision = state.Revision;
         history.Begin(state.Revision, before);
-        watching.Tell(new HistoryBegins(state.Revision, before) { Spaces = state.Spaces });
+        watching.Tell(new HistoryBegins(state.Revision, before) { Spaces = state.Spaces, Hold = state.Rounds.Hold });
     }
 
     // A change of a session takes a revision, but no watcher hears of it. The watches must still advance.
@@ -41,6 +41,7 @@ internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory h
             {
                 HistoryBytes = history.MaxBytes,
                 HistoryShare = share,
+                Hold = state.Rounds.Hold,
                 Spaces = state.Spaces,
             });
         }

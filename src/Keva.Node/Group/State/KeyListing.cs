@@ -43,6 +43,12 @@ public static class KeyListing
             };
         }
 
+        // The group knows held keys only up to the revision of the hold.
+        if (range.Revision == 0 && state.Rounds.Hold is { } hold && hold.Overlaps(range.Prefix.Span))
+        {
+            range = range with { Revision = hold.Revision };
+        }
+
         if (range.Revision == 0 || range.Revision == state.Revision)
         {
             return Of(state, range, clockIsBehindBy) with { Count = range.WithCount ? state.CountOf(keys) : null };

@@ -1,5 +1,8 @@
+using System.Text;
 using Akka.Actor;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Base;
+using Keva.Node.Base.Text;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Messages;
@@ -7,6 +10,7 @@ using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.Expiry;
 using Keva.Node.Group.State;
+using Keva.Node.Group.Watching;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Platform.Memory;
@@ -16,6 +20,7 @@ using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Rounds;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.State;
@@ -63,6 +68,9 @@ public sealed record StoreActorSetup(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreActor : UntypedActor, IWithTimers
 {
+    private const int MaxOverdueSessions = 1024;
+    private const int KeysPerLogLine = 20;
+
     private readonly StoreActorSetup setup;
     private readonly IActorRef gateway;
     private readonly NodeMemory.Account memory;
@@ -72,6 +80,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private readonly CheckpointWriter checkpoints;
     private readonly StoreEviction eviction;
     private readonly ExpirySchedule expiries = new();
+    private readonly OrphanScan orphans = new();
     private StateMachine state;
     private SpaceTable spaces;
     private IActorRef consensus = ActorRefs.Nobody;
@@ -129,6 +138,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case FindVictims message: OnFindVictims(message); break;
             case CountEvictable: OnCountEvictable(); break;
             case FindSessionKeys: OnFindSessionKeys(); break;
+            case FindOrphans message:
+                Sender.Tell(orphans.Next(state, message.Main));
+                break;
             case DropState: OnDropState(); break;
             case ReplaceState message: OnReplace(message); break;
             default: Unhandled(received); break;
@@ -157,7 +169,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         {
             if (entry.Kind == EntryKind.Command)
             {
-                var before = (Entry: LastApplied, Changes: changes.Count);
+                var before = (Entry: LastApplied, Changes: changes.Count, state.Rounds.Hold);
                 var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
                 hasExpired |= result.Kind == CommandKind.EndDue;
                 if (result.Kind == CommandKinds.Advance)
@@ -167,6 +179,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
                 checkpoints.OnCommandApplied(before.Entry, entry.Payload.Length, hasChangedKeys: changes.Count > before.Changes, changes);
                 time.OnApplied(entry.Term.Value, result.Time);
+                ReportRounds(result);
+                changes = before.Hold == state.Rounds.Hold ? changes : OnHoldChanged(changes, before.Changes);
                 if (result.Origin.Session == setup.Session)
                 {
                     own.Add(result);
@@ -200,6 +214,42 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         checkpoints.OnBatchApplied();
         PublishStatistics();
         ScheduleEvictableCount();
+    }
+
+    /// <summary>
+    /// The next entry may hold the keys again, so watches and waiting reads must see this very state. Returns the list for further changes.
+    /// </summary>
+    /// <param name="earlier">How many of the changes come from earlier entries.</param>
+    private List<KeyChange> OnHoldChanged(List<KeyChange> changes, int earlier)
+    {
+        PublishRevision();
+        PublishChangedSpaces();
+        publisher.Publish(state, KeyHistory.Merge(changes.Skip(earlier), changes.Take(earlier)));
+        reader.ServeHeld(state);
+        return [];
+    }
+
+    private void ReportRounds(in ApplyResult result)
+    {
+        if (result.Kind == CommandKind.EndDue)
+        {
+            setup.Statistics.OverdueSessions = state.OverdueSessionsAt(result.Time, MaxOverdueSessions);
+        }
+        else if (result.Transaction?.InDoubt is { } hold)
+        {
+            LogKeysInDoubt(hold);
+        }
+    }
+
+    private void LogKeysInDoubt(Hold hold)
+    {
+        var names = hold.UserKeys.Select(Quote).Concat(hold.Prefixes.Select(prefix => $"all under {Quote(prefix)}"));
+        foreach (var line in names.Chunk(KeysPerLogLine).Select(some => NameList.Join(some)))
+        {
+            NodeLog.HoldInDoubt(setup.Logger, line);
+        }
+
+        static string Quote(ReadOnlyMemory<byte> key) => $"'{PrintableText.Sanitize(Encoding.UTF8.GetString(key.Span))}'";
     }
 
     private void OnMeasureWrites(MeasureWrites message) =>
@@ -247,10 +297,12 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void PublishRevision()
     {
         setup.Revisions.AdvanceTo(state.Revision);
+        setup.Statistics.Rounds = state.Rounds;
         if (memory.Group == GroupId.Zero)
         {
             setup.Revisions.MainRevision = state.Revision;
             setup.Revisions.IsEnabled = checkpoints.Configuration.CommandVersion >= CommandVersions.OneOrder;
+            setup.Revisions.HasRounds = checkpoints.Configuration.CommandVersion >= CommandVersions.Rounds;
         }
     }
 
@@ -330,6 +382,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         publisher.Start(state);
         Schedule(ExpiryTick.Instance, expiries.Check(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
         reader.ServeWaiting(state);
+        reader.ServeHeld(state);
         checkpoints.Resume();
         PublishStatistics();
         ScheduleEvictableCount();

@@ -11,13 +11,18 @@ namespace Keva.Node.Group.State;
 internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate time, TimeProvider clock)
 {
     private readonly PriorityQueue<(ReadKeys Read, IActorRef Reader), long> waitingReads = new();
+    private readonly List<(ReadKeys Read, IActorRef Reader)> heldReads = [];
     private readonly ChangesSince changesSince = history.Since;
 
     public int WaitingCount => waitingReads.Count;
 
     public void Read(StateMachine state, ReadKeys message, IActorRef reader, bool isLoading)
     {
-        if (message.NotBefore.Value <= state.AppliedIndex && !isLoading)
+        if (message.After is { } hold && hold == state.Rounds.Hold)
+        {
+            heldReads.Add((message, reader));
+        }
+        else if (message.NotBefore.Value <= state.AppliedIndex && !isLoading)
         {
             Serve(state, message, reader);
         }
@@ -34,6 +39,7 @@ internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate 
         var wanted = waitingReads.UnorderedItems.Where(item => !message.BatchIds.Contains(item.Element.Read.BatchId)).ToArray();
         waitingReads.Clear();
         waitingReads.EnqueueRange(wanted);
+        heldReads.RemoveAll(held => message.BatchIds.Contains(held.Read.BatchId));
     }
 
     public void ServeWaiting(StateMachine state)
@@ -43,6 +49,13 @@ internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate 
             waitingReads.Dequeue();
             Serve(state, waiting.Read, waiting.Reader);
         }
+    }
+
+    /// <summary>Call this when a hold has ended.</summary>
+    public void ServeHeld(StateMachine state)
+    {
+        heldReads.ForEach(held => Serve(state, held.Read, held.Reader));
+        heldReads.Clear();
     }
 
     private void Serve(StateMachine state, ReadKeys message, IActorRef reader)
@@ -63,6 +76,7 @@ internal sealed class StoreReader(CheckpointHistory history, LeaderTimeEstimate 
             Unknown = message.Revisions is { } revisions ? HistoricalReads.Rewind(message.Keys, revisions, records, history.Recent) : null,
             ClockIsBehindBy = clockLag,
             Spaces = state.Spaces,
+            Hold = state.Rounds.Hold,
         });
     }
 

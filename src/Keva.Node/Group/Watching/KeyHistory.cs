@@ -43,6 +43,10 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
     /// <summary>The total size in bytes of all changes that were ever added.</summary>
     public long BytesAdded { get; private set; }
 
+    /// <summary>Sorts a round's late changes among the others. Within a revision, the late changes come first on every replica.</summary>
+    public static List<KeyChange> Merge(IEnumerable<KeyChange> late, IEnumerable<KeyChange> earlier) =>
+        [.. late.Concat(earlier).OrderBy(change => change.Revision)];
+
     /// <summary>Forgets everything, and starts again at this revision of the store.</summary>
     /// <param name="before">The latest changes up to this revision, without gaps. They may include a <see cref="Digest"/>.</param>
     public void Begin(long revision, IReadOnlyList<KeyChange> before)
@@ -73,10 +77,12 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
         return new KeyChange(KeyChangeKind.Deleted, FirstRevision!.Value, key);
     }
 
-    /// <summary>Adds the changes since the last call, in order.</summary>
+    /// <summary>Adds the changes since the last call, in order. The changes of a round may have revisions that have passed.</summary>
     /// <param name="share">A lower limit, because the node's other groups need memory, too. It spares the latest new revision.</param>
     public void Add(IReadOnlyList<KeyChange> next, long revision, long share = long.MaxValue)
     {
+        var firstOvertaken = next.Count > 0 && next[0].Revision <= Revision ? FirstAfter(next[0].Revision - 1) : changes.Count;
+        var overtaken = changes.Count - firstOvertaken;
         var summarized = 0L;
         for (var i = 0; i < next.Count; i++)
         {
@@ -87,11 +93,16 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
             summarized = next[i].IsSummary ? next[i].Revision : summarized;
         }
 
+        if (overtaken > 0)
+        {
+            Merge(next, changes.GetRange(firstOvertaken, overtaken)).CopyTo(CollectionsMarshal.AsSpan(changes)[firstOvertaken..]);
+        }
+
         Revision = revision;
         var spared = next.Count > 0 ? next[^1].Revision : long.MaxValue;
         while (Count > 0
             && changes[dropped].Revision is var oldest
-            && (Bytes > MaxBytes || oldest <= summarized || (Bytes > share && oldest < spared)))
+            && (Bytes > MaxBytes || oldest <= Math.Max(summarized, From) || (Bytes > share && oldest < spared)))
         {
             DropOldestRevision();
         }
@@ -172,8 +183,9 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
 
     private void DropOldestRevision()
     {
-        From = changes[dropped].Revision;
-        for (; dropped < changes.Count && changes[dropped].Revision == From; dropped++)
+        var oldest = changes[dropped].Revision;
+        From = Math.Max(From, oldest);
+        for (; dropped < changes.Count && changes[dropped].Revision == oldest; dropped++)
         {
             if (compacted is not null)
             {
@@ -182,7 +194,7 @@ internal sealed class KeyHistory(long maxBytes, int rememberedKeys = 8192)
                 var beginning = SliceEvent.FromChange(changes[dropped]) is { ClosedAt: not null } arrival
                     ? arrival.Keys.CommonPrefix
                     : changed;
-                compacted.Add(beginning.Span, From);
+                compacted.Add(beginning.Span, oldest);
             }
 
             Bytes -= changes[dropped].Bytes;

@@ -36,8 +36,11 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     /// </summary>
     private static readonly TimeSpan MinProgressInterval = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan MaxWaitForHold = TimeSpan.FromSeconds(3);
+
     private readonly KeyHistory history;
     private readonly KeyWatchers watchers = new();
+    private readonly PausedWatchers paused = new();
     private readonly OrderedDictionary<ChannelWriter<KeyChanges>, AwaitRevision> awaited = [];
     private readonly StoreStatistics statistics;
 
@@ -53,31 +56,37 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private int Count => watchers.Count + paused.Count;
+
     protected override void OnReceive(object received)
     {
         switch (received)
         {
             case HistoryBegins message: OnHistoryBegins(message); break;
             case KeysChanged message: OnKeysChanged(message); break;
-            case WatchKeys message: OnWatch(message); break;
+            case WatchKeys message: OnWatch(message, Sender); break;
             case UnwatchKeys message: OnUnwatch(message); break;
             case AwaitRevision message: OnAwait(message); break;
             case GetWatchProgress: Sender.Tell(new RangeOutcome(null, Revision: history.Revision)); break;
-            case EndWatches: watchers.Complete(); break;
+            case EndWatches: EndAll(); break;
+            case HoldTimedOut:
+                RefuseDeferred(KevaFailure.StillHeld);
+                break;
             case ProgressDue: NotifyProgress(); break;
             case ThrottleEnded: NotifyProgressIfDue(); break;
             default: Unhandled(received); break;
         }
     }
 
-    protected override void PostStop() => watchers.Complete();
+    protected override void PostStop() => EndAll();
 
     private void OnHistoryBegins(HistoryBegins message)
     {
         // The store has just started or loaded a snapshot, so this node does not know which changes the watchers have missed. End their
         // watches, so that the watchers start new ones.
-        watchers.Complete();
+        EndAll();
         history.Begin(message.Revision, message.Before);
+        paused.Begin(message.Hold, isNew: false);
         spaces = message.Spaces;
     }
 
@@ -86,7 +95,8 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         history.MaxBytes = message.HistoryBytes ?? history.MaxBytes;
         history.Add(message.Changes, message.Revision, message.HistoryShare);
         spaces = message.Spaces;
-        Notify(message.Changes, message.Revision);
+        Notify(watchers, message.Changes, message.Revision);
+        FollowHold(message);
         for (var i = awaited.Count - 1; i >= 0; i--)
         {
             OnAwait(awaited.GetAt(i).Value);
@@ -96,32 +106,65 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         PublishStatistics();
     }
 
+    private void FollowHold(KeysChanged message)
+    {
+        if (message.Hold != paused.Hold)
+        {
+            Notify(paused.Watchers, paused.ChangesWith(message.Changes), message.Revision);
+            paused.Watchers.MoveTo(watchers, static _ => true);
+            paused.Begin(message.Hold, isNew: true);
+            watchers.MoveTo(paused.Watchers, paused.Covers);
+            Timers.Cancel(HoldTimedOut.Instance);
+            paused.TakeDeferred().ForEach(one => OnWatch(one.Request, one.Sender));
+        }
+        else if (message.Hold is not null)
+        {
+            paused.Withhold(message.Changes, history.MaxBytes);
+        }
+    }
+
+    /// <summary>Where the watchers of the prefix are, and up to which revision its changes are complete.</summary>
+    private (KeyWatchers Watchers, long Revision) PositionOf(ReadOnlyMemory<byte> prefix) =>
+        paused.Covers(prefix) ? (paused.Watchers, paused.Hold!.Revision) : (watchers, history.Revision);
+
+    private void RefuseDeferred(KevaFailure failure) =>
+        paused.TakeDeferred().ForEach(one => one.Sender.Tell(new KeysWatched(null, failure)));
+
+    private void EndAll()
+    {
+        watchers.Complete();
+        paused.Watchers.Complete();
+        RefuseDeferred(KevaFailure.Held);
+    }
+
     private void OnAwait(AwaitRevision message)
     {
-        if (history.Revision < message.Revision)
+        var (targets, reached) = PositionOf(message.Prefix);
+        if (reached < message.Revision)
         {
             awaited[message.Watcher] = message;
             return;
         }
 
         awaited.Remove(message.Watcher);
-        watchers.NotifyProgress(message.Prefix, message.Watcher, history.Revision);
+        targets.NotifyProgress(message.Prefix, message.Watcher, reached);
     }
 
     private void OnUnwatch(UnwatchKeys message)
     {
         awaited.Remove(message.Watcher);
         watchers.Remove(message.Prefix, message.Watcher);
+        paused.Remove(message);
         PublishStatistics();
     }
 
-    private void Notify(IReadOnlyList<KeyChange> changes, long revision)
+    private static void Notify(KeyWatchers targets, IReadOnlyList<KeyChange> changes, long revision)
     {
         for (var i = 0; i < changes.Count; i++)
         {
             if (changes[i].IsSummary)
             {
-                NotifyAroundSummaries(changes, changes[i].Revision, revision);
+                NotifyAroundSummaries(targets, changes, changes[i].Revision, revision);
                 return;
             }
 
@@ -129,34 +172,35 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             var slice = SliceEvent.FromChange(changes[i]);
             if (!moved.IsEmpty || slice is { ClosedAt: null })
             {
-                watchers.Notify([.. changes.Take(i)], changes[i].Revision);
-                watchers.CompleteMoved(prefix => slice?.Affects(prefix) ?? MovedKeys.Overlap(prefix, moved.Span), changes[i].Revision);
-                Notify([.. changes.Skip(i + 1)], revision);
+                targets.Notify([.. changes.Take(i)], changes[i].Revision);
+                targets.CompleteMoved(prefix => slice?.Affects(prefix) ?? MovedKeys.Overlap(prefix, moved.Span), changes[i].Revision);
+                Notify(targets, [.. changes.Skip(i + 1)], revision);
                 return;
             }
         }
 
-        watchers.Notify(changes, revision);
+        targets.Notify(changes, revision);
     }
 
     // The watchers of summarized keys cannot get the whole revision, so they must get no part of it.
-    private void NotifyAroundSummaries(IReadOnlyList<KeyChange> changes, long summarized, long revision)
+    private static void NotifyAroundSummaries(KeyWatchers targets, IReadOnlyList<KeyChange> changes, long summarized, long revision)
     {
-        watchers.Notify([.. changes.TakeWhile(change => change.Revision < summarized)], summarized - 1);
+        targets.Notify([.. changes.TakeWhile(change => change.Revision < summarized)], summarized - 1);
         foreach (var summary in changes.Where(change => change.IsSummary && change.Revision == summarized))
         {
-            watchers.CompleteAffected(summary.Record.Key);
+            targets.CompleteAffected(summary.Record.Key);
         }
 
         Notify(
+            targets,
             [.. changes.Where(change => change.Revision > summarized || (change.Revision == summarized && !change.IsSummary))], revision);
     }
 
-    private void OnWatch(WatchKeys message)
+    private void OnWatch(WatchKeys message, IActorRef sender)
     {
-        if (watchers.Count >= MostWatchers)
+        if (Count >= MostWatchers)
         {
-            Sender.Tell(new KeysWatched(
+            sender.Tell(new KeysWatched(
                 null, new KevaFailure(KevaError.Busy, $"{MostWatchers} clients watch this node already; watch another node.")));
             return;
         }
@@ -164,7 +208,17 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         var hasKeys = !spaces.AwaitsMove(message.NeedsLayout) && spaces.ServesWatch(message.Prefix, message.IsSingleKey);
         if (message.FollowsAllGroups ? spaces.IsInRepair : !hasKeys)
         {
-            Sender.Tell(new KeysWatched(null, KevaFailure.WrongGroup));
+            sender.Tell(new KeysWatched(null, KevaFailure.WrongGroup));
+            return;
+        }
+
+        if (paused.TryDefer(message, sender))
+        {
+            if (!Timers.IsTimerActive(HoldTimedOut.Instance))
+            {
+                Timers.StartSingleTimer(HoldTimedOut.Instance, HoldTimedOut.Instance, MaxWaitForHold);
+            }
+
             return;
         }
 
@@ -172,7 +226,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
         var missed = message.FollowsAllGroups ? history.OwnSince(since, message.Prefix, spaces) : history.Since(since, message.Prefix);
         if (missed is null)
         {
-            Sender.Tell(new KeysWatched(null, new KevaFailure(
+            sender.Tell(new KeysWatched(null, new KevaFailure(
                 KevaError.Compacted,
                 $"This node keeps changes only since revision {history.From}; "
                 + "list the keys again, and watch from the revision of that list.")
@@ -182,10 +236,12 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
             return;
         }
 
-        watchers.Add(message.Prefix, message.Watcher);
-        var first = new KeyChanges(missed, Math.Max(history.Revision, message.Since ?? 0));
+        var (targets, reached) = PositionOf(message.Prefix);
+        targets.Add(message.Prefix, message.Watcher);
+        var complete = reached < history.Revision ? [.. missed.TakeWhile(change => change.Revision <= reached)] : missed;
+        var first = new KeyChanges(complete, Math.Max(reached, message.Since ?? 0));
         WatchBacklog.Queue.CountMissed(message.Watcher, first);
-        Sender.Tell(new KeysWatched(first, null));
+        sender.Tell(new KeysWatched(first, null));
         PublishStatistics();
         if (!Timers.IsTimerActive(ProgressDue.Instance))
         {
@@ -195,7 +251,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     private void NotifyProgressIfDue()
     {
-        if (watchers.Count > 0
+        if (Count > 0
             && history.BytesAdded - bytesAtProgress >= history.MaxBytes / ProgressSteps
             && !Timers.IsTimerActive(ThrottleEnded.Instance))
         {
@@ -208,12 +264,13 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     {
         bytesAtProgress = history.BytesAdded;
         watchers.NotifyProgress(history.Revision);
+        paused.Watchers.NotifyProgress(paused.Hold?.Revision ?? history.Revision);
     }
 
     private void PublishStatistics()
     {
-        statistics.PublishWatches(watchers.Count, history.Count, history.Bytes);
-        if (watchers.Count == 0)
+        statistics.PublishWatches(Count, history.Count, history.Bytes);
+        if (Count == 0)
         {
             Timers.Cancel(ProgressDue.Instance);
         }
@@ -222,6 +279,11 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     private sealed record ProgressDue
     {
         public static readonly ProgressDue Instance = new();
+    }
+
+    private sealed record HoldTimedOut
+    {
+        public static readonly HoldTimedOut Instance = new();
     }
 
     private sealed record ThrottleEnded

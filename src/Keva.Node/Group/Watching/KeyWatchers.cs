@@ -55,6 +55,19 @@ internal sealed class KeyWatchers
         }
     }
 
+    /// <summary>Hands over the watchers of some prefixes. The target must have no watchers of these prefixes.</summary>
+    public void MoveTo(KeyWatchers target, Func<ReadOnlyMemory<byte>, bool> isMoved)
+    {
+        foreach (var group in groups.Values.Where(group => isMoved(group.Prefix)).ToArray())
+        {
+            RemoveGroup(group.Prefix);
+            Count -= group.Watchers.Count;
+            target.groups.Add(group.Prefix, group);
+            target.lengths[group.Prefix.Length] = target.lengths.GetValueOrDefault(group.Prefix.Length) + 1;
+            target.Count += group.Watchers.Count;
+        }
+    }
+
     /// <summary>
     /// Reports the changes to all watchers that they concern. If a watcher does not read its changes in time, its watch ends.
     /// </summary>

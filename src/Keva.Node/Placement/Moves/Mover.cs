@@ -47,6 +47,9 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     /// <summary>Returns how long an emptied group stays, so that watches can still read its last changes.</summary>
     public Func<TimeSpan> EmptyRetention { get; init; } = static () => TimeSpan.Zero;
 
+    /// <summary>Returns whether the cluster's command version lets the keys of sessions move.</summary>
+    public Func<bool> MovesSessions { get; init; } = static () => false;
+
     /// <summary>When to call <see cref="Tick"/> again; null if only an answer or a change in the cluster can give work.</summary>
     public TimeSpan? NextTick
     {
@@ -210,10 +213,11 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         var closed = layout.Closing(pending with { Keys = keys.Copy() });
         closedAt = now;
         unopened = closed.Slice;
-        Replace(layout, closed, () => new SliceCopy(requests, closed, pageBytes, count => Switch(closed, count), OnFailed).Begin());
+        var copy = new SliceCopy(requests, closed, pageBytes, (count, sessions) => Switch(closed, count, sessions), OnFailed);
+        Replace(layout, closed, [], copy.Begin);
     }
 
-    private void Switch(Layout closed, long keys) => Replace(closed, closed.Switched(keys), () =>
+    private void Switch(Layout closed, long keys, MovedSessions[] sessions) => Replace(closed, closed.Switched(keys), sessions, () =>
     {
         // The mover pauses half of the time, so that clients keep most of the cluster's throughput.
         cooldownUntil = now + (now - closedAt!.Value);
@@ -222,12 +226,15 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
         timeout = timeout / 2 > FirstTimeout ? timeout / 2 : FirstTimeout;
     });
 
-    private void Replace(Layout layout, Layout next, Action? then = null) =>
-        requests.Write([("", new LayoutChange.Replace(layout.Number, next))], _ => then?.Invoke(), outcome =>
-        {
-            retryAt = now + RetryDelay;
-            OnFailed(outcome);
-        });
+    private void Replace(Layout layout, Layout next, MovedSessions[]? sessions = null, Action? then = null) =>
+        requests.Write(
+            [("", new LayoutChange.Replace(layout.Number, next) { Sessions = MovesSessions() ? sessions : null })],
+            _ => then?.Invoke(),
+            outcome =>
+            {
+                retryAt = now + RetryDelay;
+                OnFailed(outcome);
+            });
 
     /// <param name="outcome">Null if the slice has taken too long.</param>
     private void OnFailed(WriteOutcome? outcome)

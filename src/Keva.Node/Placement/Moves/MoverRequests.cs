@@ -12,7 +12,7 @@ internal sealed record MoverAnswer(long Round, string Group, object Outcome);
 
 /// <summary>
 /// The mover's requests go out in rounds, at most one to each group. A round ends when all groups have answered, or at its first error.
-/// Only <see cref="KevaError.Busy"/> is retried: at once if some requests of the round got through, and otherwise after a pause. Late
+/// Only a busy group or a hold is retried: at once if some requests of the round got through, and otherwise after a pause. Late
 /// answers are dropped.
 /// </summary>
 /// <param name="send">Sends a request of a round to the named group, which must answer with a <see cref="MoverAnswer"/>.</param>
@@ -22,6 +22,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
     private const int MaxRetries = 3;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan HeldDelay = TimeSpan.FromMilliseconds(5);
 
     private readonly SortedDictionary<string, object> answers = new(StringComparer.Ordinal);
     private long round;
@@ -73,7 +74,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         while (next is var (done, failed))
         {
             var outcomes = answers.Values.Select(AsWrite).ToArray();
-            var failure = outcomes.FirstOrDefault(outcome => outcome.Error is { Error: not KevaError.Busy });
+            var failure = outcomes.FirstOrDefault(outcome => outcome.Error is { Error: not KevaError.Busy, IsHeld: false });
             if (failure.Error is null && (answers.Count < requests.Length || RetryRefused(now)))
             {
                 break;
@@ -119,8 +120,10 @@ internal sealed class MoverRequests(Action<long, string, object> send)
 
         if (refused.Length == lastSent && RetryAt is null)
         {
-            RetryAt = now + RetryDelay;
-            return ++retries <= MaxRetries;
+            // A hold ends within a few commits, and the mover's own timeout bounds the wait.
+            var isHeld = refused.All(one => AsWrite(answers[one.Group]).Error!.IsHeld);
+            RetryAt = now + (isHeld ? HeldDelay : RetryDelay);
+            return isHeld || ++retries <= MaxRetries;
         }
 
         if (RetryAt is null || now >= RetryAt)

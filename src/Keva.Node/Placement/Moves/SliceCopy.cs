@@ -9,13 +9,18 @@ namespace Keva.Node.Placement.Moves;
 /// </summary>
 /// <param name="closed">The layout with the slice.</param>
 /// <param name="done">Called with the number of keys when every new group has acknowledged all its records.</param>
-internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageBytes, Action<long> done, Action<WriteOutcome?> failed)
+internal sealed class SliceCopy(
+    MoverRequests requests, Layout closed, int pageBytes, Action<long, MovedSessions[]> done, Action<WriteOutcome?> failed)
 {
+    // The sessions must fit into one log entry. Only a very large stem has more, and their keys end a moment after the sessions.
+    private const int MaxSessions = 2048;
+
     private readonly Slice slice = closed.Slice!;
 
     // For each old group with more records: the last key that it has sent.
     private readonly SortedDictionary<string, ReadOnlyMemory<byte>> unread = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, Queue<KeyValueRecord>> unsent = new(StringComparer.Ordinal);
+    private readonly HashSet<(string Group, UInt128 Session)> sessions = [];
     private long closedAt;
     private long keys;
 
@@ -57,6 +62,10 @@ internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageB
                 unsent.TryAdd(target, []);
                 unsent[target].Enqueue(record);
                 keys += SystemKeys.Contains(record.KeySpan) ? 0 : 1;
+                if (record.Lifetime.Session != UInt128.Zero && sessions.Count < MaxSessions)
+                {
+                    sessions.Add((target, record.Lifetime.Session));
+                }
             }
         }
 
@@ -75,7 +84,8 @@ internal sealed class SliceCopy(MoverRequests requests, Layout closed, int pageB
         }
         else
         {
-            done(keys);
+            var byGroup = sessions.GroupBy(one => one.Group, one => one.Session, StringComparer.Ordinal);
+            done(keys, [.. byGroup.Select(group => new MovedSessions(group.Key, [.. group]))]);
         }
     }
 

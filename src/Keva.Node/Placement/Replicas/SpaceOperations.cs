@@ -36,8 +36,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
     // The first read may time out while the members start their replicas, so this leaves time for more reads.
     private static readonly TimeSpan FirstElection = TimeSpan.FromSeconds(15);
 
-    // No space may contain the keys of Akka.Cluster's leases. These keys belong to sessions, and only keys in group 0 can belong to a
-    // session.
+    // The keys of Akka.Cluster's leases belong to sessions. Without rounds, only group 0 can have such keys.
     private static readonly byte[] Leases = Encoding.UTF8.GetBytes("akka-lease/");
 
     private readonly EmptiedSpaces emptied = new(cluster, store, directory, clock);
@@ -332,11 +331,12 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
                 + $"It ends with a slash, such as cache/, and has at most {MaxPrefixBytes} bytes.");
         }
 
-        if (Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases))
+        if (!directory.Revisions.HasRounds && (Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases)))
         {
             return new KevaFailure(
                 KevaError.BadRequest,
-                "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session.");
+                "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session "
+                + "until you run keva cluster upgrade.");
         }
 
         return directory.Table.All.Length >= MaxSpaces

@@ -8,6 +8,7 @@ using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Merging;
+using Keva.Node.Routing.Rounds;
 using Keva.Node.Watching;
 using Keva.Raft;
 using Keva.Store;
@@ -24,6 +25,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private readonly SpaceReplicaSetup setup;
     private readonly SpaceHealthMonitor health;
+    private readonly RoundsSetup roundsSetup;
     private readonly HostedSpaces hosted;
     private readonly SpaceTableReconciler reconciler;
     private readonly TableConfirmation confirmation;
@@ -32,12 +34,15 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private SpaceTable table = SpaceTable.Empty;
     private IActorRef? mover;
     private IActorRef? merges;
+    private IActorRef? rounds;
     private bool isWriting;
 
-    public SpacesActor(SpaceReplicaSetup setup, SpaceHealthMonitor health, ForwardingSetup forwardingSetup, InboundPeers inbound)
+    public SpacesActor(
+        SpaceReplicaSetup setup, SpaceHealthMonitor health, ForwardingSetup forwardingSetup, RoundsSetup roundsSetup, InboundPeers inbound)
     {
         this.setup = setup;
         this.health = health;
+        this.roundsSetup = roundsSetup;
         var forwarding = new ForwardingActors(Context, forwardingSetup, inbound);
         hosted = new HostedSpaces(Context, setup, health, forwarding);
         reconciler = new SpaceTableReconciler(setup, health);
@@ -47,6 +52,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<ReadOutcome>(outcome => confirmation.OnRead(outcome, Timers));
         Receive<ConfirmTable>(_ => confirmation.SendRead());
         Receive<WriteOutcome>(OnWritten);
+        Receive<ClientWrite>(write => (rounds ??= StartRounds()).Forward(write));
         Receive<object>(request => (merges ??= StartMerges()).Forward(request), request => request is WatchKeys or UnwatchKeys);
         ReceiveFromReplicas();
         ReceiveFromPeers(forwarding);
@@ -61,6 +67,8 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private IActorRef StartMerges() => Context.ActorOf(
         ActorProps.Create(() => new WatchMergeActor(setup.Groups, setup.Directory, setup.Cluster, setup.Gateway.LeaderWait)), "merges");
+
+    private IActorRef StartRounds() => Context.ActorOf(ActorProps.Create(() => new RoundsActor(roundsSetup)), "rounds");
 
     private void ReceiveFromReplicas()
     {
@@ -147,6 +155,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
+        rounds ??= setup.Directory.Revisions is { HasRounds: true, HasGroups: true } ? StartRounds() : null;
         hosted.Tick();
         WriteNextChange();
     }

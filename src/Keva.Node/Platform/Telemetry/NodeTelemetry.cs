@@ -109,6 +109,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         SpaceInstruments.AddLags(meter, () => spaces());
         SpaceInstruments.Add(meter, views, () => spaces());
         SpaceInstruments.Add(meter, () => layout());
+        SpaceInstruments.Add(meter, Statistics.Gateway.Rounds);
         NetworkInstruments.Add(meter, views, traffic, Statistics.Gossip, () => inbound.Rejected);
         GossipInstruments.Add(meter, Statistics.Gossip);
         var startedAt = clock.GetTimestamp();
@@ -254,6 +255,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new SpaceRule(),
         new MoveRule(),
         new PartsRule(),
+        new BlockedRoundsRule(),
         new ZoneRule(),
         new LeaderRule(),
         new ClockSkewRule(),
@@ -297,6 +299,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
             Anonymous = anonymous?.Invoke(),
             Spaces = views.Current.EvaluateSpaces(),
             Replicas = spaces(),
+            SilentGroups = Statistics.Gateway.Rounds.SilentGroups,
             Layout = layout(),
             DroppedLogLines = log?.Dropped ?? 0,
             LogBlockedFor = log?.BlockedFor ?? TimeSpan.Zero,

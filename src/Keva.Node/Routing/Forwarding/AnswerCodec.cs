@@ -21,6 +21,7 @@ internal static class AnswerCodec
             Revision = failure.HasRevision ? failure.Revision : null,
             Used = failure.HasUsed ? failure.Used : null,
             IsWrongGroup = failure.IsElsewhere,
+            IsHeld = failure.IsHeld,
         }
         : null;
 
@@ -132,6 +133,7 @@ internal static class AnswerCodec
                     Changed = key.ModRevision,
                     Created = key.CreateRevision,
                     Version = key.Version,
+                    IsOfSession = key.IsOfSession,
                     TimeLeft = MillisecondsUntil(key.EndsAt, now),
                 }),
             },
@@ -170,6 +172,7 @@ internal static class AnswerCodec
                     ModRevision = record.Changed,
                     CreateRevision = record.Created,
                     Version = record.Version,
+                    IsOfSession = record.IsOfSession,
                     EndsAt = DateAfter(record.TimeLeft, now),
                 }),
             ],
@@ -231,7 +234,13 @@ internal static class AnswerCodec
             return null;
         }
 
-        var wire = new Wire.Failure { Error = (uint)failure.Error, Message = failure.Message, IsElsewhere = failure.IsWrongGroup };
+        var wire = new Wire.Failure
+        {
+            Error = (uint)failure.Error,
+            Message = failure.Message,
+            IsElsewhere = failure.IsWrongGroup,
+            IsHeld = failure.IsHeld,
+        };
         if (failure.Limit is { } limit)
         {
             wire.Limit = limit;

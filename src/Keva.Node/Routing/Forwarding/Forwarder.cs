@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Remoting;
+using Keva.Node.Routing.Rounds;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
@@ -174,7 +175,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     /// <summary>Whether nothing was done, and another member or a later attempt may succeed.</summary>
     private static bool MayRetry(ForwardedRequest request, KevaFailure failure) => failure.Error switch
     {
-        _ when failure.IsWrongGroup || !request.OnlyMember.IsNone => false,
+        _ when failure.IsWrongGroup || failure.IsHeld || !request.OnlyMember.IsNone => false,
         KevaError.Busy => request.Kind.Delivery == Delivery.Read,
         var error => error is KevaError.Stopping or KevaError.Joining or KevaError.NotReady or KevaError.NoLeader or KevaError.NotLeader,
     };
@@ -228,7 +229,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         {
             var content = request.Request switch
             {
-                ClientWrite write => write with { OnlyInTerm = group.Term, After = setup.Revisions.Floor },
+                ClientWrite write => write with { OnlyInTerm = write.OnlyInTerm ?? group.Term, After = setup.Revisions.Floor },
                 ReadWatch watch when now - request.Arrived >= watch.MaxWait => watch with { MaxWait = TimeSpan.Zero },
                 var other => other,
             };
@@ -238,6 +239,11 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
             {
                 SearchLeader(group, now);
             }
+        }
+        else if (request.IsWrite && !request.OnlyMember.IsNone)
+        {
+            // The router tries again, and may know the next leader of group 0 by then.
+            Fail(request, request.LastFailure ?? RoundErrors.NoCoordinator);
         }
         else if (request.Kind.Delivery == Delivery.Survey)
         {

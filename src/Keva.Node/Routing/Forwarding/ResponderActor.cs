@@ -95,6 +95,11 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
         {
             Context.Parent.Tell(request, ReplyTo(requester));
         }
+        else if (request is ClientWrite forCoordinator && message.Group == GroupId.Zero)
+        {
+            setup.Revisions.OrderWritesAfter(forCoordinator.After);
+            Context.Parent.Tell(request, ReplyTo(requester));
+        }
         else if (request is AskSpaceStatus && replica is not null)
         {
             Answer(requester, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);

@@ -10,6 +10,7 @@ using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.Offline;
 
@@ -111,6 +112,13 @@ public sealed class ClusterRecovery
         {
             var last = State.TryGet(SystemKeys.Spaces.Span, out var counter) ? GroupCounter.Decode(counter.Value.Span) : 0;
             steps.Add(TransactionStep.Set(SystemKeys.Spaces, GroupCounter.Encode(GroupCounter.AfterLoss(last, now))));
+        }
+
+        // The lost nodes may have begun further rounds. After the jump, the spaces and parts resolve the holds of all of them.
+        if (Configuration.CommandVersion >= CommandVersions.Rounds)
+        {
+            var first = RestoredRevision.After(State.Rounds.Counter.Open, now);
+            steps.Add(TransactionStep.Set(SystemKeys.Rounds, RoundCodec.Encode(new RoundCounter(first, RecoveredAt: first))));
         }
 
         foreach (var step in steps)

@@ -120,6 +120,13 @@ public sealed class StoppedNode : IDisposable
     {
         var replicas = States.ToArray();
 
+        // The clients of a decided round have their answers, even if a replica still holds the keys.
+        foreach (var (name, state) in replicas.Where(replica => replica.State.Rounds.Hold is not null))
+        {
+            var resolution = recovery.State.Rounds.ResolutionFor(name).ToTransaction() with { Time = time.ToUnixTimeMilliseconds() };
+            state.Apply(state.AppliedIndex + 1, state.AppliedTerm, resolution.Encode(default));
+        }
+
         // The replicas may lag behind by different amounts, so the latest layout decides whose copy of a key counts.
         var layout = replicas.Select(replica => GroupsWithoutLayout.LayoutToCopy(replica.State.Spaces))
             .OfType<Layout>()

@@ -53,6 +53,21 @@ internal static class SpaceInstruments
             spaces().Select(space => Measure.Tagged(number(space), "space", space.Prefix));
     }
 
+    /// <summary>The metrics <c>keva_cross_group_…</c>.</summary>
+    public static void Add(Meter meter, RoundStatistics rounds)
+    {
+        meter.CreateObservableCounter(
+            "keva_cross_group_requests_total", () => rounds.Requests, description: "Writes through this node that spanned Raft groups.");
+        meter.CreateObservableCounter(
+            "keva_cross_group_held_writes_total",
+            () => rounds.HeldWrites,
+            description: "Writes through this node that waited for a key that a transaction over several Raft groups held.");
+        meter.CreateObservableCounter<long>(
+            "keva_cross_group_rounds_total",
+            () => [Measure.Tagged(rounds.Committed, "result", "committed"), Measure.Tagged(rounds.Aborted, "result", "aborted")],
+            description: "Two-phase commits that this node has coordinated. Each serves a batch of requests.");
+    }
+
     /// <summary>The metrics <c>keva_spread_…</c>. A cluster that has never moved keys has no such series.</summary>
     public static void Add(Meter meter, Func<Layout?> layout)
     {

@@ -59,6 +59,9 @@ internal sealed record NodeMeasurements(
     /// <summary>Null if no keys were ever moved.</summary>
     public Layout? Layout { get; init; }
 
+    /// <inheritdoc cref="RoundStatistics.SilentGroups"/>
+    public IReadOnlyList<string> SilentGroups { get; init; } = [];
+
     public long DroppedLogLines { get; init; }
 
     /// <inheritdoc cref="Logging.LogQueue.BlockedFor"/>

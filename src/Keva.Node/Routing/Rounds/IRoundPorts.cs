@@ -1,0 +1,31 @@
+using Keva.Node.Gateway;
+using Keva.Raft;
+using Keva.Store;
+using Keva.Store.Rounds;
+
+namespace Keva.Node.Routing.Rounds;
+
+/// <summary>The cluster as the classes for rounds see it. The empty name stands for group 0.</summary>
+internal interface IRoundPorts
+{
+    /// <summary>Monotonic time.</summary>
+    TimeSpan Now { get; }
+
+    /// <summary>The table in this node's replica of group 0.</summary>
+    SpaceTable Table { get; }
+
+    /// <summary>The rounds in this node's replica of group 0.</summary>
+    RoundState Main { get; }
+
+    /// <summary>The term in which this node leads group 0; null if it does not lead.</summary>
+    Term? LedTerm { get; }
+
+    /// <summary>Writes to one group usually keep their order. The answer comes later, on the caller's thread, or never.</summary>
+    void Write(string group, ClientWrite write, Action<WriteOutcome> done);
+}
+
+internal static class RoundPorts
+{
+    public static void Write(this IRoundPorts ports, string group, RoundCommand command, Action<WriteOutcome>? done = null) =>
+        ports.Write(group, new ClientWrite(command.ToTransaction(), WriteRouting.Forward), done ?? (static _ => { }));
+}

@@ -75,7 +75,8 @@ internal sealed class ChangeLog
 
     private static void Widen(List<KeyChange> changes, ref int summary, ReadOnlySpan<byte> key, long revision)
     {
-        if (summary < 0)
+        // The entry of a round has several revisions.
+        if (summary < 0 || changes[summary].Revision != revision)
         {
             summary = changes.Count;
             changes.Add(SummaryOf(key, revision));

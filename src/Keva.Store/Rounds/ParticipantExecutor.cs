@@ -66,7 +66,8 @@ internal sealed class ParticipantExecutor(RecordTable table, long time, long ter
             return (revision + 1, TransactionResult.Done with { InDoubt = hold.Round < resolve.Counter.RecoveredAt ? hold : null });
         }
 
-        foreach (var commit in decision.Commits)
+        // A space that was deleted meanwhile changes no key any more.
+        foreach (var commit in Spaces.IsEmpty ? decision.Commits : [])
         {
             Apply(commit, hold);
         }

@@ -13,6 +13,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     private const int WithStalls = 3;
     private const int WithRanges = 3;
     private const int WithOneOrder = 4;
+    private const int WithTransactions = 3;
 
     // The quick tier has time for only a few seeds.
     [Fact]
@@ -25,6 +26,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         StallPlan.SeedsFrom(1).First(),
         RangePlan.SeedsFrom(1).First(),
         OrderPlan.SeedsFrom(1).First(),
+        TransactionPlan.SeedsFrom(1).First(),
         .. Enumerable.Range(1, 5),
     ]);
 
@@ -32,7 +34,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void Simulated_faults_break_no_invariant_and_every_cluster_recovers()
     {
-        // Few of the first seeds move keys or repair a cluster, and none is for ranges or the order. So some of those follow.
+        // Few of the first seeds move keys or repair a cluster, and none is for ranges, the order or transactions. So some follow.
         int[] seeds =
         [
             .. Enumerable.Range(1, Seeds),
@@ -41,6 +43,7 @@ public sealed class SeedTests(ITestOutputHelper output)
             .. StallPlan.SeedsFrom(Seeds + 1).Take(WithStalls),
             .. RangePlan.SeedsFrom(Seeds + 1).Take(WithRanges),
             .. OrderPlan.SeedsFrom(Seeds + 1).Take(WithOneOrder),
+            .. TransactionPlan.SeedsFrom(Seeds + 1).Take(WithTransactions),
         ];
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 5, _ => { });
         foreach (var line in Report.Summary(totals, TimeSpan.FromSeconds(1)).Skip(1).Concat(Report.Situations(totals)))
@@ -53,6 +56,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.True(totals.Served > 100 * Seeds, "the clients of the runs are served");
         Assert.True(totals.Counts.Elections > Seeds && totals.Counts.Crashes > Seeds, "things go wrong in the runs");
         Assert.True(totals.Situations[Situation.SliceSwitched] > MoreMoves, "live keys move in the runs");
+        Assert.True(totals.Situations[Situation.FaultInMidRound] > WithTransactions, "faults hit rounds in the runs");
         Assert.True(totals.Situations[Situation.ClusterRecovered] > 1, "clusters are recovered in the runs");
     }
 

@@ -23,6 +23,7 @@ internal static class SimulatorCommand
         var stalls = new Option<bool>("--stalls") { Description = "Take only seeds with links, disks and actors that half work." };
         var order = new Option<bool>("--order") { Description = "Take only seeds that test the one order of revisions." };
         var ranges = new Option<bool>("--ranges") { Description = "Take only seeds with etcd's transactions and leases." };
+        var transactions = new Option<bool>("--transactions") { Description = "Take only seeds that test transactions over groups." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
         var threads = new Option<int>("--threads")
@@ -49,7 +50,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            stalls, rollbacks, awake,
+            stalls, rollbacks, transactions, awake,
         };
         root.SetAction(result =>
         {
@@ -65,6 +66,7 @@ internal static class SimulatorCommand
             all = result.GetValue(rollbacks) ? RollbackPlan.SeedsFrom(from) : all;
             all = result.GetValue(order) ? OrderPlan.SeedsFrom(from) : all;
             all = result.GetValue(ranges) ? RangePlan.SeedsFrom(from) : all;
+            all = result.GetValue(transactions) ? TransactionPlan.SeedsFrom(from) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
@@ -119,6 +121,7 @@ internal static class SimulatorCommand
             || seeds.All(StallPlan.OwnsSeed)
             || seeds.All(RangePlan.OwnsSeed)
             || seeds.All(RollbackPlan.OwnsSeed)
+            || seeds.All(TransactionPlan.OwnsSeed)
             || seeds.All(OrderPlan.OwnsSeed);
         var missing = isOneKind ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)

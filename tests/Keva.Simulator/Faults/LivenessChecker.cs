@@ -162,6 +162,7 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
         Await("the move ends", MaxWaitForMove, () => spaces.IsMoveOver, DescribeMove);
         cluster.MoveScenarios!.RunOne(isBegun =>
             Await("the move of a drill ends", MaxWaitForMove, () => isBegun() && spaces.IsMoveOver, DescribeMove));
+        Await("no key stays held", MaxWaitForMove, () => spaces.States.All(state => state.Rounds.Hold is null), DescribeMove);
         rules.CheckStorage([cluster.Rules.Store.State, .. spaces.States]);
         var client = new MoveClient(cluster, plan, rules, random);
         RetryUntilDone(Machines[0], "a list of the moved keys", done => client.List(Machines[0], "", done));

@@ -25,10 +25,13 @@ internal sealed class SingleNodeFaults(SimulatedCluster cluster, OperatorTermina
         }
     }
 
+    public void DisturbOneNode() => Disturb(AnyNode);
+
+    public void IsolateOneNode() => Isolate(AnyNode);
+
     /// <summary>Crashes, stops or pauses a node for up to five seconds, and waits until the node is back.</summary>
-    public void DisturbOneNode()
+    public void Disturb(SimulatedProcess process)
     {
-        var process = AnyNode;
         var disturb = random.Pick<Action>([() => cluster.Crash(process.Machine), () => cluster.Stop(process.Machine), process.Host.Pause]);
         cluster.World.Execute(disturb);
         cluster.World.AdvanceBy(DrawDuration());
@@ -38,9 +41,9 @@ internal sealed class SingleNodeFaults(SimulatedCluster cluster, OperatorTermina
     }
 
     /// <summary>Cuts a node off from the others for up to five seconds. Clients still reach it.</summary>
-    public void IsolateOneNode()
+    public void Isolate(SimulatedProcess process)
     {
-        var isolated = AnyNode.Machine;
+        var isolated = process.Machine;
         foreach (var other in cluster.Machines)
         {
             cluster.Network.Cut(isolated, other);

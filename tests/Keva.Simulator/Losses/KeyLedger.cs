@@ -64,6 +64,15 @@ internal sealed class KeyLedger(string key, int number)
         return writes[last].IsDelete && writes[last].Revision < copy.Revision ? last : 0;
     }
 
+    /// <summary>The version that the copy holds the key for, if all surviving copies of group 0 have that decision; otherwise 0.</summary>
+    public int DecidedFor(StateMachine copy, string group, IEnumerable<StateMachine> mains) => mains
+        .Select(main => main.Rounds.ResolutionFor(group).Decision)
+        .Select(decision => decision is not null && decision.PreparedAt == copy.Rounds.Hold?.Revision ? decision.Commits : [])
+        .Select(commits => commits.SelectMany(commit => commit.Writes.Then).LastOrDefault(step => step.Key.Span.SequenceEqual(Bytes)))
+        .Select(step => VersionOf(step.Value.Span))
+        .DefaultIfEmpty()
+        .Min();
+
     public bool WasRefused(int version) => writes[version].Outcome == Outcome.Refused;
 
     /// <summary>Whether a read shows this version or a later one. A write of unknown outcome may take effect at any time.</summary>

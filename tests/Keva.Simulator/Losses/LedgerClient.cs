@@ -1,8 +1,13 @@
+using Keva.Node.Gateway;
 using Keva.Simulator.World;
+using Keva.Store.Commands;
 
 namespace Keva.Simulator.Losses;
 
-/// <summary>Sets and deletes keys through any running node, and notes each write. A key has at most one write in flight.</summary>
+/// <summary>
+/// Sets and deletes keys through any running node, and notes each write. Some writes are transactions with two keys. A key has at most one
+/// write in flight.
+/// </summary>
 internal sealed class LedgerClient(SimulatedCluster cluster, LossChecker checker, SeededRandom random)
 {
     private static readonly TimeSpan MaxThinkTime = TimeSpan.FromMilliseconds(100);
@@ -32,46 +37,57 @@ internal sealed class LedgerClient(SimulatedCluster cluster, LossChecker checker
 
         if (Keys.Count > 0 && random.Pick(cluster.Machines).Process is { Gateway: not null, Host.IsPaused: false } process)
         {
-            ReadAndWrite(process, random.Pick(Keys));
+            var count = process.Views.Current.CommandVersion >= CommandVersions.Rounds && random.Chance(0.3) ? 2 : 1;
+            ReadAndWrite(process, [.. Enumerable.Range(0, count).Select(_ => random.Pick(Keys)).Distinct()]);
         }
 
         Next();
     });
 
     // The read comes first, because the write would hide the loss of an earlier one.
-    private void ReadAndWrite(SimulatedProcess process, KeyLedger key)
+    private void ReadAndWrite(SimulatedProcess process, KeyLedger[] keys)
     {
-        if (inFlight.GetValueOrDefault(key) is { IsEnded: false })
+        if (keys.Any(key => inFlight.GetValueOrDefault(key) is { IsEnded: false }))
         {
             return;
         }
 
-        inFlight[key] = process;
-        process.TryCall(store => store.GetAsync(key.Bytes), read =>
+        Array.ForEach(keys, key => inFlight[key] = process);
+        process.TryCall(store => Task.WhenAll(keys.Select(key => store.GetAsync(key.Bytes))), reads =>
         {
-            inFlight.Remove(key);
-            if (read.Error is null)
+            Array.ForEach(keys, key => inFlight.Remove(key));
+            foreach (var (key, read) in keys.Zip(reads).Where(one => one.Second.Error is null))
             {
                 cluster.Guard(() => checker.CheckWrites(key, read));
             }
 
-            if (read.Error is null || random.Chance(0.2))
+            if (reads.All(read => read.Error is null) || random.Chance(0.2))
             {
-                Write(process, key);
+                Write(process, keys);
             }
         });
     }
 
-    private void Write(SimulatedProcess process, KeyLedger key)
+    private void Write(SimulatedProcess process, KeyLedger[] keys)
     {
-        var isDelete = random.Chance(0.2);
-        var version = key.Begin(isDelete);
-        inFlight[key] = process;
-        process.TryCall(store => isDelete ? store.DeleteAsync(key.Bytes) : store.SetAsync(key.Bytes, key.ValueOf(version)), outcome =>
+        var isDelete = keys.Length == 1 && random.Chance(0.2);
+        var writes = keys.Select(key => (Key: key, Version: key.Begin(isDelete))).ToArray();
+        Array.ForEach(keys, key => inFlight[key] = process);
+        process.TryCall(SendAsync, outcome =>
         {
-            cluster.Log($"{(isDelete ? "delete" : "set")} {key.Key} {version} through {process}: {outcome.Error?.Message ?? "done"}");
-            inFlight.Remove(key);
-            key.End(version, outcome);
+            foreach (var (key, version) in writes)
+            {
+                cluster.Log($"{(isDelete ? "delete" : "set")} {key.Key} {version} through {process}: {outcome.Error?.Message ?? "done"}");
+                inFlight.Remove(key);
+                key.End(version, outcome);
+            }
         });
+
+        Task<WriteOutcome> SendAsync(IKeyValueStore store) => writes switch
+        {
+            [var one] => isDelete ? store.DeleteAsync(one.Key.Bytes) : store.SetAsync(one.Key.Bytes, one.Key.ValueOf(one.Version)),
+            _ => store.TransactAsync(
+                new Transaction([], [.. writes.Select(one => TransactionStep.Set(one.Key.Bytes, one.Key.ValueOf(one.Version)))], [])),
+        };
     }
 }

@@ -32,11 +32,15 @@ internal sealed class LossChecker(IReadOnlyList<KeyLedger> keys)
         // A survivor's log may switch a slice that was not known to be switched. The keys then belong to the new group.
         table = replicas.Where(replica => replica.Group.Length == 0).Select(replica => replica.State.Spaces).Prepend(committed)
             .MaxBy(known => known.StoredLayout?.Number ?? 0)!;
+        var mains = replicas.Where(replica => replica.Group.Length == 0).Select(replica => replica.State).ToArray();
         foreach (var key in keys)
         {
             atLoss[key] = key.Acknowledged;
-            copies.AddRange(replicas.Where(replica => replica.Group == GroupOf(key))
-                .Select(replica => (key, replica.Group, replica.Node, key.AcknowledgedIn(replica.State))));
+            copies.AddRange(replicas.Where(replica => replica.Group == GroupOf(key)).Select(replica => (
+                key,
+                replica.Group,
+                replica.Node,
+                Math.Max(key.AcknowledgedIn(replica.State), key.DecidedFor(replica.State, replica.Group, mains)))));
         }
     }
 

@@ -8,6 +8,7 @@ using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using Keva.Store;
+using Keva.Store.Commands;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Losses;
@@ -66,6 +67,11 @@ internal sealed class LossRun
         foreach (var key in keys)
         {
             checker.Check(key, Read(key));
+        }
+
+        if (Leader().Views.Current.CommandVersion >= CommandVersions.Rounds)
+        {
+            CheckRounds();
         }
 
         if (backup is not null)
@@ -186,6 +192,12 @@ internal sealed class LossRun
         }
 
         cluster.World.AdvanceBy(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
+        if (cluster.ChecksRules && cluster.Rules.Store.State.Rounds.Counter.Open is > 0 and var round
+            && cluster.World.RunUntil(() => cluster.Rules.Store.State.Rounds.Counter.Open > round, TimeSpan.FromSeconds(3)))
+        {
+            cluster.Situations.Count(Situation.LossInMidRound);
+            cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(0.1), TimeSpan.FromMilliseconds(5)));
+        }
     }
 
     private void Move(int parts)
@@ -322,6 +334,21 @@ internal sealed class LossRun
     {
         terminal.Await("a node leads", () => cluster.Running.Any(process => process.IsLeader));
         return cluster.Running.First(process => process.IsLeader);
+    }
+
+    // A group with an old hold cannot vote.
+    private void CheckRounds()
+    {
+        var deletion = new Transaction([], [.. keys.Select(key => TransactionStep.Delete(key.Bytes))], []);
+        var outcomes = new List<WriteOutcome>();
+        for (var attempt = 0; outcomes is not [.., { Error: null }]; attempt++)
+        {
+            Require(attempt < 5, "no key stays held after a repair", $"{outcomes[^1].Error?.Message}");
+            cluster.World.AdvanceBy(attempt * TimeSpan.FromSeconds(1));
+            var node = Leader();
+            cluster.World.Execute(() => node.TryCall(store => store.TransactAsync(deletion), outcomes.Add));
+            terminal.Await("a transaction with all keys", () => outcomes.Count > attempt);
+        }
     }
 
     private ReadOutcome Read(KeyLedger key)

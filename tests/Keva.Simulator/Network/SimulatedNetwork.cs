@@ -99,6 +99,15 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
 
     public void LoseNoFirstMessage() => Plan = Plan with { FirstLossRate = 0 };
 
+    /// <summary>Gives each direction of each link a delay of its own, up to one of the limits.</summary>
+    public void SlowDownLinks(SeededRandom chance, int[] limitsInMilliseconds)
+    {
+        var longest = TimeSpan.FromMilliseconds(chance.Pick(limitsInMilliseconds));
+        var delays = cluster.Machines.SelectMany(from => cluster.Machines.Select(to => (from, to)))
+            .ToDictionary(link => link, _ => chance.Chance(0.5) ? chance.Between(longest / 2, longest) : TimeSpan.Zero);
+        Distance = (from, to) => delays[(from, to)] * (chance.Chance(0.002) ? 10 : 1);
+    }
+
     public TimeSpan DrawDelay() => DrawDelay(random);
 
     public TimeSpan DrawGossipDelay() => DrawDelay(GossipRandom);

@@ -52,7 +52,8 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, SeededR
         Require(Spread(), "procedures end", $"the keys cannot be spread");
         if (HasSlowLinks)
         {
-            SlowDownLinks(random.Fork());
+            // A write and its answer can now overtake the reading of a clock.
+            cluster.Network.SlowDownLinks(random.Fork(), [5, 25, 150]);
         }
 
         var ordered = new OrderedClient(cluster, caller, random.Fork());
@@ -68,15 +69,6 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, SeededR
         Require(clients.Pairs > 0 && clients.Snapshots > 0, "clients are served", $"{clients.Pairs} pairs, {clients.Snapshots} snapshots");
         cluster.Network.Distance = static (_, _) => TimeSpan.Zero;
         CheckEnd(watchers);
-    }
-
-    // Each direction of each link has a delay of its own. So a write and its answer can overtake the reading of a clock.
-    private void SlowDownLinks(SeededRandom chance)
-    {
-        var longest = TimeSpan.FromMilliseconds(chance.Pick([5, 25, 150]));
-        var delays = cluster.Machines.SelectMany(from => cluster.Machines.Select(to => (from, to)))
-            .ToDictionary(link => link, _ => chance.Chance(0.5) ? chance.Between(longest / 2, longest) : TimeSpan.Zero);
-        cluster.Network.Distance = (from, to) => delays[(from, to)] * (chance.Chance(0.002) ? 10 : 1);
     }
 
     private void CheckEnd(List<OrderWatcher> watchers)

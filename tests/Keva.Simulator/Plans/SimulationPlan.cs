@@ -61,6 +61,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if the run does not concentrate on the one order of revisions.</summary>
     public OrderPlan? Order { get; private init; }
 
+    /// <summary>Null if the run does not concentrate on transactions over several groups.</summary>
+    public TransactionPlan? Transactions { get; private init; }
+
     /// <summary>Whether the nodes' counters of revisions jump and stand still.</summary>
     public bool HasErraticCounters { get; private init; }
 
@@ -161,6 +164,12 @@ internal sealed record SimulationPlan
         Order = order,
         HasErraticCounters = order.HasErraticCounters,
         Network = NetworkPlan.Lan,
+    };
+
+    public SimulationPlan With(TransactionPlan transactions) => WithHealthy(transactions.Nodes, maxAppendBytes: 1000) with
+    {
+        Transactions = transactions,
+        HasErraticCounters = transactions.HasErraticCounters,
     };
 
     public SimulationPlan WithOrderDetails(SeededRandom random)

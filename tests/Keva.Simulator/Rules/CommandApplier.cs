@@ -3,20 +3,28 @@ using Keva.Simulator.Plans;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
+using Keva.Store.Rounds;
 
 namespace Keva.Simulator.Rules;
 
 /// <summary>Applies the committed commands of all groups to the states that the rules keep, and reports the steps of moves.</summary>
 /// <param name="moves">Null if no keys move in this run.</param>
 /// <param name="order">Null if nobody watches several groups in this run.</param>
+/// <param name="onRound">Like <paramref name="onStep"/>, for a step of a round and its group.</param>
 /// <param name="onStep">Called while the step of the node that has committed the entry is checked.</param>
-internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action<MoveStep> onStep)
+internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action<uint, Transaction> onRound, Action<MoveStep> onStep)
 {
     public ApplyResult Apply(uint group, StateMachine state, LogEntry entry, List<KeyChange> changes)
     {
         var hasEnded = group != 0 && !state.Spaces.IsEmpty;
         var result = ApplyAndReport(group, state, entry, changes);
         order?.OnCommitted(group, hasEnded, changes);
+        if (result.Transaction is { Refusal: TransactionRefusal.None } && CommandCodec.TryReadCommand(entry.Payload, out var command)
+            && command is Transaction transaction && RoundCommand.In(transaction) is not null)
+        {
+            onRound(group, transaction);
+        }
+
         return result;
     }
 

@@ -2,6 +2,7 @@ using Keva.Raft.Log;
 using Keva.Simulator.Workload;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Rounds;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Rules;
@@ -22,6 +23,12 @@ internal sealed class MoveRules
     // The idempotency keys that have an answer. A clock that jumps ahead lets answers expire while their clients still retry.
     private readonly HashSet<string> answered = new(StringComparer.Ordinal);
     private readonly HashSet<string> forgotten = new(StringComparer.Ordinal);
+
+    // The values that a round may set again, because their answer has expired.
+    private readonly HashSet<long> repeatable = [];
+
+    // The values that group 0 has decided, with their revisions. Their clients get an answer before the parts have them.
+    private readonly HashSet<(long Value, long Revision)> decided = [];
 
     /// <summary>Rises with each change of a key. A client notes this number before it sends a request.</summary>
     public long Now { get; private set; }
@@ -50,6 +57,11 @@ internal sealed class MoveRules
             answered.Add(number);
         }
 
+        if (result.Transaction?.Decided is { } answers && RoundCommand.In((Transaction)command!) is RoundCommand.Decide decide)
+        {
+            decide.Transactions.Zip(answers).ToList().ForEach(one => OnDecided(one.First, one.Second));
+        }
+
         var own = changes.ToLookup(change => MovingKeys.IndexOf(change.Record.Key.Span));
         foreach (var key in used.Union(own.Select(one => one.Key).Where(key => key >= 0)))
         {
@@ -60,6 +72,7 @@ internal sealed class MoveRules
             foreach (var change in own[key])
             {
                 OnChange(key, change, result.Time, mayRepeat);
+                keys[key].States.Add((++Now, change.Kind == KeyChangeKind.Set ? KeyState.Of(change.Record) : default));
             }
 
             keys[key].States.Add((++Now, KeyState.In(state, key)));
@@ -75,7 +88,7 @@ internal sealed class MoveRules
     public long LastChangeOf(int key) => keys[key].Events.LastOrDefault().Revision;
 
     public void OnSet(long value, long revision) => Require(
-        revisionOfValue.TryGetValue(value, out var committed) && committed == revision,
+        decided.Contains((value, revision)) || (revisionOfValue.TryGetValue(value, out var committed) && committed == revision),
         "acknowledged means committed",
         $"the value {value} was acknowledged with revision {revision}, but is not in a log with it");
 
@@ -115,6 +128,11 @@ internal sealed class MoveRules
     /// <summary>Call this when no key is on its way.</summary>
     public void CheckStorage(IReadOnlyList<StateMachine> groups)
     {
+        foreach (var (value, revision) in decided.Where(one => !repeatable.Contains(one.Value)))
+        {
+            Require(revisionOfValue.GetValueOrDefault(value) == revision, "decided means applied", $"the value {value} of {revision}");
+        }
+
         for (var key = 0; key < keys.Length; key++)
         {
             var copies = groups.Select(state => KeyState.In(state, key)).Where(copy => copy != default).ToArray();
@@ -139,6 +157,25 @@ internal sealed class MoveRules
         _ => [],
     };
 
+    private void OnDecided(Transaction transaction, DecidedTransaction answer)
+    {
+        if (answer.Result.Refusal != TransactionRefusal.None)
+        {
+            return;
+        }
+
+        var number = Convert.ToHexString(transaction.IdempotencyKey.Span);
+        var values = (answer.Result.Succeeded ? transaction.Then : transaction.Else)
+            .Where(step => step.Kind == StepKind.Set && MovingKeys.IndexOf(step.Key.Span) >= 0)
+            .Select(step => ClientValue.Read(step.Value.Span)).ToArray();
+        decided.UnionWith(values.Select(value => (value, answer.Revision)));
+        repeatable.UnionWith(forgotten.Contains(number) ? values : []);
+        if (number.Length > 0)
+        {
+            answered.Add(number);
+        }
+    }
+
     private void OnChange(int key, KeyChange change, long time, bool mayRepeat)
     {
         var (name, history) = (MovingKeys.All[key], keys[key]);
@@ -156,6 +193,7 @@ internal sealed class MoveRules
         if (change.Kind == KeyChangeKind.Set)
         {
             var value = ClientValue.Read(change.Record.Value.Span);
+            mayRepeat |= repeatable.Contains(value);
             Require(mayRepeat || !refused.Contains(value), Never, $"the value {value} of {name} takes effect after it was refused");
             Require(
                 revisionOfValue.TryAdd(value, change.Revision) || mayRepeat,

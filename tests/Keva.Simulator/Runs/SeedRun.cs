@@ -8,6 +8,7 @@ using Keva.Simulator.Ranges;
 using Keva.Simulator.Rollbacks;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Stalls;
+using Keva.Simulator.Transactions;
 using Keva.Simulator.Workload;
 using Keva.Simulator.World;
 
@@ -82,6 +83,10 @@ internal static class SeedRun
         else if (cluster.Plan.Order is { } order)
         {
             new OrderRun(cluster, order, random).Run();
+        }
+        else if (cluster.Plan.Transactions is { } transactions)
+        {
+            new TransactionRun(cluster, transactions, random).Run();
         }
         else
         {

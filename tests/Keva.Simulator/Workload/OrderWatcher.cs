@@ -29,6 +29,9 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, S
     /// <summary>Whether the history is so long that no node may refuse to continue the watch.</summary>
     public bool MustContinue { get; init; }
 
+    /// <summary>Receives each change when its revision is complete.</summary>
+    public Action<KeyChange>? OnChange { get; init; }
+
     public void Start()
     {
         var current = ++connection;
@@ -128,7 +131,9 @@ internal sealed class OrderWatcher(SimulatedCluster cluster, OrderRules rules, S
     private void Receive(KeyChanges next)
     {
         begun.AddRange(next.Changes);
-        Known = rules.OnWatched(prefix, Known!.Value, next with { Changes = begun.FindAll(change => change.Revision <= next.Revision) });
+        var complete = begun.FindAll(change => change.Revision > Known && change.Revision <= next.Revision);
+        Known = rules.OnWatched(prefix, Known!.Value, next with { Changes = complete });
+        complete.ForEach(change => OnChange?.Invoke(change));
         begun.RemoveAll(change => change.Revision <= next.Revision);
     }
 }

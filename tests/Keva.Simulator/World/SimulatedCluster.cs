@@ -17,6 +17,7 @@ using Keva.Simulator.Network;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Rules;
 using Keva.Simulator.Situations;
+using Keva.Simulator.Transactions;
 using Keva.Simulator.Workload;
 using Keva.Store;
 using Microsoft.Extensions.Logging;
@@ -60,6 +61,7 @@ internal sealed class SimulatedCluster
         Plan = OrderPlan.OwnsSeed(seed)
             ? Plan.With(OrderPlan.Draw(new SeededRandom(seed ^ 0x0de4)))
             : Plan.WithOrderDetails(new SeededRandom(seed ^ 0x0de4));
+        Plan = TransactionPlan.OwnsSeed(seed) ? Plan.With(TransactionPlan.Draw(new SeededRandom(seed ^ 0x2bc))) : Plan;
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
@@ -67,8 +69,8 @@ internal sealed class SimulatedCluster
         var (watches, locks) = (new WatchRules(), new LockRules(() => World.Now));
         var moves = Plan.Moves is null ? null : new MoveRules();
         var slices = new SliceRules(RevisionOf);
-        var order = Plan is { HasSpace: false, Moves: null, Order: null } ? null : new OrderRules();
-        var applier = new CommandApplier(moves, order, step =>
+        var order = Plan is { HasSpace: false, Moves: null, Order: null, Transactions: null } ? null : new OrderRules();
+        var applier = new CommandApplier(moves, order, (group, step) => RoundFaults?.On(group, step, stepping!), step =>
         {
             slices.On(step);
             MoveFaults?.On(step.Point, stepping!);
@@ -93,7 +95,7 @@ internal sealed class SimulatedCluster
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
             {
-                HasNumberedValues = Plan is { Cache: null, Ranges: null, Order: null, Stalls: null },
+                HasNumberedValues = Plan is { Cache: null, Ranges: null, Order: null, Stalls: null, Transactions: null },
                 OnEnded = key => History.RecordOpen(OperationKind.Delete, key, null, World.Now.Ticks),
                 OnOther = () => History.RecordOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },
@@ -158,6 +160,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>Disturbs the steps of moves; null if no keys move in this run.</summary>
     public MoveFaults? MoveFaults { get; set; }
+
+    /// <summary>Null while nothing disturbs the steps of rounds.</summary>
+    public RoundFaults? RoundFaults { get; set; }
 
     public StaleMoveRequests? StaleMoveRequests { get; set; }
 

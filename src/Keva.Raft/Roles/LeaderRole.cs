@@ -583,6 +583,8 @@ internal sealed class LeaderRole : Role
             && ReferenceEquals(followers.ByNode[transfer.Target], progress)
             && progress.MatchIndex == State.Log.LastIndex)
         {
+            // The target must now sync its vote. If this leader gave up and appended entries meanwhile, the target would lose.
+            transfer.Ticks = 0;
             transfer.Sent = true;
             hasSentTimeoutNow = true;
             State.Send(transfer.Target, new TimeoutNow(State.Term));

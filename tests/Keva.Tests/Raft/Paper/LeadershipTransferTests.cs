@@ -87,6 +87,28 @@ public sealed class LeadershipTransferTests
     }
 
     [Fact]
+    public void A_target_that_catches_up_slowly_still_gets_a_whole_election_timeout_to_campaign()
+    {
+        var leader = Clusters.LeaderOfThree();
+        leader.Propose("a").Do(driver => driver.Core.TransferLeadership(ServerUnderTest.Node(3)));
+
+        WaitAlmostForTimeout();
+        leader.Receive(3, new AppendEntriesAccepted(leader.Term, leader.Log.LastIndex));
+        WaitAlmostForTimeout();
+        leader.Propose("b");
+
+        Assert.Equal(ProposalRefusal.Stopping, Assert.Single(leader.Refused).Reason);
+
+        void WaitAlmostForTimeout()
+        {
+            for (var i = 1; i < ServerUnderTest.Options.ElectionTicks; i++)
+            {
+                leader.Tick().AnswerHeartbeats(2);
+            }
+        }
+    }
+
+    [Fact]
     public void A_leader_hands_over_only_to_a_voter_that_it_knows()
     {
         var leader = Clusters.LeaderOfThree();

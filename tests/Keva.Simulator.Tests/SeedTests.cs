@@ -75,6 +75,11 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void A_restore_issues_higher_revisions_than_an_earlier_quick_repair() => AssertNoRuleIsBroken([8100314]);
 
+    // In this seed, a former leader with a stuck gateway is the first to answer a search for the leader.
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void A_stuck_node_attracts_no_forwarded_writes() => AssertNoRuleIsBroken([810045]);
+
     private static void AssertNoRuleIsBroken(int[] seeds)
     {
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });

@@ -17,6 +17,8 @@ internal sealed record VerifyOutput(
     IEnumerable<string> WatchContradictions,
     long OrderedWrites,
     IEnumerable<string> OrderContradictions,
+    long Transfers,
+    IEnumerable<string> TransferContradictions,
     double LongestPause,
     bool LongestPauseUnfinished,
     int FailureCount,

@@ -19,7 +19,7 @@ internal enum KeepReason
 
 internal sealed record KeptPrefix(string Prefix, KeepReason Reason);
 
-/// <summary>Asks a node for the uses of keys that spreading would break. The answer is a <see cref="KeyUsageReport"/>.</summary>
+/// <summary>Asks a node for the uses of keys that spreading would harm. The answer is a <see cref="KeyUsageReport"/>.</summary>
 internal sealed record AskKeyUsage
 {
     public static readonly AskKeyUsage Instance = new();
@@ -29,7 +29,7 @@ internal sealed record AskKeyUsage
 internal sealed record KeyUsageReport(long? Seconds, IReadOnlyList<KeptPrefix> Uses);
 
 /// <summary>
-/// Remembers the prefixes that clients have used in a way that spreading would break. If there are too many, shorter prefixes replace
+/// Remembers the prefixes that clients have used in a way that spreading would harm. If there are too many, shorter prefixes replace
 /// them. Any thread may use this class.
 /// </summary>
 internal sealed class KeyUsage
@@ -80,7 +80,7 @@ internal sealed class KeyUsage
 
     public void Record(Transaction transaction)
     {
-        if (transaction.IsBatch || transaction.OnlyReads || transaction.IsConditionalRead)
+        if (transaction.IsBatch || transaction.OnlyReads || transaction.IsConditionalRead || IsTestKey(transaction.FirstKey.Span))
         {
             return;
         }
@@ -103,6 +103,9 @@ internal sealed class KeyUsage
             RecordKeys([.. transaction.If.Select(one => one.Key), .. transaction.Then.Concat(transaction.Else).Select(one => one.Key)]);
         }
     }
+
+    // The transfers of keva verify would otherwise keep each space that a run has checked.
+    private static bool IsTestKey(ReadOnlySpan<byte> key) => key.IndexOf("keva-verify/"u8) >= 0;
 
     private static ReadOnlySpan<byte> FolderOf(ReadOnlySpan<byte> key) => key[..(key.LastIndexOfAny("/:"u8) + 1)];
 

@@ -3,6 +3,8 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Keva.Cli.Commands.Verification;
+using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -133,6 +135,62 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
         var end = await run.WaitForEndAsync();
         Assert.Equal(PromiseBroken, end.ExitCode);
         Assert.Matches("watches +BROKEN: ", end.Output);
+    }
+
+    [Theory]
+    [InlineData("val", "\"1000000\"", "add up to")]
+    [InlineData("revision", "1", "acknowledged")]
+    public async Task Verify_detects_half_a_transfer_and_a_lost_transfer(string field, string wrong, string finding)
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var proxy = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
+        {
+            var given = await forward();
+            if (request.Path != "/v1/storage/txn" || !given.IsSuccess)
+            {
+                return given;
+            }
+
+            // Only an account that has paid has a negative balance.
+            var answer = JsonNode.Parse(given.Body)!;
+            foreach (var result in answer["results"]!.AsArray().Where(result => (string?)result!["val"] is ['-', ..]))
+            {
+                result![field] = JsonNode.Parse(wrong);
+            }
+
+            return given with { Body = JsonSerializer.SerializeToUtf8Bytes(answer) };
+        });
+        proxy.HidesNode = true;
+        await using var keva = new KevaClient(new KevaClientOptions { Addresses = proxy.Url, Timeout = Eventually.Deadline });
+        using var deadline = new CancellationTokenSource(Eventually.Deadline);
+        var check = new TransferCheck(keva, [new VerifiedGroup(Space: null, "k/")], TimeProvider.System);
+
+        await check.RunAsync(TimeSpan.Zero, deadline.Token);
+
+        Assert.Contains(finding, check.Contradiction, StringComparison.Ordinal);
+        Assert.Equal(RunVerdict.Broken, new RunEvidence([]) { TransferContradiction = check.Contradiction }.Verdict);
+    }
+
+    [FactOnLinux]
+    public async Task Verify_transfers_between_groups_and_keeps_no_prefix_from_being_spread()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        await cluster.CreateSpacesAsync("cache/");
+        await using var keva = new KevaClient(node.Url);
+        await using var run = KevaProcess.Start(["verify", "--address", node.Url, "--rate", "500", "--all-spaces"]);
+        await WaitForOutputAsync(run, Enough);
+        await Eventually.BecomesTrueAsync(
+            async () => (await keva.ListPageAsync(new KevaRange { Prefix = "cache/" })).Keys
+                .Any(key => key.Key.Contains("account", StringComparison.Ordinal) && key.Version > 2),
+            "an account in the space has had two transfers");
+        run.Send(UnixSignal.Interrupt);
+
+        var end = await run.WaitForEndAsync();
+        Assert.True(end.ExitCode == 0, end.Output);
+        Assert.Matches("accounts +the total stayed the same", end.Output);
+        Assert.Empty(await KeysAsync(node));
+        Assert.Empty(JsonNode.Parse(await node.DoAsync("spread", "cache/", "--dry-run", "--format", "json"))!["kept"]!.AsArray());
     }
 
     [FactOnLinux]

@@ -69,11 +69,17 @@ internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
     /// <summary>A write that did not follow its <c>Keva-After</c>; null if there is none.</summary>
     public string? OrderContradiction { get; init; }
 
+    /// <summary>The number of acknowledged transfers between accounts.</summary>
+    public long Transfers { get; init; }
+
+    /// <summary>A read that showed half a transfer, or missed an acknowledged transfer; null if there is none.</summary>
+    public string? TransferContradiction { get; init; }
+
     public RunVerdict Verdict
     {
         get
         {
-            if (BrokenKeys > 0 || WatchContradictions.Count > 0 || OrderContradiction is not null)
+            if (BrokenKeys > 0 || WatchContradictions.Count > 0 || OrderContradiction is not null || TransferContradiction is not null)
             {
                 return RunVerdict.Broken;
             }

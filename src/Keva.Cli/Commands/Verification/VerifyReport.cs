@@ -75,6 +75,8 @@ internal sealed class VerifyReport(
         WatchContradictions: evidence.WatchContradictions,
         OrderedWrites: evidence.OrderedWrites ?? 0,
         OrderContradictions: evidence.OrderContradiction is { } contradiction ? [contradiction] : [],
+        Transfers: evidence.Transfers,
+        TransferContradictions: evidence.TransferContradiction is { } broken ? [broken] : [],
         LongestPause: Seconds(LongestPause),
         LongestPauseUnfinished: failures.IsLongestUnfinished,
         FailureCount: failures.Count,

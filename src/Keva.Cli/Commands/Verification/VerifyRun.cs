@@ -24,8 +24,9 @@ internal sealed class VerifyRun
 
     private const int ClientsPerKey = 4;
 
-    // The check of the order adds at most a tenth to the load.
+    // The checks of the order and of transfers each add at most a tenth to the load.
     private const int RequestsPerPair = 20;
+    private const int RequestsPerTransferStep = 10 * TransferCheck.RequestsPerStep;
 
     /// <summary>
     /// After the clients have ended, failed nodes get this long to recover. The final reads that follow have a separate time limit of the
@@ -80,6 +81,7 @@ internal sealed class VerifyRun
         var watching = new KevaClient(connect());
         WatchCheck[] checks = [.. scope.Groups.Select(group => new WatchCheck(watching, group.Prefix, clock))];
         var order = scope.IsSpread || scope.Groups.Count > 1 ? new OrderCheck(scope.Groups, clock) : null;
+        var transfers = new TransferCheck(new KevaClient(connect()), scope.Groups, clock);
         using (var end = CancellationTokenSource.CreateLinkedTokenSource(stop))
         {
             if (duration is { } time)
@@ -87,7 +89,7 @@ internal sealed class VerifyRun
                 end.CancelAfter(time);
             }
 
-            await WorkAsync(scope.Groups, checks, order, end);
+            await WorkAsync(scope.Groups, checks, order, transfers, end);
         }
 
         var lasted = clock.GetElapsedTime(began);
@@ -104,12 +106,15 @@ internal sealed class VerifyRun
             UnreadMembers = unread,
             OrderedWrites = order?.OrderedWrites,
             OrderContradiction = order?.Contradiction,
+            Transfers = transfers.Transfers,
+            TransferContradiction = transfers.Contradiction,
             MatchingLists = checks.Sum(check => check.MatchingLists),
             WatchContradictions = [.. checks.Select(check => check.Contradiction).OfType<string>()],
         };
         var unwatched =
             checks.Select(check => check.Refusal).OfType<string>().Take(1).Select(reason => $"A watch was not verified: {reason}");
-        string[] notes = [.. LimitsOf(scope), .. unwatched, .. leftover.OfType<string>()];
+        string[] refused = transfers.Refusal is { } refusal ? [$"Transfers were not verified: {refusal}"] : [];
+        string[] notes = [.. LimitsOf(scope), .. unwatched, .. refused, .. leftover.OfType<string>()];
         return new VerifyReport(tally, evidence, failures, lasted, notes, display.Time);
     }
 
@@ -142,7 +147,8 @@ internal sealed class VerifyRun
         }
     }
 
-    private async Task WorkAsync(IReadOnlyList<VerifiedGroup> groups, WatchCheck[] checks, OrderCheck? order, CancellationTokenSource end)
+    private async Task WorkAsync(
+        IReadOnlyList<VerifiedGroup> groups, WatchCheck[] checks, OrderCheck? order, TransferCheck transfers, CancellationTokenSource end)
     {
         var stop = end.Token;
         var keysAtOnce = Math.Max(1, load.Clients / ClientsPerKey / groups.Count);
@@ -152,7 +158,8 @@ internal sealed class VerifyRun
             .Select(number => new VerifyClient(number, interval, pools, nodes, verifier, tally, clock)
                 .RunAsync(() => Interlocked.Increment(ref lastValue), stop));
         var pairs = order?.RunAsync(asksOnce, nodes, interval / load.Clients * RequestsPerPair, stop) ?? Task.CompletedTask;
-        Task[] all = [.. clients, pairs, members.RunAsync(stop), verifier.RunAsync(stop), display.PrintProgressAsync(tally, stop)];
+        var steps = transfers.RunAsync(interval / load.Clients * RequestsPerTransferStep, stop);
+        Task[] all = [.. clients, pairs, steps, members.RunAsync(stop), verifier.RunAsync(stop), display.PrintProgressAsync(tally, stop)];
         await Task.WhenAll(all.Concat(checks.Select(check => check.RunAsync(stop))).Select(CancelOnFailureAsync));
         foreach (var key in pools.SelectMany(keys => keys.TakeRemaining()))
         {

@@ -49,6 +49,7 @@ internal sealed class VerifyText(VerifyReport report)
         yield return ("writes", Writes(), tally.KeysWithLostWrites > 0 ? TerminalTable.Bad : Style.Plain);
         yield return ("reads", Reads(), evidence.BrokenKeys > 0 ? TerminalTable.Bad : Style.Plain);
         yield return ("watches", Watches(), evidence.WatchContradictions.Count > 0 ? TerminalTable.Bad : Style.Plain);
+        yield return ("accounts", Accounts(), evidence.TransferContradiction is null ? Style.Plain : TerminalTable.Bad);
         if (evidence.OrderedWrites is not null)
         {
             yield return ("order", Order(), evidence.OrderContradiction is null ? Style.Plain : TerminalTable.Bad);
@@ -115,6 +116,13 @@ internal sealed class VerifyText(VerifyReport report)
         { WatchContradictions: [var first, ..] } => $"BROKEN: {first}",
         { MatchingLists: 0 } => "not checked: no watch has reached the revision of a list",
         _ => Format($"no gap and no repeat: {evidence.MatchingLists} lists were equal to the watched changes"),
+    };
+
+    private string Accounts() => evidence switch
+    {
+        { TransferContradiction: { } contradiction } => $"BROKEN: {contradiction}",
+        { Transfers: 0 } => "no transfer was acknowledged, so the run does not show whether transactions are atomic",
+        _ => Format($"the total stayed the same during {evidence.Transfers} transfers"),
     };
 
     private string Order() => evidence switch

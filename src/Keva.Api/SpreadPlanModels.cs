@@ -19,6 +19,9 @@ internal sealed record SpreadPlanModel
     /// <summary>A stem that has most of the keys, which therefore stay in one part; null if there is none.</summary>
     public string? LargeStem { get; init; }
 
+    /// <summary>Whether the cluster serves transactions, prefix deletes and keys of sessions over several Raft groups.</summary>
+    public bool SpansGroups { get; init; }
+
     public IReadOnlyList<KeptPrefixModel> Kept { get; init => field = value ?? []; } = [];
 
     /// <summary>The shortest time for which a node has counted how clients use the keys.</summary>

@@ -5,8 +5,8 @@ namespace Keva.Client.Queues;
 /// the revision of each earlier claim useless. So safety rests on the job's revision. An expiring key keeps other workers away meanwhile.
 /// </summary>
 /// <remarks>
-/// A full store refuses the expiring key, and the worker then holds a lock of the same name. Unlike a key of a session, a lock also works
-/// if the queue is in a space or a part. Lists do not show locks, so a worker also needs the lock to claim a job that was claimed before.
+/// A full store refuses the expiring key, and the worker then holds a lock of the same name. Lists do not show locks, so a worker also
+/// needs the lock to claim a job that was claimed before.
 /// </remarks>
 internal sealed class JobClaimer(WorkerContext context)
 {

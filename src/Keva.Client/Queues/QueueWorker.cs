@@ -28,9 +28,9 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
         }
         catch (KevaException exception) when (exception.Message.Contains("are not together", StringComparison.Ordinal))
         {
-            // The node's own advice would bring back only a part of the queue.
+            // Only a cluster that was not upgraded refuses. The node's own advice would bring back only a part of the queue.
             var advice = $"The keys of the queue '{context.Keys.Name}' are spread, so no worker can claim a job. The jobs are safe. "
-                + $"To bring the keys together: keva unspread {context.Keys.Prefix}";
+                + $"Run keva cluster upgrade, or bring the keys together: keva unspread {context.Keys.Prefix}";
             throw new KevaException(exception.Code, advice, exception) { Status = exception.Status };
         }
         finally

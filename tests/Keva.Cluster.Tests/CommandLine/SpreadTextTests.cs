@@ -32,9 +32,10 @@ public sealed class SpreadTextTests
             - atomic deletes of a prefix, and writing transactions over several keys
             - keys that end with a session
             - access for etcd's clients
+            To keep all but etcd's clients working, first upgrade all nodes, and run 'keva cluster upgrade'.
             'keva unspread' brings these features back. But the nodes can never again be downgraded to an older release.
 
-            These prefixes stay in the main group, where everything works as before:
+            These prefixes stay in the main group, where everything works as fast as before:
             prefix  keys  size     reason
             app/    12    1.2 KiB  a program watches these keys, and a member is down or runs an older release
 

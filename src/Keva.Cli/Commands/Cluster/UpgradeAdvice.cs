@@ -14,6 +14,7 @@ internal static class UpgradeAdvice
         (11, "over 10,000 sessions"),
         (11, "removals while a space has no leader"),
         (12, "one order of revisions for all Raft groups"),
+        (13, "transactions, prefix deletes and session keys over several Raft groups"),
         (13, "etcd's Compact without a new revision"),
     ];
 

@@ -9,8 +9,7 @@ namespace Keva.Cli.Commands.ImportExport;
 
 /// <summary>
 /// Writes the keys from a file to the cluster, using several concurrent requests. If the answer to a request gets lost, the request is sent
-/// again. A retry is safe, because it writes the same values again. A transaction cannot span Raft groups, so each group has a batch of
-/// its own.
+/// again. A retry is safe, because it writes the same values again. A batch cannot span Raft groups, so each group has its own.
 /// </summary>
 /// <param name="cluster">Sends the requests.</param>
 /// <param name="isCreateOnly">Whether to skip keys that already exist in the cluster.</param>

@@ -207,7 +207,7 @@ internal static class KvCommand
         var prefix = new Option<string?>("--prefix") { Description = "delete all keys that begin with this text", HelpName = "text" };
         var noAtomic = new Option<bool>("--no-atomic")
         {
-            Description = "with --prefix: delete group by group, as spread keys require; a failure may leave some of the keys",
+            Description = "with --prefix: delete spread keys group by group; a failure may leave some of the keys",
         };
         var delete = new Command("delete", DeleteDescription) { key, ifRevision, prefix, noAtomic };
         delete.Validators.Add(result =>

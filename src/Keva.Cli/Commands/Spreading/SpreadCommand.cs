@@ -13,9 +13,10 @@ internal static class SpreadCommand
     private const int MaxParts = 64;
 
     private const string SpreadDescription = """
-        Spreads keys evenly over all nodes, while applications keep running. The keys move into several Raft groups, called parts. Spread
-        keys lose sessions, atomic prefix deletes, and transactions that write unrelated keys. So the command shows a plan, and asks before
-        it changes anything. The plan keeps the prefixes on which the nodes have seen programs use these features.
+        Spreads keys evenly over all nodes, while applications keep running. The keys move into several Raft groups, called parts. Keys
+        of sessions, prefix deletes, and transactions over several parts then get slower. In an upgraded cluster, they need 'keva cluster
+        upgrade'. So the command shows a plan, and asks before it changes anything. The plan keeps the prefixes on which the nodes have seen
+        programs use these features.
 
         The cluster moves the keys by itself: Ctrl-C only stops the waiting. After you have added nodes, run the command again.
 
@@ -27,9 +28,8 @@ internal static class SpreadCommand
         """;
 
     private const string UnspreadDescription = """
-        Moves spread keys back to the main group, while applications keep running. Prefix watches, sessions and transactions then work on
-        these keys again. The command also works while 'keva spread' is still moving the keys. It shows a plan, and asks before it changes
-        anything.
+        Moves spread keys back to the main group, while applications keep running. The command also works while 'keva spread' is still
+        moving the keys. It shows a plan, and asks before it changes anything.
 
         Example:
           keva unspread app/ --dry-run
@@ -58,7 +58,7 @@ internal static class SpreadCommand
             "from 1 to 64",
             n => n is > 0 and <= MaxParts);
         var replicas = ReplicasOption("how many nodes hold each part; 5 replicas survive two failures (default: 3)");
-        var force = new Option<bool>("--force") { Description = "also spread the prefixes that programs watch or use together" };
+        var force = new Option<bool>("--force") { Description = "also spread the prefixes that the plan would keep" };
         var status = new Option<bool>("--status") { Description = "change nothing; show where the keys are, and how far they have moved" };
         var yes = YesOption();
         var dryRun = DryRunOption();

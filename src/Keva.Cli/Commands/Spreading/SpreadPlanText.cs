@@ -8,13 +8,18 @@ namespace Keva.Cli.Commands.Spreading;
 /// <summary>Describes a plan, so that a person can decide whether to carry it out.</summary>
 internal static class SpreadPlanText
 {
+    private const string Costs = "Transactions over several parts, prefix deletes and keys of sessions keep working.\n"
+        + "But they get slower, need the main group, and gain nothing from further nodes.\n"
+        + "etcd's clients lose access to spread keys. 'keva unspread' brings the keys back.";
+
     public static string FormatSpread(SpreadPlanModel plan, string prefix, string? together) => Join(
         $"{KeysOf(prefix)} will be spread over {Count(plan.Parts, "part")} with {Count(plan.Replicas, "replica")} each.\n"
         + AmountOf(plan),
         plan.LargeStem is { } stem
             ? $"Most of these keys begin with '{Terminal.OneLine(stem)}', so they stay in one part. Spread that prefix itself instead."
             : "",
-        LossesOf(together),
+        "Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.\n"
+        + (plan.SpansGroups ? Costs : LossesOf(together)),
         KeptOf(plan),
         CountingOf(plan),
         NodesOf(plan),
@@ -22,7 +27,7 @@ internal static class SpreadPlanText
 
     public static string FormatUnspread(SpreadPlanModel plan, string prefix) => Join(
         $"{KeysOf(prefix)} will return to the main group.\n{AmountOf(plan)}",
-        "Sessions, prefix deletes, transactions and etcd's clients will work on these keys again.\n"
+        (plan.SpansGroups ? "" : "Sessions, prefix deletes, transactions and ") + "etcd's clients will work on these keys again.\n"
         + "Every node will hold a copy of these keys.",
         NodesOf(plan),
         FailuresOf(plan));
@@ -30,7 +35,7 @@ internal static class SpreadPlanText
     /// <summary>Empty if the plan keeps nothing.</summary>
     public static string KeptOf(SpreadPlanModel plan) => plan.Kept.Count == 0
         ? ""
-        : "These prefixes stay in the main group, where everything works as before:\n" + Columns.Align(
+        : "These prefixes stay in the main group, where everything works as fast as before:\n" + Columns.Align(
         [
             ["prefix", "keys", "size", "reason"],
             .. plan.Kept.Select(kept => new[] { NameOf(kept.Prefix), Number(kept.Keys), SizeText.Short(kept.Bytes), ReasonOf(kept) }),
@@ -59,7 +64,6 @@ internal static class SpreadPlanText
 
     private static string LossesOf(string? together) => string.Join(
         '\n',
-        "Each further node adds room. Write throughput rises if there are hundreds of concurrent callers.",
         "For spread keys, you lose:",
         together is null
             ? "- atomic deletes of a prefix, and writing transactions over several keys"
@@ -67,6 +71,7 @@ internal static class SpreadPlanText
                 + $"a stem ends with the first '{Terminal.OneLine(together)}' after the prefix",
         "- keys that end with a session",
         "- access for etcd's clients",
+        "To keep all but etcd's clients working, first upgrade all nodes, and run 'keva cluster upgrade'.",
         "'keva unspread' brings these features back. But the nodes can never again be downgraded to an older release.");
 
     private static string CountingOf(SpreadPlanModel plan) =>

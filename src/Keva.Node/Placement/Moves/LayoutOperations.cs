@@ -133,6 +133,7 @@ internal sealed class LayoutOperations(
             KeysToMove = estimate.Keys,
             BytesToMove = estimate.Bytes,
             LargeStem = estimate.LargeStem,
+            SpansGroups = view.CommandVersion >= CommandVersions.Rounds,
             Nodes = estimate.Nodes,
             FailuresSurvivedBefore = view.EvaluateSpaces().Select(space => space.Spare).Append(view.Health.Spare).Min(),
             FailuresSurvivedAfter = spares.Append(view.Health.Spare).Min(),
@@ -150,7 +151,7 @@ internal sealed class LayoutOperations(
     private static int ReplicasOfParts(SpaceTable table) =>
         table.All.FirstOrDefault(space => space is { IsPart: true, IsEnding: false })?.Replicas ?? Space.DefaultReplicas;
 
-    /// <summary>The prefixes that stay in group 0: those that the operator names, and those whose use the rules would break.</summary>
+    /// <summary>The prefixes that stay in group 0: those that the operator names, and those whose use the rules would harm.</summary>
     private static KeptPrefix[] KeptPrefixesOf(SpreadRequest request, LayoutRules before, LayoutRules after, ClusterKeyUsage use)
     {
         var spread = new Layout(0, after.Map, after);
@@ -160,7 +161,7 @@ internal sealed class LayoutOperations(
                 || spread.OwnerOfAll(Encoding.UTF8.GetBytes(one.Prefix)) is null)
             .Select(one => request.Prefix.StartsWith(one.Prefix, StringComparison.Ordinal) ? one with { Prefix = request.Prefix } : one)
 
-            // A use of keys that are spread already was refused, and a space inside the prefix does not move.
+            // Keys that are spread already stay spread, and a space inside the prefix does not move.
             .Where(one => one.Prefix.StartsWith(request.Prefix, StringComparison.Ordinal)
                 && before.RuleOf(one.Prefix)?.Home.IsSpread != true && after.RuleOf(one.Prefix)?.Home.IsSpread == true);
         var forEtcd = use.ServesEtcd && request.Prefix.Length == 0 ? EtcdKeys : [];

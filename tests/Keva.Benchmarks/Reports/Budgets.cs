@@ -73,6 +73,13 @@ internal static class Budgets
         Limit("queue: writes of idle workers", QueueScenario.Idle, Metric.Writes, AtMost(0, "")),
     ];
 
+    private static readonly Budget[] Transfers =
+    [
+        Over("a lone transfer between parts over a lone write: p50", "transfer-1", "transfer-write-1", Metric.P50, AtMost(5)),
+        Over("transfers, 64 callers: spread over unspread", "transfer-64", "transfer-64-unspread", Metric.Throughput, AtLeast(1 / 3.0)),
+        Over("transfers, hot account: spread over unspread", "transfer-hot", "transfer-hot-unspread", Metric.Throughput, AtLeast(1 / 3.0)),
+    ];
+
     private static readonly Budget Errors = new("errors in all workloads", null, AtMost(0, ""), figures =>
         new Measurement(
             figures.All.Where(figure => figure.System == Keva && figure.Metric == Metric.Errors).Sum(figure => figure.Rounds.Sum()), []));
@@ -92,6 +99,7 @@ internal static class Budgets
             .. Alone,
             .. Growing,
             .. Queues,
+            .. Transfers,
             Errors,
         ];
         return [.. budgets.Select(budget => budget.Evaluate(figures))];
@@ -146,11 +154,11 @@ internal static class Budgets
         AtLeast(0.8),
         figures => Measurement.Ratio(Throughput(figures, workload + "1000000"), Throughput(figures, workload + "1000")));
 
-    private static Budget JobRate(string what, string workload, string other, Bound bound) => new(
-        what,
-        workload,
-        bound,
-        figures => Measurement.Ratio(figures.Find(workload, Keva, Metric.Jobs), figures.Find(other, Keva, Metric.Jobs)));
+    private static Budget JobRate(string what, string workload, string other, Bound bound) =>
+        Over(what, workload, other, Metric.Jobs, bound);
+
+    private static Budget Over(string what, string workload, string other, Metric metric, Bound bound) => new(
+        what, workload, bound, figures => Measurement.Ratio(figures.Find(workload, Keva, metric), figures.Find(other, Keva, metric)));
 
     private static Figure? Throughput(FigureSet figures, string workload) => figures.Find(workload, Keva, Metric.Throughput);
 

@@ -1,8 +1,7 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
+using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -27,19 +26,6 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Release)]
     [MemberData(nameof(FurtherSeeds))]
     public Task After_a_repair_of_random_lost_directories_no_key_is_older_than_the_backup(int seed) => LoseAndRepairAsync(seed);
-
-    /// <summary>The rule of GROWING.md: a jump consistent hash of the key's SHA-256.</summary>
-    private static string PartOf(string key)
-    {
-        var (state, part) = (BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(key))), 0L);
-        for (var next = 0L; next < Nodes; next = (long)((part + 1) * ((double)(1L << 31) / ((state >> 33) + 1))))
-        {
-            part = next;
-            state = unchecked((state * 2862933555777941757UL) + 1);
-        }
-
-        return $"part:{part}";
-    }
 
     private async Task LoseAndRepairAsync(int seed)
     {
@@ -70,7 +56,7 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
         foreach (var key in Keys)
         {
             var value = int.Parse(await survivors[0].ReadWhenServedAsync(key), CultureInfo.InvariantCulture);
-            Assert.InRange(value, kept.Contains(PartOf(key)) ? acknowledged[key] : inBackup[key], int.MaxValue);
+            Assert.InRange(value, kept.Contains(PartHash.PartOf(key, Nodes)) ? acknowledged[key] : inBackup[key], int.MaxValue);
         }
 
         await survivors[1].WriteToAllAsync(Keys);

@@ -50,12 +50,19 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
         Assert.Equal(3, cluster.Running.Count());
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task A_node_that_is_full_of_small_keys_deletes_them_all_at_once_and_starts_again()
+    public async Task A_node_that_is_full_of_small_keys_deletes_them_all_at_once_and_starts_again(bool isSpread)
     {
         await using var cluster = await StartAsync(size: 1, "http.request-timeout=20s");
         var node = cluster.Nodes[0];
+        if (isSpread)
+        {
+            await node.DoAsync("spread", "bulk/", "--parts", "3", "--yes");
+        }
+
         var keys = await FullStoreSteps.UntilRefusedAsync([node], "bulk/", valueBytes: 100, connections: 128);
         Assert.InRange(keys, 800_000, 1_000_000);
         using var watcher = await WatchAsync(node, "other/");

@@ -1,15 +1,17 @@
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Hosting;
+using Keva.Cluster.Tests.Harness;
 using Keva.Coordination;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Coordination;
 
 /// <summary>Leases as Akka loads them, on a real cluster.</summary>
 [Collection(CoordinationFixture.Name)]
-public sealed class LeaseTests(CoordinationFixture fixture)
+public sealed class LeaseTests(CoordinationFixture fixture, ITestOutputHelper output)
 {
     private const string Singleton = "app-singleton-akka://app/user/only-one";
 
@@ -54,15 +56,36 @@ public sealed class LeaseTests(CoordinationFixture fixture)
         Assert.True(await LeaseOf(other, "app@b:1", "shard-1").Acquire());
     }
 
+    [Fact]
+    public async Task A_lease_keeps_its_owner_while_its_key_is_spread_and_brought_back()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        using var application = await StartAsync(node.Url);
+        var (owner, rival) = (LeaseOf(application, "app@a:1"), LeaseOf(application, "app@b:1"));
+        Assert.True(await owner.Acquire());
+
+        foreach (var move in (string[])["spread", "unspread"])
+        {
+            await node.DoAsync(move, "--force", "--yes");
+
+            Assert.False(await rival.Acquire());
+            Assert.True(owner.CheckLease());
+            Assert.True(await owner.Release());
+            Assert.True(await rival.Acquire());
+            (owner, rival) = (rival, owner);
+        }
+    }
+
     private static Lease LeaseOf(IHost application, string owner, string name = Singleton) =>
         LeaseProvider.Get(application.Services.GetRequiredService<ActorSystem>()).GetLease(name, KevaLease.ConfigPath, owner);
 
-    private async Task<IHost> StartAsync()
+    private async Task<IHost> StartAsync(string? addresses = null)
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddAkka("app", akka => akka.WithKevaLease(lease =>
         {
-            lease.Address = fixture.Addresses;
+            lease.Address = addresses ?? fixture.Addresses;
             lease.HeartbeatTimeout = TimeSpan.FromSeconds(10);
             lease.HeartbeatInterval = TimeSpan.FromSeconds(1);
         }));

@@ -32,7 +32,17 @@ public sealed class ConsumerTests(PackedPackages packed, ITestOutputHelper outpu
 
         await PackageConsumer.BuildAsync(packed, directory, "consumer", "built");
 
+        await Task.WhenAll(RunAsync(directory, expected, isSpread: false), RunAsync(directory, expected, isSpread: true));
+    }
+
+    private async Task RunAsync(TemporaryDirectory directory, IReadOnlyList<string> expected, bool isSpread)
+    {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        if (isSpread)
+        {
+            await cluster.Nodes[0].DoAsync("spread", "--parts", "3", "--force", "--yes");
+        }
+
         var environment = new Dictionary<string, string> { ["KEVA_ADDRESS"] = cluster.Nodes[0].Url };
         await using var recipes = KevaProcess.Start([], environment, directory.Sub("built"), program: directory.Sub("built/consumer"));
         foreach (var text in expected)

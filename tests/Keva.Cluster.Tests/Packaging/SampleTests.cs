@@ -15,9 +15,19 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
     public async Task The_samples_survive_the_loss_of_a_node_and_of_a_sample_instance()
     {
         using var directory = new TemporaryDirectory();
-        var building = BuildAsync(directory);
+        await BuildAsync(directory);
+        await RunAsync(directory, isSpread: false);
+        await RunAsync(directory, isSpread: true);
+    }
+
+    private async Task RunAsync(TemporaryDirectory directory, bool isSpread)
+    {
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
-        await building;
+        if (isSpread)
+        {
+            await cluster.Nodes[0].DoAsync("spread", "--parts", "3", "--force", "--yes");
+        }
+
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["KEVA_ADDRESS"] = string.Join(',', cluster.Nodes.Select(node => node.Url)),

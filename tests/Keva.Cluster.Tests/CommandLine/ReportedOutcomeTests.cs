@@ -71,10 +71,10 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     [Fact]
     public async Task The_spread_command_fails_if_unspread_cancels_its_move()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         var node = cluster.Nodes[0];
 
-        // A key of a session keeps the move from ending.
+        // In this cluster, a key of a session keeps the move from ending.
         var session = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"5m"}"""u8.ToArray());
         var path = $"{NodeClient.PathOf("k")}?session={session.Json.GetProperty("id").GetString()}";
         Assert.True((await node.Client.SendAsync(HttpMethod.Put, path, "v"u8.ToArray())).IsSuccess);

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Etcd;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Configuration;
@@ -79,7 +78,7 @@ internal sealed class PromiseCluster(ITestOutputHelper output, Layout layout) : 
         return found.GetProperty("prefix").GetString()!;
     }
 
-    /// <summary>Spreads the trials' keys. A key of a session then stalls the move, more than a slice behind them.</summary>
+    /// <summary>Spreads the trials' keys. A key with an etcd lease then stalls the move, more than a slice behind them.</summary>
     public async Task MoveAsync()
     {
         const int Transactions = 12;
@@ -89,12 +88,12 @@ internal sealed class PromiseCluster(ITestOutputHelper output, Layout layout) : 
             await SendAsync(HttpMethod.Post, "/v1/storage/txn", new { then = sets });
         }
 
-        var session = await Entry.LockAsync("move");
-        await SendAsync(HttpMethod.Put, $"/v1/storage/key/{Roots[0]}~~?session={session}", "");
+        using var etcd = new EtcdConnection(Entry.EtcdAddress);
+        await etcd.PutAsync($"{Roots[0]}~~", lease: await etcd.GrantAsync());
         await SendAsync(HttpMethod.Put, "/v1/spread", new { prefix = Roots[0], parts = 3, force = true });
         await Eventually.BecomesTrueAsync(
-            async () => (await Entry.Client.SendAsync(HttpMethod.Get, "/v1/spread")).Text.Contains("session", StringComparison.Ordinal),
-            "the move has reached the key of the session");
+            async () => (await Entry.Client.SendAsync(HttpMethod.Get, "/v1/spread")).Text.Contains("~~", StringComparison.Ordinal),
+            "the move has reached the leased key");
     }
 
     /// <summary>Makes all nodes ask for tokens.</summary>

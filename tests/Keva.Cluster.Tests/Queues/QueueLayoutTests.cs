@@ -11,9 +11,31 @@ namespace Keva.Cluster.Tests.Queues;
 public sealed class QueueLayoutTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Spreading_keeps_a_queue_with_a_worker_together_and_a_spread_queue_names_its_cure()
+    public async Task An_idle_worker_runs_jobs_after_its_queue_was_spread()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var keva = new KevaClient(cluster.Nodes[0].Url);
+        var queue = new KevaQueue<string>(keva, "sales");
+        await using var worker = new RunningWorker(
+            queue, (job, _) => job.FinishAsync(new() { Then = [KevaCommand.Increment("sold")] }), new() { Concurrency = 4 });
+        await queue.AddAsync("before");
+        await keva.WaitForKeysAsync("queue/", 0);
+
+        await cluster.Nodes[0].DoAsync("spread", "--parts", "3", "--force", "--yes");
+        await keva.AddAllAsync(queue, Enumerable.Repeat("after", 20));
+        await queue.AddAsync("delayed", TimeSpan.FromMilliseconds(100));
+
+        await keva.WaitForKeysAsync("queue/", 0);
+        Assert.Equal("22", (await keva.GetAsync("sold"))?.Text);
+    }
+
+    [Theory]
+    [InlineData("unspread queue/late/", "--yes")]
+    [InlineData("cluster upgrade")]
+    public async Task Before_the_upgrade_a_queue_with_a_worker_stays_together_and_a_spread_queue_names_its_cures(
+        string cure, params string[] options)
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         var node = cluster.Nodes[0];
         await using var keva = new KevaClient(node.Url);
         var kept = new KevaQueue<string>(keva, "kept");
@@ -37,7 +59,8 @@ public sealed class QueueLayoutTests(ITestOutputHelper output)
         await host.StartAsync();
         await log.WaitForAsync("LogRefused");
 
-        await node.DoAsync([.. refusal.Message.Split(": keva ")[1].Split(' '), "--yes"]);
+        Assert.Contains($"keva {cure}", refusal.Message, StringComparison.Ordinal);
+        await node.DoAsync([.. cure.Split(' '), .. options]);
 
         await keva.WaitForKeysAsync("queue/late/", 0);
         await host.StopAsync();
@@ -52,11 +75,12 @@ public sealed class QueueLayoutTests(ITestOutputHelper output)
 
     private async Task RunInFullStoreAsync(int jobs)
     {
-        string[] names = ["main", "space"];
+        string[] names = ["main", "space", "spread"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         await using var keva = new KevaClient(node.Url);
         await cluster.CreateSpacesAsync("queue/space/");
+        await node.DoAsync("spread", "queue/spread/", "--parts", "3", "--yes");
         foreach (var name in names)
         {
             await keva.SetAsync($"ballast/{name}", new byte[1 << 20]);

@@ -45,7 +45,7 @@ public sealed class SpaceDifferenceTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public async Task Spaces_have_separate_revisions_and_refuse_sessions_and_writes_across_groups()
+    public async Task Spaces_have_separate_revisions_and_refuse_sessions_and_writes_across_groups_until_the_upgrade()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         await cluster.CreateSpacesAsync("spaces/a/", "spaces/b/");
@@ -79,8 +79,16 @@ public sealed class SpaceDifferenceTests(ITestOutputHelper output)
         Assert.True((await node.Client.SetAsync("spaces/c", "7")).IsSuccess);
         Assert.Equal(RevisionOf(before) + 1, RevisionOf(await node.Client.SetAsync("spaces/a/x", "8")));
 
-        // The leases of Akka.Cluster end with sessions, so their keys never get into a space.
+        // The leases of Akka.Cluster end with sessions, so their keys cannot get into a space.
         Assert.Equal("bad_request", (await node.Client.SendAsync(HttpMethod.Put, "/v1/spaces/akka-lease/")).Code);
+
+        await node.DoAsync("cluster", "upgrade");
+        foreach (var (request, _) in Refused)
+        {
+            Assert.Null((await requests.SendAsync(request, "spaces/")).Error);
+        }
+
+        Assert.Empty(await node.DoAsync("export", "spaces/"));
     }
 
     private static long RevisionOf(Answer answer) => long.Parse(answer.Headers["Keva-Revision"], CultureInfo.InvariantCulture);

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 
-/// <summary>The released requests that work differently if their keys are spread. docs/GROWING.md has the same list.</summary>
+/// <summary>The released requests that differ on spread keys, in a cluster that was not upgraded. docs/UPGRADES.md lists them.</summary>
 public sealed class SpreadDifferenceTests(ITestOutputHelper output)
 {
     // In all requests, @ stands for a prefix and # for a session. The keys under @a/ are one stem, and those under @b/ are another.
@@ -12,6 +12,7 @@ public sealed class SpreadDifferenceTests(ITestOutputHelper output)
     private const string Keys = "/v1/storage/keys?prefix=@";
     private const string Watch = "/v1/storage/watch?prefix=@";
     private const string Txn = "POST /v1/storage/txn ";
+    private const string Upgrade = "keva cluster upgrade";
 
     private static readonly string[] Unchanged =
     [
@@ -45,11 +46,12 @@ public sealed class SpreadDifferenceTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Spreading_keys_rejects_only_requests_that_span_stems_or_use_a_session(int parts)
+    public async Task Spread_keys_refuse_requests_that_span_stems_or_use_a_session_until_the_upgrade(int parts)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
         var node = cluster.Nodes[0];
-        await node.DoAsync("spread", "spread/", "--together", "/", "--parts", $"{parts}", "--yes");
+        var plan = await node.DoAsync("spread", "spread/", "--together", "/", "--parts", $"{parts}", "--yes");
+        Assert.Contains(Upgrade, plan, StringComparison.Ordinal);
         using var requests = await TextRequestClient.OpenAsync(node);
 
         foreach (var request in Unchanged)
@@ -64,6 +66,7 @@ public sealed class SpreadDifferenceTests(ITestOutputHelper output)
             Assert.True(plain.IsSuccess, $"{request}: {plain}");
             Assert.True(spread.Status == HttpStatusCode.BadRequest, $"{request}: {spread}");
             Assert.Contains("keva unspread", spread.Error, StringComparison.Ordinal);
+            Assert.Contains(Upgrade, spread.Error, StringComparison.Ordinal);
         }
 
         // The refused requests have changed nothing, and a list has the keys of all parts in order.
@@ -71,5 +74,14 @@ public sealed class SpreadDifferenceTests(ITestOutputHelper output)
         Assert.Equal(
             ["spread/a/x=1", "spread/b/x=2", "spread/c=3"],
             listed.EnumerateArray().Select(key => $"{key.GetProperty("key")}={key.GetProperty("val")}"));
+
+        await node.DoAsync("cluster", "upgrade");
+        foreach (var request in Refused)
+        {
+            Assert.Null((await requests.SendAsync(request, "spread/")).Error);
+        }
+
+        Assert.Empty(await node.DoAsync("export", "spread/"));
+        Assert.DoesNotContain(Upgrade, await node.DoAsync("spread", "other/", "--dry-run"), StringComparison.Ordinal);
     }
 }

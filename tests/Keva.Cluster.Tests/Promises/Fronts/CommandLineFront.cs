@@ -13,8 +13,7 @@ internal sealed class CommandLineFront(NodeUnderTest node, string? token) : Fron
     // The commands print sentences without codes.
     private static readonly (string Words, string Code)[] Refusals =
     [
-        ("store.max-bytes", "store_full"), ("too many writes", "busy"), ("right", "forbidden"), ("keva unspread", "bad_request"),
-        ("Raft groups", "bad_request"),
+        ("store.max-bytes", "store_full"), ("too many writes", "busy"), ("right", "forbidden"),
     ];
 
     private readonly Dictionary<string, string> environment = new() { ["KEVA_ADDRESS"] = node.Url, ["KEVA_TOKEN"] = token ?? "" };

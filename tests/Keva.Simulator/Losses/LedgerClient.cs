@@ -53,7 +53,9 @@ internal sealed class LedgerClient(SimulatedCluster cluster, LossChecker checker
         }
 
         Array.ForEach(keys, key => inFlight[key] = process);
-        process.TryCall(store => Task.WhenAll(keys.Select(key => store.GetAsync(key.Bytes))), reads =>
+
+        // Without its own await, a read would complete WhenAll on the thread pool.
+        process.TryCall(store => Task.WhenAll(keys.Select(async key => await store.GetAsync(key.Bytes))), reads =>
         {
             Array.ForEach(keys, key => inFlight.Remove(key));
             foreach (var (key, read) in keys.Zip(reads).Where(one => one.Second.Error is null))

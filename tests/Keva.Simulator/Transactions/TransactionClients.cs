@@ -19,6 +19,7 @@ internal sealed class TransactionClients(SimulatedCluster cluster, ServiceCaller
 
     // Increments never turn one value into another.
     private const long ValueStep = 1_000_000;
+    private const int BurstSize = 8;
 
     public static readonly string[] Keys =
     [
@@ -37,11 +38,8 @@ internal sealed class TransactionClients(SimulatedCluster cluster, ServiceCaller
     {
         while (!caller.IsOver)
         {
-            var keys = DrawKeys();
-            await SendAsync(await DrawAsync(keys));
-
-            // The answer may overtake the changes on their way to the key's group.
-            await GetAsync(keys[random.Below(2)]);
+            // The requests of a burst share rounds, and meet each other's holds.
+            await Task.WhenAll(Enumerable.Range(0, random.Chance(0.15) ? BurstSize : 1).Select(_ => WriteAndReadAsync()));
             await caller.PauseAsync(random.Spread(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(3)));
         }
     }
@@ -126,6 +124,15 @@ internal sealed class TransactionClients(SimulatedCluster cluster, ServiceCaller
     private TransactionStep Set(string key) => TransactionStep.Set(Bytes(key), NextValue());
 
     private Transaction Repeatable(Transaction transaction) => transaction with { IdempotencyKey = NextValue() };
+
+    private async Task WriteAndReadAsync()
+    {
+        var keys = DrawKeys();
+        await SendAsync(await DrawAsync(keys));
+
+        // The answer may overtake the changes on their way to the key's group.
+        await GetAsync(keys[random.Below(2)]);
+    }
 
     // If a branch changes keys, it sets a value, or its client retries until it has the answer. So the checker can find every request.
     private async Task<Transaction> DrawAsync(string[] keys)

@@ -20,7 +20,7 @@ namespace Keva.Simulator.Transactions;
 internal sealed class TransactionRun
 {
     private const string Served = "transactions: groups that answer serve";
-    private const int Writers = 4;
+    private const int Writers = 3;
 
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(8);
 

@@ -12,6 +12,7 @@ internal static class FuzzTargets
         .. FramingTargets.All(),
         .. PeerMessageTargets.All(),
         .. RaftTargets.All(),
+        .. RoundTargets.All(),
         .. SpaceTargets.All(),
         .. StoreTargets.All(),
         .. HttpTargets.All(),

@@ -64,6 +64,25 @@ public sealed class CheckpointHistoryTests
         Assert.InRange(resumed, 10, 300);
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(500, false)]
+    public void A_late_change_survives_a_restart_or_makes_its_watchers_list_again(int writes, bool isKept)
+    {
+        for (var i = 0; i < writes; i++)
+        {
+            Write("other");
+        }
+
+        Save(history.TakeDelta(), succeeds: true);
+        history.Add([new KeyChange(KeyChangeKind.Deleted, 3, KeyValueRecord.KeyOnly("late"u8))], writes, share: long.MaxValue);
+        Save(history.TakeDelta(), succeeds: false);
+        Restart();
+
+        Assert.Equal(isKept ? ["late"] : null, Since(2, "late"));
+        Assert.Equal(isKept ? ["other", "late", "other", "other", "other"] : null, Since(1, ""));
+    }
+
     private static CheckpointHistory NewHistory() => new(maxBytes: 100_000, maxSavedBytes: 3_000);
 
     private List<string>? Since(long revision, string prefix) =>

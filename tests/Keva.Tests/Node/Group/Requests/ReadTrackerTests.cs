@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Raft;
+using Keva.Store.Rounds;
 
 namespace Keva.Tests.Node.Group.Requests;
 
@@ -30,6 +31,32 @@ public sealed class ReadTrackerTests
         Assert.Equal(1, KeysOf(first));
         var second = Assert.Single(Wanted(leads: false));
         Assert.Equal(2, KeysOf(second));
+    }
+
+    [Fact]
+    public void A_read_of_a_held_key_waits_without_the_rest_of_its_batch()
+    {
+        var hold = new Hold(round: 0, revision: 5, ["a"u8.ToArray()], []);
+        Read("a");
+        Read("b");
+        var batch = Assert.Single(Wanted(leads: true));
+        KeysOf(batch);
+
+        Assert.Equal("b", Assert.Single(tracker.OnRead(batch, [default, default], null, 9, null, hold: hold)).Client);
+        Assert.Same(hold, tracker.TakeParked()?.After);
+        Assert.Equal(KevaFailure.StillHeld, Assert.Single(tracker.OnTick(Start + LeaderWait)).Failure);
+        Assert.Equal(0, tracker.Count);
+    }
+
+    [Fact]
+    public void A_stale_read_of_a_held_key_has_the_revision_of_the_hold()
+    {
+        var hold = new Hold(round: 0, revision: 5, [], ["a"u8.ToArray()]);
+        Read("a/1", ReadConsistency.Stale);
+
+        var answer = Assert.Single(tracker.OnRead(tracker.TakeStale()!.Value.BatchId, [default], null, 9, null, hold: hold));
+
+        Assert.Equal(5, ((ReadOutcome)answer.Outcome).StoreRevision);
     }
 
     [Fact]

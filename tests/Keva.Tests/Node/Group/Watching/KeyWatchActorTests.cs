@@ -6,6 +6,7 @@ using Keva.Node.State;
 using Keva.Node.Watching;
 using Keva.Simulator.Actors;
 using Keva.Store;
+using Keva.Store.Rounds;
 
 namespace Keva.Tests.Node.Group.Watching;
 
@@ -98,6 +99,38 @@ public sealed class KeyWatchActorTests
         Assert.True(other.Reader.TryRead(out var second));
         Assert.Equal([5, 7], first.Changes.Concat(second.Changes).Select(change => change.Revision));
         Assert.False(other.Reader.Completion.IsCompleted);
+    }
+
+    [Fact]
+    public void A_hold_pauses_only_the_watchers_of_its_keys_and_they_get_all_changes_in_order()
+    {
+        var hold = new Hold(round: 0, revision: 5, ["key7/a"u8.ToArray()], []);
+        var other = Channel.CreateUnbounded<KeyChanges>();
+        Tell(new WatchKeys("key7/b"u8.ToArray(), Since: null, other.Writer));
+        Tell(new KeysChanged([], 5) { Hold = hold });
+        Tell(new KeysChanged([Set("key7/b"u8, 6), Set("key7/b"u8, 9)], 9) { Hold = hold });
+        Tell(new AwaitRevision("key7/"u8.ToArray(), watcher.Writer, 8));
+        world.AdvanceBy(TimeSpan.FromSeconds(11));
+
+        Assert.Equal(5, Assert.Single(ReadAll()).Revision);
+        Assert.True(other.Reader.TryRead(out var passed));
+        Assert.Equal(9, passed.Revision);
+
+        Tell(new KeysChanged([Set("key7/a"u8, 7)], 10));
+        Assert.Equal([6, 7, 9], ReadAll().SelectMany(batch => batch.Changes).Select(change => change.Revision));
+    }
+
+    [Fact]
+    public void A_watch_from_after_a_hold_begins_when_the_hold_ends_or_fails_in_time()
+    {
+        Tell(new HistoryBegins(5, []) { Hold = new Hold(round: 0, revision: 5, ["a"u8.ToArray()], []) });
+        Tell(new WatchKeys("a"u8.ToArray(), Since: null, Channel.CreateUnbounded<KeyChanges>().Writer));
+        world.AdvanceBy(TimeSpan.FromSeconds(4));
+        Tell(new WatchKeys("a"u8.ToArray(), Since: 7, Channel.CreateUnbounded<KeyChanges>().Writer));
+        Assert.True(answers[^1].Failure?.IsHeld);
+
+        Tell(new KeysChanged([Set("a"u8, 7), Set("a"u8, 8)], 8));
+        Assert.Equal(8, Assert.Single(answers[^1].Missed!.Changes).Revision);
     }
 
     private static KeyChange Set(ReadOnlySpan<byte> key, long revision) =>

@@ -22,10 +22,12 @@ internal sealed class MovingCluster
     public MovingCluster()
     {
         requests = new MoverRequests((round, group, request) => InFlight.Add((round, group, request)));
-        mover = new Mover(requests, PageBytes, _ => true);
+        mover = new Mover(requests, PageBytes, _ => true) { MovesSessions = () => HasRounds };
     }
 
     public List<(long Round, string Group, object Request)> InFlight { get; } = [];
+
+    public bool HasRounds { get; init; }
 
     public SpaceTable Table => this[""].Machine.Spaces;
 

@@ -127,6 +127,9 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         ReportReplacements(message.Table);
         table = message.Table;
         mover ??= hasMoves ? Context.ActorOf(ActorProps.Create(() => new MoverActor(setup, health)), "mover") : null;
+
+        // Even if no part is left, a move may have brought keys of an ended session to group 0.
+        rounds ??= hasMoves && setup.Directory.Revisions.HasRounds ? StartRounds() : null;
         if (isOnlyLayout)
         {
             return;

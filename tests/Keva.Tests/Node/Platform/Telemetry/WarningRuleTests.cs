@@ -1,14 +1,18 @@
 using System.Text;
 using Keva.Journal;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.State;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Layouts;
+using Keva.Store.Rounds;
 using Keva.Tests.Node.Fronts.Http;
+using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Platform.Telemetry;
 
@@ -35,7 +39,7 @@ public sealed class WarningRuleTests
         new DamagedCheckpointRule(), new MailboxRule(1_000), new LaggingPeerRule(1_000),
         new MissingMemberRule(), new QuorumRule(), new LeaderRule(), new IsolationRule(), new OpenNodeRule(), new AnonymousRightsRule(),
         new CertificateExpiryRule(), new CertificateFileRule(), new ClockJumpRule(), new ClockSkewRule(), new PauseRule(),
-        new OtherClusterRule(),
+        new OtherClusterRule(), new BlockedRoundsRule(),
     ];
 
     [Fact]
@@ -49,6 +53,23 @@ public sealed class WarningRuleTests
 
     [Fact]
     public void Every_rule_has_a_unique_code() => Assert.Distinct(AllRules().Select(rule => rule.Code));
+
+    [Theory]
+    [InlineData(true, "wait for the part 'part:1'")]
+    [InlineData(false, "keys of the part 'part:1', and waits for the main Raft group")]
+    public void A_group_that_blocks_transactions_is_named_after_five_seconds(bool isSilent, string expected)
+    {
+        var part = new StoreReplica();
+        part.Apply(new RoundCommand.Prepare(0, 1_000, []).ToTransaction().Encode(default));
+        var statistics = new StoreStatistics { Rounds = part.Machine.Rounds };
+        var replica = new SpaceMeasurements("part:1", Healthy.View, null, statistics, new(), WasReady: true);
+        var blocked = isSilent ? Healthy with { SilentGroups = ["part:1"] } : Healthy with { Replicas = [replica] };
+        var rule = new BlockedRoundsRule();
+
+        Assert.Null(rule.Evaluate(At(0, blocked)));
+        Assert.Contains(expected, rule.Evaluate(At(5, blocked))!.Text, StringComparison.Ordinal);
+        Assert.Null(rule.Evaluate(At(6, Healthy)));
+    }
 
     [Fact]
     public void A_slow_fsync_raises_a_warning_with_its_duration()

@@ -54,9 +54,12 @@ public sealed class TransferTests(ITestOutputHelper output)
         Assert.True(!TimeLimit.AreEnforced || after >= before / 2);
         Assert.True(refusal.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, refusal.ToString());
         await Eventually.BecomesTrueAsync(
-            async () => (await (await cluster.LeaderAsync()).WarningsAsync()).TryGetValue("transactions_blocked", out var warning)
-                && dead.Any(part => warning.Contains(part, StringComparison.Ordinal)),
-            "the coordinator names a dead part");
+            async () => JsonElement.Parse((await survivors[0].OperateAsync("cluster", "status", "--format", "json")).Output)
+                .GetProperty("warnings").EnumerateArray()
+                .Where(warning => warning.GetProperty("code").ValueEquals("transactions_blocked"))
+                .Any(warning => dead.Any(part => warning.GetRawText().Contains(part, StringComparison.Ordinal))),
+            "status names a part that blocks transactions",
+            pause: Eventually.ProgramPollInterval);
 
         output.WriteLine(await survivors.RepairAsync());
 

@@ -33,15 +33,30 @@ internal sealed class RoundFaults(SimulatedCluster cluster, OperatorTerminal ter
     public void Inject()
     {
         var awaited = random.Pick([typeof(RoundCommand.Prepare), typeof(RoundCommand.Decide), typeof(RoundCommand.Resolve)]);
+        Await(awaited);
+        var victim = random.Pick([Coordinator, lastLeader ?? Coordinator, nodes.AnyNode]);
+        cluster.Log($"{victim} is ambushed after {awaited.Name}");
+        random.Pick<Action<SimulatedProcess>>([nodes.Disturb, nodes.Disturb, nodes.Isolate, CrashWithOthers, FillStore, FillDisks])(victim);
+    }
+
+    /// <summary>Keeps a round open or unresolved for a while. All else works, so moves, backups and expiry meet its holds.</summary>
+    public void StallRounds(Action meanwhile)
+    {
+        Await(random.Chance(0.7) ? typeof(RoundCommand.Decide) : typeof(RoundCommand.Prepare));
+        cluster.Log("the rounds stall");
+        cluster.World.IsBlocked = static (_, actor) => actor.EndsWith("/rounds", StringComparison.Ordinal);
+        cluster.After(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(4)), () => cluster.World.IsBlocked = null);
+        meanwhile();
+        terminal.Await("the stall ends", () => cluster.World.IsBlocked is null);
+    }
+
+    private void Await(Type awaited)
+    {
         (lastStep, lastLeader) = (null, null);
         if (cluster.World.RunUntil(() => awaited.IsInstanceOfType(lastStep), TimeSpan.FromSeconds(3)))
         {
             cluster.Situations.Count(Situation.FaultInMidRound);
         }
-
-        var victim = random.Pick([Coordinator, lastLeader ?? Coordinator, nodes.AnyNode]);
-        cluster.Log($"{victim} is ambushed after {awaited.Name}");
-        random.Pick<Action<SimulatedProcess>>([nodes.Disturb, nodes.Disturb, nodes.Isolate, CrashWithOthers, FillStore, FillDisks])(victim);
     }
 
     // Some groups, or all, lose their majority.

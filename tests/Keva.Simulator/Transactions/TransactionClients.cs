@@ -12,7 +12,8 @@ using static Keva.Simulator.Rules.Rule;
 namespace Keva.Simulator.Transactions;
 
 /// <summary>Sends transactions, prefix deletes, single requests and keys of sessions to any node, and notes the answers.</summary>
-internal sealed class TransactionClients(SimulatedCluster cluster, ServiceCaller caller, TransactionHistory history, SeededRandom random)
+internal sealed class TransactionClients(
+    SimulatedCluster cluster, ServiceCaller caller, TransactionHistory history, SnapshotClients snapshots, SeededRandom random)
 {
     public const string SpreadPrefix = "bank/";
     public const string SpacePrefix = "vault/";
@@ -131,7 +132,8 @@ internal sealed class TransactionClients(SimulatedCluster cluster, ServiceCaller
         await SendAsync(await DrawAsync(keys));
 
         // The answer may overtake the changes on their way to the key's group.
-        await GetAsync(keys[random.Below(2)]);
+        Task read = random.Chance(0.3) ? snapshots.ListAsync(SpreadPrefix) : GetAsync(keys[random.Below(2)]);
+        await read;
     }
 
     // If a branch changes keys, it sets a value, or its client retries until it has the answer. So the checker can find every request.

@@ -41,8 +41,8 @@ internal sealed class TransactionRun
         terminal = new OperatorTerminal(cluster);
         caller = new ServiceCaller(cluster, random.Fork());
         nodes = new SingleNodeFaults(cluster, terminal, random.Fork());
-        clients = new TransactionClients(cluster, caller, history, random.Fork());
         snapshots = new SnapshotClients(cluster, caller, history, random.Fork());
+        clients = new TransactionClients(cluster, caller, history, snapshots, random.Fork());
     }
 
     public void Run()
@@ -66,7 +66,7 @@ internal sealed class TransactionRun
         for (var step = 0; step < plan.Steps; step++)
         {
             cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3)));
-            random.Pick<Action>([faults.Inject, faults.Inject, Move])();
+            random.Pick<Action>([faults.Inject, faults.Inject, faults.Inject, Move, () => faults.StallRounds(Move)])();
         }
 
         cluster.RoundFaults = null;

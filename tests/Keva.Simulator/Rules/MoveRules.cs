@@ -29,6 +29,7 @@ internal sealed class MoveRules
 
     // The values that group 0 has decided, with their revisions. Their clients get an answer before the parts have them.
     private readonly HashSet<(long Value, long Revision)> decided = [];
+    private readonly List<(int Key, long Revision, long At)> decidedDeletions = [];
 
     /// <summary>Rises with each change of a key. A client notes this number before it sends a request.</summary>
     public long Now { get; private set; }
@@ -97,6 +98,15 @@ internal sealed class MoveRules
         "acknowledged means committed",
         $"a delete of {MovingKeys.All[key]} was acknowledged with revision {revision}, but is not in a log with it");
 
+    /// <summary>The key must have been absent since the request began, or a round must have decided to delete it since then.</summary>
+    public void OnPrefixDeleted(long began, int key)
+    {
+        if (!decidedDeletions.Exists(deletion => deletion.Key == key && deletion.At > began))
+        {
+            OnRead(began, key, value: 0, revision: 0, "read");
+        }
+    }
+
     public void OnRefused(long value)
     {
         Require(!revisionOfValue.ContainsKey(value), Never, $"the value {value} was refused after it took effect");
@@ -133,6 +143,12 @@ internal sealed class MoveRules
             Require(revisionOfValue.GetValueOrDefault(value) == revision, "decided means applied", $"the value {value} of {revision}");
         }
 
+        foreach (var (key, revision, _) in decidedDeletions)
+        {
+            var last = keys[key].Events.FindLast(one => one.Revision <= revision);
+            Require(last is not (> 0, KeyChangeKind.Set), "decided means applied", $"{MovingKeys.All[key]} outlives revision {revision}");
+        }
+
         for (var key = 0; key < keys.Length; key++)
         {
             var copies = groups.Select(state => KeyState.In(state, key)).Where(copy => copy != default).ToArray();
@@ -162,6 +178,12 @@ internal sealed class MoveRules
         if (answer.Result.Refusal != TransactionRefusal.None)
         {
             return;
+        }
+
+        if (transaction.Then is [{ Kind: StepKind.DeletePrefix, Key: var prefix }])
+        {
+            Now++;
+            decidedDeletions.AddRange(MovingKeys.Under(ClientValue.KeyText(prefix.Span)).Select(key => (key, answer.Revision, Now)));
         }
 
         var number = Convert.ToHexString(transaction.IdempotencyKey.Span);

@@ -251,7 +251,8 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
                 else if (step.Kind == StepKind.DeletePrefix)
                 {
                     var keys = MovingKeys.Under(ClientValue.KeyText(step.Key.Span));
-                    Array.ForEach(keys, one => OnRead(attempt.Began, one, default, 0, "read"));
+                    Array.ForEach(keys, one => rules.OnPrefixDeleted(attempt.Began, one));
+                    Array.ForEach(keys, one => seen[one] = 0);
                 }
             }
         }

@@ -192,11 +192,24 @@ internal sealed class LossRun
         }
 
         cluster.World.AdvanceBy(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
-        if (cluster.ChecksRules && cluster.Rules.Store.State.Rounds.Counter.Open is > 0 and var round
-            && cluster.World.RunUntil(() => cluster.Rules.Store.State.Rounds.Counter.Open > round, TimeSpan.FromSeconds(3)))
+        if (cluster.ChecksRules && cluster.Rules.Store.State.Rounds.Counter.Open is > 0 and var round)
+        {
+            StallRound(round);
+        }
+    }
+
+    /// <summary>Stops a round before or after its decision, and gives the logs time to reach all replicas.</summary>
+    private void StallRound(long round)
+    {
+        Func<bool> hasBegun = random.Chance(0.7)
+            ? () => cluster.Rules.Store.State.Rounds.Counter.Open > round
+            : () => cluster.Rules.Spaces.States.Any(state => state.Rounds.Hold is not null);
+        if (cluster.World.RunUntil(hasBegun, TimeSpan.FromSeconds(3)))
         {
             cluster.Situations.Count(Situation.LossInMidRound);
-            cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(0.1), TimeSpan.FromMilliseconds(5)));
+            cluster.World.IsBlocked = static (_, actor) => actor.EndsWith("/rounds", StringComparison.Ordinal);
+            cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(300)));
+            cluster.World.IsBlocked = null;
         }
     }
 

@@ -28,8 +28,8 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         if (!plan.Changes && FindBlocker(plan) is { } blocker)
         {
             output.Print(plan, CliJson.Default.SpreadPlanModel, SpreadPlanText.KeptOf(plan));
-            Terminal.Error(
-                $"nothing can move, because {SpreadPlanText.ReasonOf(blocker)}. Name another prefix, or break that program with --force");
+            var price = plan.SpansGroups ? "spread the keys anyway" : "break that program";
+            Terminal.Error($"nothing can move, because {SpreadPlanText.ReasonOf(blocker)}. Name another prefix, or {price} with --force");
             return ExitCode.Failure;
         }
 

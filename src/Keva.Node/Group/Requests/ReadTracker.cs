@@ -184,7 +184,9 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
                 null,
                 found,
                 found ? record.Value : default,
-                found ? record.ModRevision : 0, trueUntil, batch.Consistency,
+                found ? record.ModRevision : 0,
+                trueUntil,
+                batch.Consistency,
                 reportedAge)
             {
                 EndsAt = found ? record.Lifetime.EndDate - clockIsBehindBy : null,

@@ -30,6 +30,13 @@ public sealed class TransferTests(ITestOutputHelper output)
         const int Parts = 5;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
         await cluster.Nodes[0].DoAsync("spread", "--parts", $"{Parts}", "--keep", "outside-", "--yes");
+
+        // A node that stalls during the command gets its replicas later, and those moves would change which parts die.
+        await Eventually.BecomesTrueAsync(
+            async () => (await cluster.Nodes[0].SpacesAsync()).SelectMany(part => ReportedAdvice.TextsOf(part, "members"))
+                .CountBy(name => name, StringComparer.Ordinal).All(replicas => replicas.Value == 3),
+            "each node has three replicas",
+            SpaceSteps.MaxWait);
         await cluster.Nodes[0].WaitForWholeSpacesAsync();
         var lost = (await cluster.ReplicasOfAsync("part:0"))[..2];
         var survivors = cluster.AllBut(lost);

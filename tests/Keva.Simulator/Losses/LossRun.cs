@@ -32,6 +32,9 @@ internal sealed class LossRun
     private readonly LedgerClient client;
     private byte[]? backup;
 
+    // No client overwrites these keys, so they show how the repair has ended their round.
+    private KeyLedger[] heldAtLoss = [];
+
     public LossRun(SimulatedCluster cluster, LossPlan plan, SeededRandom random)
     {
         (this.cluster, this.plan, this.random) = (cluster, plan, random);
@@ -263,7 +266,7 @@ internal sealed class LossRun
         cluster.Log($"the survivors are {string.Join(' ', survivors.Select(one => one.Name))}");
         cluster.World.AdvanceBy(random.Between(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1)));
         Array.ForEach(machines[survivors.Length..], machine => machine.Wipe());
-        var replicas = new List<(string, string, StateMachine)>();
+        var replicas = new List<(string Node, string Group, StateMachine State)>();
         foreach (var machine in survivors)
         {
             using var node = terminal.Run("reading a survivor", () => StoppedNode.OpenAsync(new SimulatedDirectory(cluster, machine)));
@@ -271,6 +274,7 @@ internal sealed class LossRun
         }
 
         checker.OnLoss(table, replicas);
+        heldAtLoss = [.. keys.Where(key => replicas.Exists(replica => replica.State.Rounds.Hold?.Contains(key.Bytes) == true))];
         return survivors;
     }
 
@@ -311,7 +315,7 @@ internal sealed class LossRun
             return false;
         }
 
-        client.Keys = [.. keys.Where((_, index) => index % 2 == 0)];
+        client.Keys = [.. keys.Where((_, index) => index % 2 == 0).Except(heldAtLoss)];
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
         return true;
     }

@@ -118,7 +118,8 @@ public sealed class FuzzCampaignTests
     }
 
     private static FuzzFinding FindIn(FuzzProbe probe, params byte[][] tokens) =>
-        Assert.Throws<FuzzFinding>(() => new FuzzCampaign(Planted(probe) with { Tokens = tokens }, Seed).Run(tries => tries < 100_000));
+        Assert.Throws<FuzzFinding>(() =>
+            new FuzzCampaign(Planted(probe) with { Tokens = tokens }, Seed) { LimitsTime = false }.Run(tries => tries < 100_000));
 
     private static FuzzTarget Planted(FuzzProbe probe) => new("planted", probe, () => [Sample]);
 }

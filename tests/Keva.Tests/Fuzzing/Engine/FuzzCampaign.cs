@@ -126,7 +126,9 @@ internal sealed class FuzzCampaign(FuzzTarget target, ulong seed, Action<byte[]>
     {
         if (ProblemWith(input, out var outcome, out var cause) is { } problem)
         {
-            var shrinker = new FuzzShrinker(candidate => IsAlike(problem, ProblemWith(candidate, out _, out _)));
+            // Each attempt with a slow input is slow. Other inputs must shrink to the same result on a busy machine, too.
+            var maxTime = problem.StartsWith("it takes too long", StringComparison.Ordinal) ? TimeSpan.FromSeconds(2) : HangLimit;
+            var shrinker = new FuzzShrinker(candidate => IsAlike(problem, ProblemWith(candidate, out _, out _)), maxTime);
             var smaller = shrinker.Shrink(input);
             throw FuzzFinding.Of(target, seed, tries, ProblemWith(smaller, out _, out _) ?? problem, smaller, cause);
         }

@@ -3,15 +3,14 @@ using System.Diagnostics;
 namespace Keva.Tests.Fuzzing.Engine;
 
 /// <summary>Makes a failing input smaller, as long as it fails in the same way: takes out pieces, large ones first.</summary>
-internal sealed class FuzzShrinker(Func<byte[], bool> stillFails)
+internal sealed class FuzzShrinker(Func<byte[], bool> stillFails, TimeSpan maxTime)
 {
     private const int MaxAttempts = 3_000;
-    private static readonly TimeSpan MaxTime = TimeSpan.FromSeconds(2);
 
     private readonly long startedAt = Stopwatch.GetTimestamp();
     private int attempts;
 
-    private bool HasTime => attempts < MaxAttempts && Stopwatch.GetElapsedTime(startedAt) < MaxTime;
+    private bool HasTime => attempts < MaxAttempts && Stopwatch.GetElapsedTime(startedAt) < maxTime;
 
     public byte[] Shrink(byte[] input)
     {

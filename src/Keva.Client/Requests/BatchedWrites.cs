@@ -181,7 +181,7 @@ internal sealed class BatchedWrites
         using var json = new Utf8JsonWriter(buffer, KevaJson.BatchOptions);
         json.WriteStartObject();
         json.WriteStartArray("then"u8);
-        if (group is not null && writes[0].Key != firstKey)
+        if (writes[0].Key != firstKey)
         {
             // The first write was cancelled. But the stored answer to an earlier attempt moves with the first key, and a node looks for
             // that answer in the first key's group. So the retry still begins with that key, and only reads it.

@@ -34,6 +34,18 @@ public sealed class CancelledWriteTests : IDisposable
     }
 
     [Fact]
+    public async Task A_retried_batch_keeps_its_first_key_even_if_the_client_knows_no_layout()
+    {
+        using var nodes = CreateNodes();
+        await using var keva = nodes.CreateClient("http://host1:3800,http://host2:3800");
+
+        var sets = SetTogether(keva, number => number == AtOnce);
+
+        await Task.WhenAll(sets.Where((_, number) => number != AtOnce));
+        Assert.StartsWith("""{"then":[{"cmd":"get","key":"key4"}""", transactions.Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_batch_is_not_retried_if_all_its_sets_are_cancelled()
     {
         using var nodes = CreateNodes();

@@ -142,6 +142,14 @@ public sealed partial class SpreadExampleTests(ITestOutputHelper output) : IAsyn
         Assert.InRange(await Node.MetricAsync("keva_cross_group_requests_total"), 2, long.MaxValue);
     }
 
+    [Fact]
+    public async Task The_answer_of_a_round_tells_a_client_that_keys_are_spread()
+    {
+        var answer = await Node.Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=a/");
+
+        Assert.True(answer.Headers.ContainsKey("Keva-Routed"), answer.ToString());
+    }
+
     private static long NumberOf(Match match) => long.Parse(match.Value, CultureInfo.InvariantCulture);
 
     private static string Normalize(string text) => SessionOrTimeLeft().Replace(Revision().Replace(text, "…"), "…");

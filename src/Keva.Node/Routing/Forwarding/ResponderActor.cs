@@ -164,8 +164,13 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
 
         // A stuck gateway publishes no new view, so its last view may still say that this node leads.
         var view = setup.Fitness is { IsStuck: true } ? null : replicas.GetValueOrDefault(requester.Group)?.Views.Current;
-        wire.Leader = view?.Leader.Value ?? 0;
         wire.Term = view?.Term.Value ?? 0;
+        if (requester.Group != GroupId.Zero)
+        {
+            // An answer of the coordinator in group 0 keeps the leader of the key's own group.
+            wire.Leader = view?.Leader.Value ?? 0;
+        }
+
         peers.Send(requester.Node, requester.Group, new ClientAnswer(requester.Number, wire.ToByteArray()));
     }
 

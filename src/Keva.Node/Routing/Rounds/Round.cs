@@ -109,6 +109,7 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
 
         ballot.HasAnswered = true;
         ballot.Failure = outcome.Error;
+        ballot.Leader = outcome.SpaceLeader;
         if (outcome is { Error: null, Transaction: { } result })
         {
             ballot.Vote = RoundCommand.Prepare.VoteIn(result);
@@ -184,7 +185,13 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
         End();
         foreach (var (request, (revision, result)) in ready.Where(request => request.Expired is null).Zip(results))
         {
-            request.Answer(new WriteOutcome(TransactionRefusals.FailureOf(result), revision, false, default) { Transaction = result });
+            // The leader of the first key shows a client that it can gain from reading the layout.
+            var first = ballots.GetValueOrDefault(ports.Table.Layout.OwnerOf(request.Transaction.FirstKey.Span));
+            request.Answer(new WriteOutcome(TransactionRefusals.FailureOf(result), revision, false, default)
+            {
+                Transaction = result,
+                SpaceLeader = first?.Leader ?? NodeId.None,
+            });
         }
 
         foreach (var expiry in ready.Where(request => request.Expired is not null))
@@ -223,6 +230,8 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
         public List<Transaction> Shares { get; } = [];
 
         public bool HasAnswered { get; set; }
+
+        public NodeId Leader { get; set; }
 
         public KevaFailure? Failure { get; set; }
 

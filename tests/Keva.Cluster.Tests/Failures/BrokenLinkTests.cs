@@ -15,9 +15,7 @@ public sealed class BrokenLinkTests(ITestOutputHelper output) : IAsyncLifetime
     private const string Space = "space/";
 
     // On a busy machine, a request must outlast the search for a relay.
-    private static readonly string[] Patient = TimeLimit.AreEnforced ? [] : ["http.request-timeout=18s", "http.leader-wait=15s"];
-
-    private readonly ClusterUnderTest cluster = new(output, size: 4, settings: Patient, onHosts: true);
+    private readonly ClusterUnderTest cluster = new(output, size: 4, settings: RequestTimeouts.Patient, onHosts: true);
     private NodeUnderTest guest = null!;
     private NodeUnderTest leader = null!;
 

@@ -18,7 +18,7 @@ public sealed class ExpiryDuringDowntimeTests(ITestOutputHelper output)
     [InlineData(true)]
     public async Task After_an_outage_no_request_finds_an_overdue_key(bool isPause)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, RequestTimeouts.Patient);
         var node = cluster.Nodes[0];
         await node.DoAsync("cluster", "upgrade");
         foreach (var numbers in Enumerable.Range(0, Keys).Chunk(KeysInTransaction))

@@ -47,7 +47,7 @@ public sealed class SpaceDifferenceTests(ITestOutputHelper output)
     [Fact]
     public async Task Spaces_have_separate_revisions_and_refuse_sessions_and_writes_across_groups_until_the_upgrade()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting, .. RequestTimeouts.Patient]);
         await cluster.CreateSpacesAsync("spaces/a/", "spaces/b/");
         var node = cluster.Nodes[0];
         using var requests = await TextRequestClient.OpenAsync(node);

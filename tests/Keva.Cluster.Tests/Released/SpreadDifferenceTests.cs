@@ -48,7 +48,7 @@ public sealed class SpreadDifferenceTests(ITestOutputHelper output)
     [InlineData(3)]
     public async Task Spread_keys_refuse_requests_that_span_stems_or_use_a_session_until_the_upgrade(int parts)
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting, .. RequestTimeouts.Patient]);
         var node = cluster.Nodes[0];
         var plan = await node.DoAsync("spread", "spread/", "--together", "/", "--parts", $"{parts}", "--yes");
         Assert.Contains(Upgrade, plan, StringComparison.Ordinal);

@@ -27,7 +27,7 @@ public sealed partial class SpreadExampleTests(ITestOutputHelper output) : IAsyn
 
     public async Task InitializeAsync()
     {
-        cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        cluster = await ClusterUnderTest.StartAsync(output, size: 1, RequestTimeouts.Patient);
         await Node.DoAsync("spread", "--parts", "4", "--force", "--yes");
     }
 

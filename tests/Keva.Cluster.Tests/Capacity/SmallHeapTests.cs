@@ -56,7 +56,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Release)]
     public async Task A_node_that_is_full_of_small_keys_deletes_them_all_at_once_and_starts_again(bool isSpread)
     {
-        await using var cluster = await StartAsync(size: 1, "http.request-timeout=20s");
+        await using var cluster = await StartAsync(size: 1, "http.request-timeout=20s", "http.leader-wait=15s");
         var node = cluster.Nodes[0];
         if (isSpread)
         {
@@ -71,6 +71,13 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
 
         Assert.True(deleted.IsSuccess, deleted.ToString());
         Assert.Equal(keys, deleted.Json.GetProperty("deleted").GetInt32());
+        if (isSpread)
+        {
+            // The parts free their memory after the answer. A list waits for them.
+            var listed = await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?prefix=bulk/");
+            Assert.Empty(listed.Json.GetProperty("keys").EnumerateArray());
+        }
+
         Assert.True((await node.Client.SetAsync("other/1", "seen")).IsSuccess);
         await watcher.ReadUntilAsync("other/1");
         await node.KillAsync();

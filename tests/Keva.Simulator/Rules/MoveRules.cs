@@ -146,7 +146,8 @@ internal sealed class MoveRules
         foreach (var (key, revision, _) in decidedDeletions)
         {
             var last = keys[key].Events.FindLast(one => one.Revision <= revision);
-            Require(last is not (> 0, KeyChangeKind.Set), "decided means applied", $"{MovingKeys.All[key]} outlives revision {revision}");
+            var isStored = last is { Revision: > 0, Kind: KeyChangeKind.Set };
+            Require(!isStored, "decided means applied", $"{MovingKeys.All[key]} outlives revision {revision}");
         }
 
         for (var key = 0; key < keys.Length; key++)

@@ -53,6 +53,6 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
         await clients.WaitForConvergenceAsync();
         clients.History.AssertStrictlySerializable();
         output.WriteLine(clients.History.ToString());
-        Assert.True(clients.MaxFailuresInARow <= 1, $"{clients.MaxFailuresInARow} requests of one client failed in a row");
+        Assert.True(clients.MaxFailuresInARow <= 1, $"Requests of one client failed in a row: {clients.RepeatedFailures}");
     }
 }

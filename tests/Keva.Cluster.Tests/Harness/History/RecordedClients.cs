@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Keva.Linearizability;
 
@@ -24,6 +25,7 @@ internal sealed class RecordedClients : IAsyncDisposable
     private readonly string[] keys;
     private readonly TimeSpan timeout;
     private readonly CancellationTokenSource stop = new();
+    private readonly ConcurrentQueue<string> repeatedFailures = [];
     private readonly Task clients;
     private volatile IReadOnlyList<NodeUnderTest> nodes;
     private long lastValue;
@@ -52,6 +54,9 @@ internal sealed class RecordedClients : IAsyncDisposable
     /// The longest run of failed requests of one client. Each request of a run went to a different node than the one before.
     /// </summary>
     public int MaxFailuresInARow => maxFailuresInARow;
+
+    /// <summary>The causes of the first failures in a row.</summary>
+    public string RepeatedFailures => string.Join("; ", repeatedFailures.Take(3));
 
     /// <summary>Switches the writing clients to these nodes. The read-only clients keep their nodes.</summary>
     public void Use(IReadOnlyList<NodeUnderTest> others) => nodes = others;
@@ -168,9 +173,15 @@ internal sealed class RecordedClients : IAsyncDisposable
         var failures = 0;
         while (!stop.IsCancellationRequested)
         {
+            var earlier = client.LastFailure;
             if (await AskAsync(client, random, node) is null && !stop.IsCancellationRequested)
             {
                 maxFailuresInARow = Math.Max(maxFailuresInARow, ++failures);
+                if (failures > 1)
+                {
+                    repeatedFailures.Enqueue($"{earlier}, and then {client.LastFailure}");
+                }
+
                 await Task.Delay(FailureBackoff);
                 node = AnyBut(node, random);
             }

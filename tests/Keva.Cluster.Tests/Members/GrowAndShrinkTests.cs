@@ -16,8 +16,7 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
         NodeUnderTest[] joiners = [cluster.Add("new1", founders[0]), cluster.Add("new2", founders[1])];
 
         // Only an error should count as a failure here. On a busy machine, a correct answer can take a second.
-        await using var clients = new RecordedClients(cluster.Nodes, timeout: Eventually.Deadline);
-        clients.Use(founders);
+        await using var clients = new RecordedClients(cluster.Nodes, timeout: Eventually.Deadline, writeTo: founders);
         await clients.WaitForMoreAsync(100);
 
         foreach (var joiner in joiners)

@@ -34,10 +34,12 @@ internal sealed class RecordedClients : IAsyncDisposable
     /// <param name="nodes">The nodes that the clients use.</param>
     /// <param name="prefix">The prefix of their keys.</param>
     /// <param name="timeout">How long each client waits for an answer.</param>
-    public RecordedClients(IReadOnlyList<NodeUnderTest> nodes, string prefix = "hot/", TimeSpan? timeout = null)
+    /// <param name="writeTo">The nodes with which the writing clients begin; null for all.</param>
+    public RecordedClients(
+        IReadOnlyList<NodeUnderTest> nodes, string prefix = "hot/", TimeSpan? timeout = null, IReadOnlyList<NodeUnderTest>? writeTo = null)
     {
         this.timeout = timeout ?? RecordedClient.UsualTimeout;
-        this.nodes = nodes;
+        this.nodes = writeTo ?? nodes;
         keys = [.. Enumerable.Range(1, 4).Select(number => $"{prefix}{number}")];
         var number = 0;
         clients = Task.WhenAll(

@@ -62,7 +62,7 @@ internal static class StemRules
     /// the refusal of a batch tells its client that the layout has changed.
     /// </summary>
     public static bool AreLiftedByRounds(Transaction transaction) =>
-        transaction is { OnlyReads: false, IsConditionalRead: false }
+        transaction is { OnlyReads: false, IsConditionalRead: false, TakesNoRound: false }
         && (!transaction.IsBatch || transaction.Then.Any(Shares.IsPrefix))
         && !transaction.Then.Concat(transaction.Else).Any(step => Leases.IsLease(step.Session));
 

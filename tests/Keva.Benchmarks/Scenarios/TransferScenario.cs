@@ -25,7 +25,7 @@ internal sealed class TransferScenario : IScenario
         new("transfer-1", "transfers between two accounts, one caller", 1, TransferAsync),
         new("transfer-64", "transfers between two of 1,000 accounts, 64 callers", 64, TransferAsync),
         new("transfer-hot", "transfers from one hot account, 64 callers", 64, keva => TransferAsync(keva, AccountsByPart[0][0], part: 0)),
-        new("transfer-batch", "transactions that set 16 keys, as the client of release 0.3 batches its writes, 4 callers", 4, BatchAsync),
+        new("transfer-batch", "transactions that set 16 keys, 4 callers", 4, BatchAsync),
     ];
 
     private static readonly Load[] All =

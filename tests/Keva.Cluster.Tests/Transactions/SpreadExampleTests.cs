@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 using Keva.Client;
 using Keva.Cluster.Tests.Capacity;
@@ -148,6 +149,36 @@ public sealed partial class SpreadExampleTests(ITestOutputHelper output) : IAsyn
         var answer = await Node.Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=a/");
 
         Assert.True(answer.Headers.ContainsKey("Keva-Routed"), answer.ToString());
+    }
+
+    [Fact]
+    public async Task Only_the_unmarked_batches_of_the_client_are_refused_instead_of_taking_a_round()
+    {
+        const string Client = "0123456789abcdef0123456789abcdef";
+        var keys = TransferLoad.AccountsBelow("batch/", 40);
+
+        // A released client retries without the sets that were cancelled, so each attempt may have another first key.
+        for (var cancelled = 0; cancelled < 6; cancelled++)
+        {
+            Assert.False((await SendAsync("", keys[cancelled..], $"{Client}.1")).IsSuccess);
+        }
+
+        await using var keva = TransferLoad.Connect(Node);
+        await Task.WhenAll(keys.Select(key => keva.SetAsync(key, "1")));
+        Assert.Equal(0, await Node.MetricAsync("keva_cross_group_requests_total"));
+
+        Assert.True((await SendAsync("\"if\":[],", keys, $"{Client}.2")).IsSuccess);
+        foreach (var other in new[] { Client, $"{Client}.", $"{Client}.x", $"{Client}0.1", "sale.1" })
+        {
+            Assert.True((await SendAsync("", keys, other)).IsSuccess, other);
+        }
+
+        Task<Answer> SendAsync(string start, string[] some, string idempotencyKey)
+        {
+            var sets = string.Join(',', some.Select(key => $$"""{"cmd":"set","key":"{{key}}","val":"1"}"""));
+            var body = Encoding.UTF8.GetBytes($$"""{{{start}}"then":[{{sets}}]}""");
+            return Node.Client.SendAsync(HttpMethod.Post, "/v1/storage/txn", body, header: ("Idempotency-Key", idempotencyKey));
+        }
     }
 
     private static long NumberOf(Match match) => long.Parse(match.Value, CultureInfo.InvariantCulture);

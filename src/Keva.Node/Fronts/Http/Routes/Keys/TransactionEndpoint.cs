@@ -44,9 +44,11 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
             return refusal;
         }
 
+        var idempotencyKey = IdempotencyKeys.ReadKey(exchange.RequestHeaders);
         transaction = transaction with
         {
-            IdempotencyKey = IdempotencyKeys.ReadKey(exchange.RequestHeaders),
+            IdempotencyKey = idempotencyKey,
+            TakesNoRound = UnmarkedBatch.Matches(body.Bytes, idempotencyKey.Span),
             IsBatch = exchange.RequestHeaders[KevaHeaders.Batch] == "true",
         };
         var outcome = await exchange.Store.TransactAsync(transaction, routing);

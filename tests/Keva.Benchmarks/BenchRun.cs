@@ -88,7 +88,7 @@ internal static class BenchRun
 
         yield return "The nodes (three, unless a workload says otherwise) and the load generator run on this machine "
             + "with default settings, and use the loopback interface.";
-        yield return "Keva is driven over HTTP/1.1, with one connection for each request under way.";
+        yield return "Keva is driven over HTTP/1.1, with one connection for each request under way. In grpc-*, it is driven like etcd.";
         if (options.IsAgainstEtcd)
         {
             yield return "etcd is driven over its own gRPC, with one connection to each node and one stream for each request under way.";

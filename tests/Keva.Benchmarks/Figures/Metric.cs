@@ -14,6 +14,9 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric Errors = new("errors", "errors", 0);
     public static readonly Metric ProcessorCost = new("cpu_seconds_per_10k", "CPU s/10k", 3);
     public static readonly Metric ProcessorPerRequest = new("cpu_microseconds_per_request", "CPU µs/request", 0);
+    public static readonly Metric ContextSwitches = new("context_switches_per_request", "switches/request", 2);
+    public static readonly Metric PageFaults = new("page_faults_per_request", "faults/request", 2);
+    public static readonly Metric DriverCost = new("driver_cpu_seconds_per_10k", "driver's CPU s/10k", 3);
     public static readonly Metric OverBestOfThree = new("throughput_over_best_of_three_nodes", "× the best of 3 nodes", 2);
     public static readonly Metric WrittenPerByte = new("disk_bytes_per_byte_stored", "disk B/B", 1);
     public static readonly Metric DirtiedPerByte = new("dirtied_bytes_per_byte_stored", "dirtied B/B", 1);

@@ -18,24 +18,19 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
     public bool IsWanted(string workload) => Options.IsWanted(workload);
 
     /// <summary>Functions that start a new cluster of each compared store.</summary>
-    public IReadOnlyList<Func<Task<ServerCluster>>> Stores =>
-    [
-        .. Options.Builds.Select<KevaBuild, Func<Task<ServerCluster>>>(build =>
-            () => StartAsync(new KevaCluster(build, Options.Directory))),
-        .. Options.IsAgainstEtcd ? [() => StartAsync(new EtcdCluster(Options.Directory))] : Array.Empty<Func<Task<ServerCluster>>>(),
-    ];
+    public IReadOnlyList<Func<Task<ServerCluster>>> Stores => StoresFor(speaksEtcd: false);
 
     /// <summary>Starts a new cluster of today's build.</summary>
     public async Task<KevaCluster> StartCurrentAsync(int size = 3) =>
         (KevaCluster)await StartAsync(new KevaCluster(KevaBuild.Current, Options.Directory, size));
 
     /// <summary>Starts a new cluster of each compared store.</summary>
-    public async Task<ServerCluster[]> StartStoresAsync()
+    public async Task<ServerCluster[]> StartStoresAsync(bool speaksEtcd = false)
     {
         var stores = new List<ServerCluster>();
         try
         {
-            foreach (var start in Stores)
+            foreach (var start in StoresFor(speaksEtcd))
             {
                 stores.Add(await start());
             }
@@ -88,4 +83,11 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
             throw;
         }
     }
+
+    private Func<Task<ServerCluster>>[] StoresFor(bool speaksEtcd) =>
+    [
+        .. Options.Builds.Select<KevaBuild, Func<Task<ServerCluster>>>(build =>
+            () => StartAsync(new KevaCluster(build, Options.Directory, speaksEtcd: speaksEtcd))),
+        .. Options.IsAgainstEtcd ? [() => StartAsync(new EtcdCluster(Options.Directory))] : Array.Empty<Func<Task<ServerCluster>>>(),
+    ];
 }

@@ -1,113 +1,151 @@
 using System.Diagnostics;
 using System.Text;
-using Keva.LoadGenerator.Grpc;
+using Keva.LoadGenerator.Jobs;
+using Keva.LoadGenerator.Loops;
+using static Keva.LoadGenerator.Grpc.Protobuf;
 
 namespace Keva.Benchmarks.Scenarios;
 
-/// <summary>What programs on etcd do most, besides single reads and writes. Each method returns operations per second.</summary>
+/// <summary>What programs on etcd do most, besides single reads and writes. An instance measures one round.</summary>
 /// <remarks>The numbers of the fields are those of <c>src/Keva.Etcd/etcd.proto</c>.</remarks>
-internal sealed class EtcdWorkloads(int port) : IDisposable
+internal sealed class EtcdWorkloads(BenchContext context, int port, int[] serverProcesses) : IDisposable
 {
     private const int InFlight = 64;
     private const int LeaseCount = 1000;
+    private const int LeaseSeconds = 86_400;
     private const int PageKeys = 500;
     private const int Watchers = 1000;
-    private const int WatchStreams = 10;
+    private const int Contenders = 16;
 
     private static readonly byte[] Value = new byte[100];
-    private static readonly ParallelOptions Parallelism = new() { MaxDegreeOfParallelism = InFlight };
 
-    private readonly HttpClient client = new() { BaseAddress = new Uri(FormattableString.Invariant($"http://127.0.0.1:{port}")) };
+    private readonly List<EtcdConnection> connections = [];
 
-    public Task PrepareAsync() => Parallel.ForAsync(0, LeaseCount, Parallelism, async (i, _) =>
+    /// <summary>Creates the leases and the keys. A cluster needs this once.</summary>
+    public void Prepare()
     {
-        await CallAsync("Lease/LeaseGrant", [.. Protobuf.Field(1, 3600), .. Protobuf.Field(2, i + 1)]);
-        await PutAsync(FormattableString.Invariant($"page/{i:0000}"));
-    });
+        var connection = Connect();
+        foreach (var numbers in Enumerable.Range(1, LeaseCount).Chunk(InFlight / 2))
+        {
+            var calls = numbers.SelectMany(number => new[]
+            {
+                connection.Start(new("Lease/LeaseGrant"), [.. Field(1, LeaseSeconds), .. Field(2, number)]),
+                connection.Start(new("KV/Put"), PutOf(FormattableString.Invariant($"page/{number:0000}"))),
+            });
+            calls.ToList().ForEach(call => connection.Receive(call));
+        }
+    }
 
     /// <summary>Like etcd's Go client, sends all renewals on one stream, without waiting for the answers in between.</summary>
-    public async Task<double> RenewAsync(double seconds)
+    public async Task<LoadResult> RenewAsync()
     {
-        using var stream = new GrpcStream(client, "/etcdserverpb.Lease/LeaseKeepAlive");
-        return LeaseCount * await RepeatAsync(seconds, async () =>
+        var connection = Connect();
+        var stream = connection.OpenStream("Lease/LeaseKeepAlive");
+        var result = await MeasureAsync(() =>
         {
             for (var lease = 1; lease <= LeaseCount; lease++)
             {
-                await stream.SendAsync(Protobuf.Field(1, lease));
+                connection.Send(stream, Field(1, lease));
             }
 
             for (var lease = 1; lease <= LeaseCount; lease++)
             {
-                Require(Protobuf.NumberOf((await stream.ReceiveAsync()).Span, 3) > 0, "a lease has ended");
+                BenchmarkException.ThrowUnless(NumberOf(connection.Receive(stream), 3) > 0, "a lease has ended");
+            }
+        });
+        return result with { Requests = result.Requests * LeaseCount };
+    }
+
+    public async Task<LoadResult> ReadPagesAsync()
+    {
+        byte[] range = [.. Field(1, [.. "page/"u8]), .. Field(2, [.. "page0"u8]), .. Field(3, PageKeys)];
+        var connection = Connect();
+        var calls = Enumerable.Range(0, InFlight).Select(_ => connection.Start(new("KV/Range"), range)).ToList();
+        var result = await MeasureAsync(() => calls.ForEach(call =>
+        {
+            BenchmarkException.ThrowUnless(connection.Receive(call).Length > PageKeys * Value.Length, "a page is short");
+            connection.Start(call, range);
+        }));
+        return result with { Requests = result.Requests * InFlight };
+    }
+
+    /// <summary>The next write begins when all watchers have the last one.</summary>
+    public Task<LoadResult> WriteToWatchersAsync(int connectionCount, int streamsEach)
+    {
+        var streams = Enumerable.Range(0, connectionCount)
+            .SelectMany(_ => Enumerable.Repeat(Connect(), streamsEach))
+            .Select(connection => (connection, connection.OpenStream("Watch/Watch")))
+            .ToArray();
+        var watchers = streams.SelectMany(stream => Enumerable.Repeat(stream, Watchers / streams.Length)).ToArray();
+        foreach (var (connection, stream) in watchers)
+        {
+            connection.Send(stream, Field(1, Field(1, [.. "watched"u8])));
+        }
+
+        foreach (var (connection, stream) in watchers)
+        {
+            BenchmarkException.ThrowUnless(NumberOf(connection.Receive(stream), 3) == 1, "a watch was not created");
+        }
+
+        var writer = Connect();
+        var put = PutOf("watched");
+        return MeasureAsync(() =>
+        {
+            var revision = NumberOf(BytesOf(writer.Call("KV/Put", put), 1), 3);
+            foreach (var (connection, stream) in watchers)
+            {
+                var entry = BytesOf(BytesOf(connection.Receive(stream), 11), 2);
+                BenchmarkException.ThrowUnless(NumberOf(entry, 3) == revision, "a watch has sent something other than the last write");
             }
         });
     }
 
-    public async Task<double> ReadPagesAsync(double seconds)
+    public async Task<LoadResult> HandOverLockAsync()
     {
-        byte[] range = [.. Protobuf.Field(1, [.. "page/"u8]), .. Protobuf.Field(2, [.. "page0"u8]), .. Protobuf.Field(3, PageKeys)];
-        var rates = await Task.WhenAll(Enumerable.Range(0, InFlight).Select(_ => RepeatAsync(
-            seconds, async () => Require(await CallAsync("KV/Range", range) > PageKeys * Value.Length, "a page is short"))));
-        return rates.Sum();
+        var contenders = Enumerable.Range(1, Contenders).Select(lease => new LockContender(Connect(), lease)).ToArray();
+        var result = await MeasureAsync([.. contenders.Select<LockContender, Action>(contender => contender.LockAndUnlock)]);
+        var overlaps = LockTenure.Overlaps(contenders.SelectMany(contender => contender.Tenures));
+        BenchmarkException.ThrowUnless(overlaps == 0, "two contenders have held the lock at the same time");
+        return result;
     }
 
-    /// <summary>The next write begins when all watchers have the last one.</summary>
-    public async Task<double> WriteToWatchersAsync(double seconds)
-    {
-        var streams = Enumerable.Range(0, WatchStreams).Select(_ => new GrpcStream(client, "/etcdserverpb.Watch/Watch")).ToList();
-        try
-        {
-            for (var i = 0; i < Watchers; i++)
-            {
-                await streams[i % WatchStreams].SendAsync(Protobuf.Field(1, Protobuf.Field(1, [.. "watched"u8])));
-                await streams[i % WatchStreams].ReceiveAsync();
-            }
+    public void Dispose() => connections.ForEach(connection => connection.Dispose());
 
-            return await RepeatAsync(seconds, () => Task.WhenAll([PutAsync("watched"), .. streams.Select(ReceiveEventsAsync)]));
-        }
-        finally
-        {
-            streams.ForEach(stream => stream.Dispose());
-        }
+    private static byte[] PutOf(string key) => [.. Field(1, Encoding.ASCII.GetBytes(key)), .. Field(2, Value)];
+
+    private EtcdConnection Connect()
+    {
+        connections.Add(new EtcdConnection(port));
+        return connections[^1];
     }
 
-    public void Dispose() => client.Dispose();
-
-    private static async Task ReceiveEventsAsync(GrpcStream stream)
+    /// <summary>Repeats each operation on a thread of its own.</summary>
+    private async Task<LoadResult> MeasureAsync(params Action[] operations)
     {
-        for (var i = 0; i < Watchers / WatchStreams; i++)
-        {
-            Require(!Protobuf.BytesOf((await stream.ReceiveAsync()).Span, 11).IsEmpty, "a watch has sent something other than an event");
-        }
+        await RepeatAllAsync(context.Options.WarmUpSeconds);
+        var begin = MachineUsage.Now(serverProcesses);
+        var counts = await RepeatAllAsync(context.Options.Seconds);
+        var end = MachineUsage.Now(serverProcesses);
+        var total = new LoadCounts();
+        Array.ForEach(counts, total.Add);
+        return end.ResultSince(begin, total);
+
+        Task<LoadCounts[]> RepeatAllAsync(double seconds) => Task.WhenAll(operations.Select(operation => Task.Factory.StartNew(
+            () => Repeat(operation, seconds), context.Cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
     }
 
-    private static async Task<double> RepeatAsync(double seconds, Func<Task> operation)
+    private LoadCounts Repeat(Action operation, double seconds)
     {
-        var began = Stopwatch.GetTimestamp();
-        var count = 0;
-        for (; Stopwatch.GetElapsedTime(began).TotalSeconds < seconds; count++)
+        var counts = new LoadCounts();
+        var first = Stopwatch.GetTimestamp();
+        do
         {
-            await operation();
+            context.Cancellation.ThrowIfCancellationRequested();
+            var began = Stopwatch.GetTimestamp();
+            operation();
+            counts.Success(isWrite: false, (long)Stopwatch.GetElapsedTime(began).TotalNanoseconds);
         }
-
-        return count / Stopwatch.GetElapsedTime(began).TotalSeconds;
-    }
-
-    private static void Require(bool isRight, string problem)
-    {
-        if (!isRight)
-        {
-            throw new BenchmarkException(problem);
-        }
-    }
-
-    private Task<int> PutAsync(string key) =>
-        CallAsync("KV/Put", [.. Protobuf.Field(1, Encoding.ASCII.GetBytes(key)), .. Protobuf.Field(2, Value)]);
-
-    /// <summary>Returns the length of the answer.</summary>
-    private async Task<int> CallAsync(string method, byte[] request)
-    {
-        using var call = new GrpcStream(client, $"/etcdserverpb.{method}", request);
-        return (await call.ReceiveAsync()).Length;
+        while (Stopwatch.GetElapsedTime(first).TotalSeconds < seconds);
+        return counts;
     }
 }

@@ -1,5 +1,5 @@
-using Keva.Benchmarks.Figures;
 using Keva.Benchmarks.Servers;
+using Keva.LoadGenerator.Jobs;
 
 namespace Keva.Benchmarks.Scenarios;
 
@@ -8,6 +8,8 @@ internal sealed class GrpcScenario : IScenario
 {
     private readonly Workload[] workloads =
     [
+        new("grpc-write-1", 1, Target.Leader, 1),
+        new("grpc-read-1", 0, Target.Leader, 1),
         new("grpc-write", 1, Target.Leader, 64),
         new("grpc-write-unshared", 1, Target.Leader, 64) { IsUnshared = true },
         new("grpc-read", 0, Target.Leader, 64),
@@ -16,30 +18,56 @@ internal sealed class GrpcScenario : IScenario
 
     private readonly Use[] uses =
     [
-        new("grpc-renew", "renewals of 1,000 leases on one stream", (client, seconds) => client.RenewAsync(seconds)),
-        new("grpc-page", "pages of 500 keys, 64 under way", (client, seconds) => client.ReadPagesAsync(seconds)),
-        new("grpc-watchers", "writes that reach 1,000 watchers, one at a time", (client, seconds) => client.WriteToWatchersAsync(seconds)),
+        new("grpc-renew", "renewals of 1,000 leases on one stream", client => client.RenewAsync()),
+        new("grpc-page", "pages of 500 keys, 64 under way", client => client.ReadPagesAsync()),
+        new(
+            "grpc-watchers",
+            "writes that reach 1,000 watchers on one connection, one at a time",
+            client => client.WriteToWatchersAsync(connectionCount: 1, streamsEach: 10)),
+        new(
+            "grpc-watchers-100",
+            "writes that reach 1,000 watchers on 100 connections, one at a time",
+            client => client.WriteToWatchersAsync(connectionCount: 100, streamsEach: 1)),
+        new("grpc-lock", "hand-overs of a lock among 16 contenders, each on its own connection", client => client.HandOverLockAsync()),
+    ];
+
+    // These run last, because they leave the stores with much more data.
+    private readonly Workload[] large =
+    [
+        new("grpc-write-64KiB", 1, Target.Leader, 64) { ValueBytes = 65_536 },
+        new("grpc-write-64KiB-unshared", 1, Target.Leader, 64) { ValueBytes = 65_536, IsUnshared = true },
     ];
 
     public IReadOnlyList<(string Name, string Title)> Workloads =>
-        [.. workloads.Select(workload => (workload.Name, workload.Title)), .. uses.Select(use => (use.Name, use.Title))];
+        [.. workloads.Concat(large).Select(workload => (workload.Name, workload.Title)), .. uses.Select(use => (use.Name, use.Title))];
 
     public bool IsInDefaultRun => false;
 
     public async Task RunAsync(BenchContext context)
     {
-        await using var keva = await context.StartAsync(new KevaCluster(KevaBuild.Current, context.Options.Directory, speaksEtcd: true));
-        await using var etcd = context.Options.IsAgainstEtcd ? await context.StartAsync(new EtcdCluster(context.Options.Directory)) : null;
         var load = new LoadMeasurement(context);
-        foreach (var workload in workloads.Where(workload => context.IsWanted(workload.Name)))
+        var stores = await context.StartStoresAsync(speaksEtcd: true);
+        try
         {
-            await load.RunAsync(etcd is null ? [(workload, keva)] : [(workload, keva), (workload, etcd)]);
+            await MeasureAsync(workloads);
+            await MeasureUsesAsync(context, load, stores);
+            await MeasureAsync(large);
+        }
+        finally
+        {
+            await BenchContext.StopAsync(stores);
         }
 
-        await MeasureUsesAsync(context, etcd is null ? [keva] : [keva, etcd]);
+        async Task MeasureAsync(Workload[] candidates)
+        {
+            foreach (var workload in candidates.Where(workload => context.IsWanted(workload.Name)))
+            {
+                await load.RunAsync([.. stores.Select(store => (workload, store))]);
+            }
+        }
     }
 
-    private async Task MeasureUsesAsync(BenchContext context, ServerCluster[] clusters)
+    private async Task MeasureUsesAsync(BenchContext context, LoadMeasurement load, ServerCluster[] clusters)
     {
         var prepared = new HashSet<ServerCluster>();
         foreach (var use in uses.Where(use => context.IsWanted(use.Name)))
@@ -47,15 +75,19 @@ internal sealed class GrpcScenario : IScenario
             context.Figures.Describe(use.Name, use.Title);
             await context.TakeTurnsAsync(clusters, context.Options.Rounds, async (cluster, round) =>
             {
-                using var client = new EtcdWorkloads(cluster.PortOf(await cluster.LeaderAsync(context.Cancellation)));
-                await (prepared.Add(cluster) ? client.PrepareAsync() : Task.CompletedTask);
-                await use.RunAsync(client, round == 0 ? context.Options.Seconds : 0);
-                var rate = await use.RunAsync(client, context.Options.Seconds);
-                context.Figures.Add(use.Name, cluster.Name, Metric.Throughput, rate);
-                BenchContext.Progress($"{use.Name} round {round + 1} {cluster.Name}: {rate:#,0}/s");
+                var port = cluster.PortOf(await cluster.LeaderAsync(context.Cancellation));
+                using var client = new EtcdWorkloads(context, port, [.. cluster.ProcessIds]);
+                if (prepared.Add(cluster))
+                {
+                    await load.PrepareAsync(workloads[0], cluster);
+                    client.Prepare();
+                }
+
+                await load.WaitUntilQuietAsync(clusters);
+                load.Record(use.Name, cluster.Name, round, await use.RunAsync(client));
             });
         }
     }
 
-    private sealed record Use(string Name, string Title, Func<EtcdWorkloads, double, Task<double>> RunAsync);
+    private sealed record Use(string Name, string Title, Func<EtcdWorkloads, Task<LoadResult>> RunAsync);
 }

@@ -177,10 +177,16 @@ internal sealed class LoadMeasurement(BenchContext context)
             },
             context.Cancellation);
         var system = workload.IsUnshared && cluster is EtcdCluster ? EtcdCluster.UnsharedName : cluster.Name;
-        Record(workload, system, result);
-        var speed = FormattableString.Invariant(
-            $"{result.Requests / result.Seconds:#,0}/s, p50 {result.P50 / 1000:0.000} ms, p99 {result.P99 / 1000:0.000} ms");
-        BenchContext.Progress($"{workload.Name} round {round + 1} {system}: {speed}, {result.Errors} errors {result.FirstError}");
+        Record(workload.Name, system, round, result);
+        if (result.Writes > 0 && system != BareKestrel.SystemName)
+        {
+            var storedBytes = (double)result.Writes * (KeySpace.KeyBytes + workload.ValueBytes);
+            context.Figures.Add(workload.Name, system, Metric.DirtiedPerByte, result.ServerDirtiedBytes / storedBytes);
+            if (result.DiskWrittenBytes is { } bytes)
+            {
+                context.Figures.Add(workload.Name, system, Metric.WrittenPerByte, bytes / storedBytes);
+            }
+        }
     }
 
     private async Task<LoadJob> JobAsync(Workload workload, ServerCluster cluster, double seconds) => new()
@@ -197,13 +203,13 @@ internal sealed class LoadMeasurement(BenchContext context)
         ValueBytes = workload.ValueBytes,
     };
 
-    private void Record(Workload workload, string system, LoadResult result)
+    public void Record(string workload, string system, int round, LoadResult result)
     {
         Add(Metric.Throughput, result.Requests / result.Seconds);
         Add(Metric.Errors, result.Errors);
         if (result.Requests == 0)
         {
-            throw new BenchmarkException($"{system} answered no request of {workload.Name}: {result.FirstError}");
+            throw new BenchmarkException($"{system} answered no request of {workload}: {result.FirstError}");
         }
 
         Add(Metric.P50, result.P50 / 1000);
@@ -211,16 +217,13 @@ internal sealed class LoadMeasurement(BenchContext context)
         Add(Metric.P999, result.P999 / 1000);
         Add(Metric.Maximum, result.Maximum / 1000);
         Add(Metric.ProcessorCost, result.ServerProcessorSeconds / result.Requests * 10_000);
-        if (result.Writes > 0 && system != BareKestrel.SystemName)
-        {
-            var storedBytes = (double)result.Writes * (KeySpace.KeyBytes + workload.ValueBytes);
-            Add(Metric.DirtiedPerByte, result.ServerDirtiedBytes / storedBytes);
-            if (result.DiskWrittenBytes is { } bytes)
-            {
-                Add(Metric.WrittenPerByte, bytes / storedBytes);
-            }
-        }
+        Add(Metric.ContextSwitches, (double)result.ServerContextSwitches / result.Requests);
+        Add(Metric.PageFaults, (double)result.ServerPageFaults / result.Requests);
+        Add(Metric.DriverCost, result.GeneratorProcessorSeconds / result.Requests * 10_000);
+        var speed = FormattableString.Invariant(
+            $"{result.Requests / result.Seconds:#,0}/s, p50 {result.P50 / 1000:0.000} ms, p99 {result.P99 / 1000:0.000} ms");
+        BenchContext.Progress($"{workload} round {round + 1} {system}: {speed}, {result.Errors} errors {result.FirstError}");
 
-        void Add(Metric metric, double value) => context.Figures.Add(workload.Name, system, metric, value);
+        void Add(Metric metric, double value) => context.Figures.Add(workload, system, metric, value);
     }
 }

@@ -5,6 +5,9 @@ namespace Keva.LoadGenerator.Grpc;
 /// <summary>A request and its answer on one HTTP/2 stream. The same object serves one request after the other.</summary>
 internal class GrpcCall
 {
+    /// <summary>Whether the client may send further messages after the first.</summary>
+    public bool IsStreaming { get; init; }
+
     public int StreamId { get; set; }
 
     /// <summary>The part of the request's body that flow control still holds back.</summary>

@@ -14,7 +14,7 @@ internal static class GrpcMessage
     /// <summary>Stands for a status that is missing or unreadable.</summary>
     public const int NoStatus = -1;
 
-    private const int PrefixBytes = 5;
+    public const int PrefixBytes = 5;
 
     public static byte[] Wrap(byte[] message)
     {

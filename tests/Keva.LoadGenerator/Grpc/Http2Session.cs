@@ -4,9 +4,8 @@ using System.Buffers.Binary;
 namespace Keva.LoadGenerator.Grpc;
 
 /// <summary>
-/// The client's side of an HTTP/2 connection (RFC 9113) for gRPC calls with one message each way. It has no socket: the
-/// owner passes the bytes in and out. The generator shares the processors with the servers, so it cannot afford
-/// <see cref="HttpClient"/>.
+/// The client's side of an HTTP/2 connection (RFC 9113) for gRPC calls. It has no socket: the owner passes the bytes in and out.
+/// The generator shares the processors with the servers, so it cannot afford <see cref="HttpClient"/>.
 /// </summary>
 internal sealed class Http2Session<TCall>
     where TCall : GrpcCall
@@ -79,16 +78,31 @@ internal sealed class Http2Session<TCall>
     public void Start(TCall call, string path, ReadOnlyMemory<byte> body)
     {
         call.StreamId = nextStreamId;
-        call.Unsent = body;
         call.SendWindow = streamWindow;
         call.Status = GrpcMessage.NoStatus;
         call.Answer.ResetWrittenCount();
         nextStreamId += 2;
         open.Add(call.StreamId, call);
         Write(Frame.Headers, EndHeaders, call.StreamId, headers.Next(path));
+        Send(call, body);
+    }
+
+    /// <summary>Continues a streaming call, whose earlier messages must have been sent.</summary>
+    public void Send(TCall call, ReadOnlyMemory<byte> body)
+    {
+        call.Unsent = body;
         if (!TryWriteBody(call))
         {
             blocked.Add(call);
+        }
+    }
+
+    public void Cancel(TCall call)
+    {
+        if (open.Remove(call.StreamId))
+        {
+            blocked.Remove(call);
+            WriteNumber(Frame.ResetStream, call.StreamId, CancelCode);
         }
     }
 
@@ -211,7 +225,8 @@ internal sealed class Http2Session<TCall>
         while (!call.Unsent.IsEmpty && sendWindow > 0 && call.SendWindow > 0)
         {
             var count = (int)Math.Min(Math.Min(call.Unsent.Length, MaxFrameBytes), Math.Min(sendWindow, call.SendWindow));
-            Write(Frame.Data, count == call.Unsent.Length ? EndStream : default, call.StreamId, call.Unsent.Span[..count]);
+            var isLast = count == call.Unsent.Length && !call.IsStreaming;
+            Write(Frame.Data, isLast ? EndStream : default, call.StreamId, call.Unsent.Span[..count]);
             call.Unsent = call.Unsent[count..];
             call.SendWindow -= count;
             sendWindow -= count;

@@ -10,20 +10,22 @@ internal static class Protobuf
     public static byte[] Field(int number, byte[] content) =>
         [.. Varint((number << 3) | BytesType), .. Varint(content.Length), .. content];
 
-    public static byte[] Field(int number, int value) => [.. Varint((number << 3) | VarintType), .. Varint(value)];
+    public static byte[] Field(int number, long value) => [.. Varint((number << 3) | VarintType), .. Varint(value)];
 
-    /// <summary>Returns the content of the first field with this number; empty if the field is missing or the message is damaged.</summary>
-    public static ReadOnlySpan<byte> BytesOf(ReadOnlySpan<byte> message, int number) => Find(message, (number << 3) | BytesType, out _);
+    /// <summary>Returns the content of a field; empty if the field is missing or the message is damaged.</summary>
+    /// <param name="index">The position among the values of a repeated field.</param>
+    public static ReadOnlySpan<byte> BytesOf(ReadOnlySpan<byte> message, int number, int index = 0) =>
+        Find(message, (number << 3) | BytesType, index, out _);
 
     /// <summary>Returns the value of the first field with this number; 0 if the field is missing or the message is damaged.</summary>
     public static ulong NumberOf(ReadOnlySpan<byte> message, int number)
     {
-        Find(message, (number << 3) | VarintType, out var value);
+        Find(message, (number << 3) | VarintType, index: 0, out var value);
         return value;
     }
 
     // etcd's answers contain only these two types of fields.
-    private static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> message, int wantedTag, out ulong value)
+    private static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> message, int wantedTag, int index, out ulong value)
     {
         while (TryReadVarint(ref message, out var tag) && (tag & 7) is VarintType or BytesType && TryReadVarint(ref message, out value))
         {
@@ -33,7 +35,7 @@ internal static class Protobuf
                 break;
             }
 
-            if (tag == (ulong)wantedTag)
+            if (tag == (ulong)wantedTag && index-- == 0)
             {
                 return message[..(int)length];
             }
@@ -61,7 +63,7 @@ internal static class Protobuf
         return false;
     }
 
-    private static IEnumerable<byte> Varint(int value)
+    private static IEnumerable<byte> Varint(long value)
     {
         for (; value >= 0x80; value >>= 7)
         {

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Keva.LoadGenerator.Dialects;
 using Keva.LoadGenerator.Http;
 using Keva.LoadGenerator.Loops;
-using Keva.LoadGenerator.Measuring;
 
 namespace Keva.LoadGenerator.Jobs;
 
@@ -62,7 +61,7 @@ internal static class JobRunner
         Array.ForEach(threads, thread => thread.Start());
 
         window.WaitForBegin();
-        var begin = Usage.Now(job);
+        var begin = MachineUsage.Now(job.ServerProcesses, job.DiskCounters);
         if (job.Kind == LoadKind.Measure)
         {
             window.WaitForEnd();
@@ -72,12 +71,12 @@ internal static class JobRunner
             Array.ForEach(threads, thread => thread.Join());
         }
 
-        var end = Usage.Now(job);
+        var end = MachineUsage.Now(job.ServerProcesses, job.DiskCounters);
         Array.ForEach(threads, thread => thread.Join());
         return Result(job, loops, window, begin, end);
     }
 
-    private static LoadResult Result(LoadJob job, LoadLoop[] loops, MeasuringWindow window, Usage begin, Usage end)
+    private static LoadResult Result(LoadJob job, LoadLoop[] loops, MeasuringWindow window, MachineUsage begin, MachineUsage end)
     {
         var total = new LoadCounts();
         foreach (var loop in loops)
@@ -85,33 +84,7 @@ internal static class JobRunner
             total.Add(loop.Counts);
         }
 
-        var servers = end.Servers - begin.Servers;
-        return new LoadResult
-        {
-            Requests = total.Requests,
-            Writes = total.Writes,
-            Errors = total.Errors,
-            FirstError = total.FirstError,
-            Seconds = job.Kind == LoadKind.Measure ? window.Seconds : Stopwatch.GetElapsedTime(begin.Timestamp, end.Timestamp).TotalSeconds,
-            P50 = Microseconds(50),
-            P99 = Microseconds(99),
-            P999 = Microseconds(99.9),
-            Maximum = total.Latencies.Maximum / 1000.0,
-            ServerProcessorSeconds = servers.ProcessorSeconds,
-            ServerDirtiedBytes = servers.DirtiedBytes,
-            DiskWrittenBytes = end.DiskBytes - begin.DiskBytes,
-            GeneratorProcessorSeconds = end.GeneratorProcessorSeconds - begin.GeneratorProcessorSeconds,
-        };
-
-        double Microseconds(double percent) => total.Latencies.Percentile(percent) / 1000.0;
-    }
-
-    private readonly record struct Usage(long Timestamp, ProcessUsage Servers, long? DiskBytes, double GeneratorProcessorSeconds)
-    {
-        public static Usage Now(LoadJob job) => new(
-            Stopwatch.GetTimestamp(),
-            ProcessUsage.OfAll(job.ServerProcesses),
-            job.DiskCounters is { } counters ? DiskUsage.WrittenBytes(counters) : null,
-            Environment.CpuUsage.TotalTime.TotalSeconds);
+        var result = end.ResultSince(begin, total);
+        return job.Kind == LoadKind.Measure ? result with { Seconds = window.Seconds } : result;
     }
 }

@@ -99,6 +99,10 @@ internal sealed record LoadResult
     /// <summary>The processor time that the servers used.</summary>
     public double ServerProcessorSeconds { get; init; }
 
+    public long ServerContextSwitches { get; init; }
+
+    public long ServerPageFaults { get; init; }
+
     /// <summary>How many bytes of the page cache the servers changed. The kernel counts whole folios.</summary>
     public long ServerDirtiedBytes { get; init; }
 

@@ -10,7 +10,7 @@ namespace Keva.Node.Contracts;
 internal static class LocalCapabilities
 {
     public const NodeAbilities All = NodeAbilities.AnonymousRights | NodeAbilities.StoreLimit | NodeAbilities.ClockReport
-        | NodeAbilities.Relay | NodeAbilities.Fitness
+        | NodeAbilities.Relay | NodeAbilities.Attachments | NodeAbilities.Fitness
         | NodeAbilities.SpaceRebuild | NodeAbilities.Bundles | NodeAbilities.WatchCount | NodeAbilities.EvictionReport
         | NodeAbilities.BriefDeletions | NodeAbilities.HistoryCheck | NodeAbilities.SnapshotWindow | NodeAbilities.OrderedRequests
         | NodeAbilities.SessionRevocation;

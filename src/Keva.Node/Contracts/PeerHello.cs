@@ -114,6 +114,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node acknowledges what arrives on a lane, lets lanes move, and understands probes and requests for a relay.</summary>
     Relay = 4096,
 
+    /// <summary>The node can read a message whose long tail arrives in a frame of its own.</summary>
+    Attachments = 131072,
+
     /// <summary>The node reports how fit it is to lead, and takes part in the probes of large messages.</summary>
     Fitness = 8192,
 

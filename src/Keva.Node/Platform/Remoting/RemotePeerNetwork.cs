@@ -32,6 +32,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     private readonly Relay relay;
     private readonly InboundLinks inboundLinks;
     private readonly CancellationTokenSource stopping = new();
+    private readonly Attachments attachments = new();
     private readonly Lock gate = new();
     private readonly Dictionary<OutboundConnection, Task> outbound = [];
     private InboundListener? listener;
@@ -61,7 +62,8 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
         inboundLinks = new InboundLinks(options.Settings, lanes, links, relay);
         Setup = new RemotingSetup(lanes.Values.ToDictionary(lane => lane.Scheme, StringComparer.Ordinal));
 
-        AssociationLane Lane(string scheme) => new(scheme, host, options.Settings.MaxFrameBytes + EnvelopeBytes, Traffic);
+        AssociationLane Lane(string scheme) =>
+            new(scheme, host, options.Settings.MaxFrameBytes + EnvelopeBytes, Traffic) { Attachments = attachments };
     }
 
     /// <summary>The setup with which the node's actor system must be created.</summary>
@@ -108,7 +110,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
         timer.Change(RoutePolicy.TickInterval, Timeout.InfiniteTimeSpan);
         if (receiving is not null)
         {
-            PeerMessageReceiver.Register(system, receiving);
+            PeerMessageReceiver.Register(system, receiving, attachments);
         }
     }
 

@@ -34,6 +34,9 @@ internal sealed class AssociationLane(
 
     public int MaxPayloadBytes => maxPayloadBytes;
 
+    /// <summary>Gets the attachments that arrive; null if the lane takes none.</summary>
+    public Attachments? Attachments { get; init; }
+
     /// <summary>This node's address on the lane.</summary>
     public Address LocalAddress { get; } = AkkaAddress.Create(scheme, ownHost);
 
@@ -102,6 +105,9 @@ internal sealed class AssociationLane(
     {
         var remote = connection.Remote;
         var address = AkkaAddress.Create(scheme, AkkaAddress.HostOf(remote.Name, remote.Node));
-        return new SocketAssociation(connection, traffic.Of(remote.Name), maxPayloadBytes, LocalAddress, address, endInfo);
+        return new SocketAssociation(connection, traffic.Of(remote.Name), maxPayloadBytes, LocalAddress, address, endInfo)
+        {
+            Attachments = Attachments,
+        };
     }
 }

@@ -13,7 +13,7 @@ internal sealed class LaneLedger
     private const int BytesPerPayload = 64;
 
     private readonly Lock gate = new();
-    private readonly Queue<ReadOnlyMemory<byte>> unacknowledged = new();
+    private readonly Queue<OutgoingFrame> unacknowledged = new();
     private long acknowledged;
     private long keptBytes;
     private int stalledTicks;
@@ -26,12 +26,12 @@ internal sealed class LaneLedger
 
     public long KeptBytes => Volatile.Read(ref keptBytes);
 
-    public void OnSending(ReadOnlyMemory<byte> payload)
+    public void OnSending(OutgoingFrame payload)
     {
         lock (gate)
         {
             unacknowledged.Enqueue(payload);
-            keptBytes += BytesPerPayload + payload.Length;
+            keptBytes += BytesPerPayload + payload.Body.Length;
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class LaneLedger
 
             for (; acknowledged < count; acknowledged++)
             {
-                keptBytes -= BytesPerPayload + unacknowledged.Dequeue().Length;
+                keptBytes -= BytesPerPayload + unacknowledged.Dequeue().Body.Length;
             }
 
             stalledTicks = 0;
@@ -58,7 +58,7 @@ internal sealed class LaneLedger
     }
 
     /// <summary>Returns the payloads that a new connection must repeat, and how many payloads came before them.</summary>
-    public (long Before, ReadOnlyMemory<byte>[] Payloads) Unacknowledged()
+    public (long Before, OutgoingFrame[] Payloads) Unacknowledged()
     {
         lock (gate)
         {

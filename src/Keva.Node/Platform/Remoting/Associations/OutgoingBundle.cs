@@ -20,6 +20,9 @@ internal sealed class OutgoingBundle(NodeId from, Action<long> written)
 
     public NodeId From => from;
 
+    /// <summary>If set, the bundle must have one message, and becomes an <see cref="AttachedMessage"/> on this lane.</summary>
+    public SocketAssociation? AttachTo { get; init; }
+
     /// <summary>Returns false if the bundle is closed or full. The first message always fits.</summary>
     public bool TryAdd(GroupId group, EncodedMessage message, int length)
     {

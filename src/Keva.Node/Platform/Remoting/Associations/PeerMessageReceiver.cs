@@ -11,11 +11,13 @@ internal sealed class PeerMessageReceiver : MinimalActorRef
     private const string Name = "keva";
 
     private readonly IInboundPeers inbound;
+    private readonly Attachments attachments;
 
-    private PeerMessageReceiver(IActorRefProvider provider, IInboundPeers inbound)
+    private PeerMessageReceiver(IActorRefProvider provider, IInboundPeers inbound, Attachments attachments)
     {
         Provider = provider;
         this.inbound = inbound;
+        this.attachments = attachments;
         Path = provider.TempPath().Parent / Name;
     }
 
@@ -24,10 +26,10 @@ internal sealed class PeerMessageReceiver : MinimalActorRef
     public override IActorRefProvider Provider { get; }
 
     /// <summary>From now on, messages that arrive in the actor system go to <paramref name="inbound"/>.</summary>
-    public static void Register(ActorSystem system, IInboundPeers inbound)
+    public static void Register(ActorSystem system, IInboundPeers inbound, Attachments attachments)
     {
         var provider = ((ExtendedActorSystem)system).Provider;
-        var receiver = new PeerMessageReceiver(provider, inbound);
+        var receiver = new PeerMessageReceiver(provider, inbound, attachments);
         provider.RegisterTempActor(receiver, receiver.Path);
     }
 
@@ -44,6 +46,10 @@ internal sealed class PeerMessageReceiver : MinimalActorRef
         else if (message is List<IncomingPeerMessage> bundle)
         {
             bundle.ForEach(Deliver);
+        }
+        else if (message is AttachedMessage attached && attached.Read(attachments) is { } whole)
+        {
+            Deliver(whole);
         }
     }
 

@@ -32,6 +32,7 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
 
     private const string First = "0";
     private const string Bundle = "43";
+    private const string Attached = "60";
 
     private static readonly string[] Manifests =
         [.. Enumerable.Range(0, byte.MaxValue + 1).Select(type => type.ToString(CultureInfo.InvariantCulture))];
@@ -44,6 +45,11 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
         if (o is not OutgoingBundle bundle)
         {
             return First;
+        }
+
+        if (bundle.AttachTo is not null)
+        {
+            return Attached;
         }
 
         return bundle.Close() is [var only] ? Manifests[only.Message.Type.Number] : Bundle;
@@ -59,7 +65,7 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
     }
 
     /// <summary>Decodes a message. Its payloads are slices of <paramref name="bytes"/>, not copies.</summary>
-    public static IncomingPeerMessage Read(byte type, ReadOnlyMemory<byte> bytes)
+    public static IncomingPeerMessage Read(byte type, ReadOnlyMemory<byte> bytes, ReadOnlyMemory<byte> attachment = default)
     {
         if (bytes.Length < PrefixBytes)
         {
@@ -69,7 +75,7 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
 
         var from = new NodeId(BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span));
         var group = new GroupId(BinaryPrimitives.ReadUInt32LittleEndian(bytes.Span[sizeof(ulong)..]));
-        PeerMessageCodec.TryDecode(type, bytes[PrefixBytes..], out var message, out var problem);
+        PeerMessageCodec.TryDecode(type, bytes[PrefixBytes..], out var message, out var problem, attachment);
         return new IncomingPeerMessage(from, group, message, problem);
     }
 
@@ -124,7 +130,13 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
             return [];
         }
 
-        var bytes = bundle.Close() is [var only] ? Write(bundle.From, only.Group, only.Message) : WriteBundle(bundle);
+        var bytes = bundle.Close() switch
+        {
+            [var only] when bundle.AttachTo is { } lane =>
+                AttachedMessage.Write(bundle.From, only.Group, only.Message, lane.Attach(only.Message.Tail)),
+            [var only] => Write(bundle.From, only.Group, only.Message),
+            _ => WriteBundle(bundle),
+        };
         bundle.OnWritten();
         return bytes;
     }
@@ -139,6 +151,11 @@ internal sealed class PeerMessageSerializer(ExtendedActorSystem system) : Serial
         if (manifest == Bundle)
         {
             return ReadBundle(bytes);
+        }
+
+        if (manifest == Attached)
+        {
+            return new AttachedMessage(bytes);
         }
 
         // If the manifest is not a number, use the type 0, which no message has.

@@ -16,13 +16,13 @@ internal sealed class SendQueue : IValueTaskSource, IThreadPoolWorkItem
     private const int Waiting = 1;
     private const int Signalled = 2;
 
-    private readonly ConcurrentQueue<ReadOnlyMemory<byte>> payloads = new();
+    private readonly ConcurrentQueue<OutgoingFrame> payloads = new();
     private ManualResetValueTaskSourceCore<bool> waiter;
     private int state;
     private volatile bool isComplete;
 
     /// <summary>Returns false if the queue is complete.</summary>
-    public bool TryAdd(ReadOnlyMemory<byte> payload)
+    public bool TryAdd(OutgoingFrame payload)
     {
         if (isComplete)
         {
@@ -34,7 +34,7 @@ internal sealed class SendQueue : IValueTaskSource, IThreadPoolWorkItem
         return true;
     }
 
-    public bool TryTake(out ReadOnlyMemory<byte> payload) => payloads.TryDequeue(out payload);
+    public bool TryTake(out OutgoingFrame payload) => payloads.TryDequeue(out payload);
 
     /// <summary>Waits for a payload. Returns false if the queue is complete and empty. Only one reader may wait at a time.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

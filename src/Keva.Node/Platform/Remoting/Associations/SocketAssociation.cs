@@ -40,7 +40,7 @@ internal sealed class SocketAssociation : AssociationHandle
     private readonly SendQueue queue = new();
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Protects the change from one connection to the next.
+    // Protects the change from one connection to the next, and the order of attachments.
     private readonly Lock gate = new();
     private volatile EstablishedSocket connection;
     private TaskCompletionSource? move;
@@ -50,6 +50,7 @@ internal sealed class SocketAssociation : AssociationHandle
     private long acknowledgedProgress;
     private string? closeReason;
     private long unsentBytes;
+    private long sentAttachments;
 
     /// <param name="connection">Owned by the association from now on.</param>
     /// <param name="counters">Counts the bytes of this connection.</param>
@@ -83,6 +84,11 @@ internal sealed class SocketAssociation : AssociationHandle
     /// <summary>The number by which both nodes know this lane; 0 if the lane has no acknowledgements, and so cannot move.</summary>
     public ulong LaneId { get; }
 
+    /// <inheritdoc cref="AssociationLane.Attachments"/>
+    public Attachments? Attachments { get; init; }
+
+    public bool CanAttach => LaneId != 0 && Remote.Abilities.HasFlag(NodeAbilities.Attachments);
+
     /// <summary>Completes when Akka.Remote has taken the association. From then on, Akka is notified when the association ends.</summary>
     public Task Taken => ReadHandlerSource.Task;
 
@@ -98,9 +104,19 @@ internal sealed class SocketAssociation : AssociationHandle
     /// </summary>
     public override bool Write(ByteString payload)
     {
-        Interlocked.Add(ref unsentBytes, payload.Length);
-        queue.TryAdd(payload.Memory);
+        Enqueue(new OutgoingFrame(payload.Memory));
         return true;
+    }
+
+    /// <summary>Sends the tail of an <see cref="AttachedMessage"/>. Call this before Akka writes that message.</summary>
+    public AttachmentId Attach(ReadOnlyMemory<byte> tail)
+    {
+        // The receiver numbers attachments as they arrive.
+        lock (gate)
+        {
+            Enqueue(new OutgoingFrame(tail, FrameType.Attachment));
+            return new AttachmentId(LaneId, ++sentAttachments);
+        }
     }
 
     [Obsolete("Akka marks this method as obsolete, and still calls it.")]
@@ -182,6 +198,12 @@ internal sealed class SocketAssociation : AssociationHandle
         }
     }
 
+    private void Enqueue(OutgoingFrame frame)
+    {
+        Interlocked.Add(ref unsentBytes, frame.Body.Length);
+        queue.TryAdd(frame);
+    }
+
     private bool TrySetSuccessor(EstablishedSocket next)
     {
         lock (gate)
@@ -201,6 +223,7 @@ internal sealed class SocketAssociation : AssociationHandle
         }
 
         queue.Complete();
+        Attachments?.OnLaneEnded(LaneId);
         _ = NotifyEndAsync();
         return Volatile.Read(ref closeReason) is { } reason
             ? new AssociationEnd(reason, IsMalformed: false, IsReleased: ReferenceEquals(reason, ReleaseReason))
@@ -255,7 +278,7 @@ internal sealed class SocketAssociation : AssociationHandle
     }
 
     // Akka's payloads are never empty.
-    private void WakeWriter() => queue.TryAdd(ReadOnlyMemory<byte>.Empty);
+    private void WakeWriter() => queue.TryAdd(default);
 
     // Akka may take the association after it has already ended. Akka must be notified of the end in that case, too.
     private async Task NotifyEndAsync() => (await ReadHandlerSource.Task).Notify(new Disassociated(endInfo));
@@ -274,7 +297,7 @@ internal sealed class SocketAssociation : AssociationHandle
                     return new AssociationEnd($"closed by {connection.Remote.Name}", IsMalformed: false);
                 }
 
-                if ((frame.Problem ?? (frame.Type == FrameType.Payload ? null : ApplyCount(frame))) is { } problem)
+                if ((frame.Problem ?? Apply(frame)) is { } problem)
                 {
                     return new AssociationEnd(problem, IsMalformed: true);
                 }
@@ -299,6 +322,15 @@ internal sealed class SocketAssociation : AssociationHandle
     }
 
     /// <summary>Handles a frame that is no payload. Returns the problem if the frame is invalid.</summary>
+    private string? Apply(FrameResult frame) => frame.Type switch
+    {
+        FrameType.Payload => null,
+        FrameType.Attachment when ledger is null || Attachments is null => "an attachment came where it has no place",
+        FrameType.Attachment =>
+            !IsNew(frame.Body.Length) || Attachments!.TryAdd(LaneId, frame.Body) ? null : "too many attachments wait for their messages",
+        _ => ApplyCount(frame),
+    };
+
     private string? ApplyCount(FrameResult frame)
     {
         if (ledger is null || frame.Type is not (FrameType.Acknowledgement or FrameType.Resumption))
@@ -370,11 +402,11 @@ internal sealed class SocketAssociation : AssociationHandle
         batch.Clear();
         while (!batch.IsFull && queue.TryTake(out var payload))
         {
-            if (!payload.IsEmpty)
+            if (!payload.Body.IsEmpty)
             {
                 ledger?.OnSending(payload);
-                batch.Append(Version, FrameType.Payload, payload);
-                taken += payload.Length;
+                batch.Append(Version, payload.Type, payload.Body);
+                taken += payload.Body.Length;
             }
         }
 
@@ -401,7 +433,7 @@ internal sealed class SocketAssociation : AssociationHandle
                 batch.Clear();
             }
 
-            batch.Append(Version, FrameType.Payload, payload);
+            batch.Append(Version, payload.Type, payload.Body);
         }
 
         await connection.Channel.SendAsync(batch);

@@ -69,7 +69,13 @@ internal static class PeerMessageCodec
     /// afterwards. Returns false with the reason unless the body is exactly one valid message of the type that <paramref name="number"/>
     /// identifies.
     /// </summary>
-    public static bool TryDecode(byte number, ReadOnlyMemory<byte> body, [NotNullWhen(true)] out RaftMessage? message, out string problem)
+    /// <param name="attachment">The message's tail, if the tail has arrived by itself.</param>
+    public static bool TryDecode(
+        byte number,
+        ReadOnlyMemory<byte> body,
+        [NotNullWhen(true)] out RaftMessage? message,
+        out string problem,
+        ReadOnlyMemory<byte> attachment = default)
     {
         var checks = new FieldChecks();
         var type = ByNumber[number];
@@ -77,7 +83,7 @@ internal static class PeerMessageCodec
         message = null;
         try
         {
-            message = type?.Decode(body, ref checks);
+            message = type?.Decode(body, attachment, ref checks);
         }
         catch (InvalidProtocolBufferException)
         {

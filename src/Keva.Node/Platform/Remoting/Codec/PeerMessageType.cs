@@ -47,7 +47,7 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
     public abstract EncodedMessage Encode(RaftMessage message);
 
     /// <summary>Reads a message. The result is valid only if the call records no problem in <paramref name="checks"/>.</summary>
-    public abstract RaftMessage? Decode(ReadOnlyMemory<byte> body, ref FieldChecks checks);
+    public abstract RaftMessage? Decode(ReadOnlyMemory<byte> body, ReadOnlyMemory<byte> attachment, ref FieldChecks checks);
 
     // ParseExactly finds unknown fields by encoding the parsed message again and comparing the bytes. That works only if the parser drops
     // unknown fields.
@@ -103,8 +103,11 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
     {
         public override EncodedMessage Encode(RaftMessage message) => new(this, encode((TMessage)message), Tail: default);
 
-        public override RaftMessage? Decode(ReadOnlyMemory<byte> body, ref FieldChecks checks) =>
-            decode(ParseExactly(parser, body.Span, ref checks), ref checks);
+        public override RaftMessage? Decode(ReadOnlyMemory<byte> body, ReadOnlyMemory<byte> attachment, ref FieldChecks checks)
+        {
+            checks.Require(attachment.IsEmpty, "it can have no attachment");
+            return decode(ParseExactly(parser, body.Span, ref checks), ref checks);
+        }
     }
 
     private sealed class WithTail<TMessage, TWire>(
@@ -123,9 +126,11 @@ internal abstract class PeerMessageType(byte number, byte firstVersion, Type rec
             return new EncodedMessage(this, head, tail);
         }
 
-        public override RaftMessage? Decode(ReadOnlyMemory<byte> body, ref FieldChecks checks)
+        public override RaftMessage? Decode(ReadOnlyMemory<byte> body, ReadOnlyMemory<byte> attachment, ref FieldChecks checks)
         {
             checks.Require(TailField.TrySplit(body, out var head, out var tail), "its parts do not add up");
+            checks.Require(tail.IsEmpty || attachment.IsEmpty, "it has both a tail and an attachment");
+            tail = attachment.IsEmpty ? tail : attachment;
             return checks.Problem is null ? decode(ParseExactly(parser, head.Span, ref checks), tail, ref checks) : null;
         }
     }

@@ -7,7 +7,7 @@ namespace Keva.Node.Platform.Remoting.Framing;
 /// <summary>
 /// The result of reading from a connection: a frame, the orderly end of the connection between two frames, or a problem.
 /// </summary>
-/// <param name="Body">Valid only until the next read, unless the frame's type is <see cref="FrameType.Payload"/>.</param>
+/// <param name="Body">Valid only until the next read, unless the frame is a payload or an attachment.</param>
 /// <param name="Problem">If this is not null, the received bytes are not a frame, and nothing more can be read.</param>
 internal readonly record struct FrameResult(FrameType Type, ReadOnlyMemory<byte> Body, bool IsEnd, string? Problem)
 {
@@ -85,7 +85,7 @@ internal sealed class FrameReader(Stream stream, int bufferBytes = FrameReader.D
 
         start += FrameHeader.Size;
         ReadOnlyMemory<byte> body;
-        if (header.BodyLength > buffer.Length || header.Type == FrameType.Payload)
+        if (header.BodyLength > buffer.Length || header.Type is FrameType.Payload or FrameType.Attachment)
         {
             var own = await ReadOwnAsync(header.BodyLength, cancellation);
             if (own is null)

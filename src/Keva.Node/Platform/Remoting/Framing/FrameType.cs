@@ -17,4 +17,7 @@ internal enum FrameType : byte
 
     /// <summary>Padding that shows whether large packets arrive.</summary>
     Probe = 6,
+
+    /// <summary>The long tail of a message that follows as a payload.</summary>
+    Attachment = 7,
 }

@@ -111,11 +111,12 @@ internal sealed class OutboundConnection : IPeerConnection
             return false;
         }
 
-        if (to.Latest?.TryAdd(group, encoded, (int)length) != true)
+        var attaches = encoded.Tail.Length >= Attachments.MinBytes && to.Association.CanAttach;
+        if (attaches || to.Latest?.TryAdd(group, encoded, (int)length) != true)
         {
-            var bundle = new OutgoingBundle(handshake.Node, OnWritten);
+            var bundle = new OutgoingBundle(handshake.Node, OnWritten) { AttachTo = attaches ? to.Association : null };
             bundle.TryAdd(group, encoded, (int)length);
-            to.Latest = to.ReadsBundles && length < OutgoingBundle.MaxBytes ? bundle : null;
+            to.Latest = to.ReadsBundles && !attaches && length < OutgoingBundle.MaxBytes ? bundle : null;
             to.Receiver.Tell(bundle, ActorRefs.NoSender);
         }
 

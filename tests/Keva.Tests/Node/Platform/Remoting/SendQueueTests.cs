@@ -49,7 +49,7 @@ public sealed class SendQueueTests
         Assert.Equal(4 * Each, (await taken.WaitAsync(Deadline)).Sum());
     }
 
-    private static readonly ReadOnlyMemory<byte> Payload = new byte[3];
+    private static readonly OutgoingFrame Payload = new(new byte[3]);
 
     private static void Begin(SendQueue queue, int payloads)
     {

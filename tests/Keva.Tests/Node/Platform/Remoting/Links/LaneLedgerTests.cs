@@ -17,7 +17,7 @@ public sealed class LaneLedgerTests
             {
                 case 0:
                     var (before, payloads) = sender.Unacknowledged();
-                    wire = new Queue<ReadOnlyMemory<byte>>(payloads);
+                    wire = new Queue<ReadOnlyMemory<byte>>(payloads.Select(frame => frame.Body));
                     Assert.True(receiver.OnResumed(before));
                     break;
                 case 1:
@@ -25,7 +25,7 @@ public sealed class LaneLedgerTests
                     break;
                 case 2 or 3:
                     wire.Enqueue(BitConverter.GetBytes(sent));
-                    sender.OnSending(BitConverter.GetBytes(sent++));
+                    sender.OnSending(new OutgoingFrame(BitConverter.GetBytes(sent++)));
                     break;
                 case > 3 when wire.TryDequeue(out var payload) && receiver.OnArrived(payload.Length, out _):
                     Assert.Equal(delivered++, BitConverter.ToInt32(payload.Span));
@@ -39,7 +39,7 @@ public sealed class LaneLedgerTests
     {
         var ledger = new LaneLedger();
         Assert.Equal(0, ledger.Tick());
-        ledger.OnSending(new byte[10]);
+        ledger.OnSending(new OutgoingFrame(new byte[10]));
         Assert.Equal((1, 2), (ledger.Tick(), ledger.Tick()));
         ledger.OnAcknowledged(0);
         Assert.Equal(1, ledger.Tick());

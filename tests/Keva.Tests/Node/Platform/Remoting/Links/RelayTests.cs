@@ -56,7 +56,9 @@ public sealed class RelayTests : IAsyncLifetime
 
         for (var number = 1; number <= sent; number++)
         {
-            Assert.Equal(number, ((ClientRequest)(await target.Inbound.NextMessage()).Message).Number);
+            var request = (ClientRequest)(await target.Inbound.NextMessage()).Message;
+            Assert.Equal(number, request.Number);
+            Assert.Equal(number % 7 * 4000 + 1, request.Content.Length);
         }
 
         Task SendUntilAsync(Func<bool> condition) => UntilAsync(() =>

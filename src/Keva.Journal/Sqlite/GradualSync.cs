@@ -18,19 +18,7 @@ namespace Keva.Journal.Sqlite;
 internal static unsafe class GradualSync
 {
     private const int ChunkBytes = 1 << 20;
-
-    // These are SQLITE_FCNTL_FILE_POINTER and SQLITE_FCNTL_JOURNAL_POINTER. In WAL mode, the second one returns the write-ahead log.
-    private const int MainFile = 7;
-    private const int WriteAheadLog = 28;
     private const int SyncDataOnly = 0x12; // SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY
-
-    // Positions in sqlite3_io_methods, counted in pointers. Position 0 is the table's version. The copy of the table has one more position
-    // at its end, which stores the original xWrite.
-    private const int Write = 3;
-    private const int Sync = 5;
-    private const int KnownVersion = 3;
-    private const int Length = 19;
-    private const int ReplacedWrite = Length;
 
     private static readonly Lock Gate = new();
     private static readonly Dictionary<nint, nint> Tables = [];
@@ -48,48 +36,38 @@ internal static unsafe class GradualSync
     /// <summary>Makes the connection sync its writes in chunks from now on. The connection must be open and in WAL mode.</summary>
     public static void Enable(sqlite3 database)
     {
-        Enable(database, MainFile);
-        Enable(database, WriteAheadLog);
+        Enable(IoMethods.FileOf(database, IoMethods.MainFile));
+        Enable(IoMethods.FileOf(database, IoMethods.WriteAheadLog));
     }
 
-    private static void Enable(sqlite3 database, int which)
-    {
-        // An sqlite3_file begins with the address of its table of methods. The address is null if the file is not open.
-        if (sqlite3_file_control(database, "main", which, out var file) == raw.SQLITE_OK && file != null && *file != 0)
-        {
-            *file = TableFor(*file);
-        }
-    }
-
-    private static nint TableFor(nint methods)
+    private static void Enable(IoMethods** file)
     {
         lock (Gate)
         {
-            if (Tables.ContainsValue(methods) || *(int*)methods != KnownVersion)
+            if (file == null || Tables.ContainsValue((nint)(*file)))
             {
-                return methods;
+                return;
             }
 
-            if (!Tables.TryGetValue(methods, out var table))
+            if (!Tables.TryGetValue((nint)(*file), out var table))
             {
-                // The copy is never freed. Little memory is lost, because there is only one table for each kind of file system.
-                var copy = (nint*)NativeMemory.Alloc(Length + 1, (nuint)sizeof(nint));
-                new ReadOnlySpan<nint>((void*)methods, Length).CopyTo(new Span<nint>(copy, Length));
-                copy[ReplacedWrite] = copy[Write];
-                copy[Write] = (nint)(delegate* unmanaged[Cdecl]<nint*, void*, int, long, int>)&WriteGradually;
-                table = (nint)copy;
-                Tables.Add(methods, table);
+                // The second copy keeps the original methods. Neither is ever freed, but each kind of file system has only one table.
+                var copies = (IoMethods*)NativeMemory.Alloc(2, (nuint)sizeof(IoMethods));
+                copies[0] = copies[1] = **file;
+                copies->Write = &WriteGradually;
+                table = (nint)copies;
+                Tables.Add((nint)(*file), table);
             }
 
-            return table;
+            *file = (IoMethods*)table;
         }
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int WriteGradually(nint* file, void* bytes, int count, long offset)
+    private static int WriteGradually(void* file, byte* bytes, int count, long offset)
     {
-        var methods = (nint*)*file;
-        var code = ((delegate* unmanaged[Cdecl]<nint*, void*, int, long, int>)methods[ReplacedWrite])(file, bytes, count, offset);
+        var original = *(IoMethods**)file + 1;
+        var code = original->Write(file, bytes, count, offset);
         unsyncedBytes += count;
         if (code != raw.SQLITE_OK || unsyncedBytes < ChunkBytes)
         {
@@ -98,11 +76,6 @@ internal static unsafe class GradualSync
 
         unsyncedBytes = 0;
         chunks++;
-        return ((delegate* unmanaged[Cdecl]<nint*, int, int>)methods[Sync])(file, SyncDataOnly);
+        return original->Sync(file, SyncDataOnly);
     }
-
-    [DllImport("e_sqlite3", CallingConvention = CallingConvention.Cdecl)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.AssemblyDirectory | DllImportSearchPath.SafeDirectories)]
-    private static extern int sqlite3_file_control(
-        sqlite3 database, [MarshalAs(UnmanagedType.LPUTF8Str)] string name, int operation, out nint* file);
 }

@@ -155,6 +155,7 @@ internal sealed class JournalFile : IJournalStorage
             }
 
             commit.Run();
+            Invariant.Check(!database.HoldsLogBytes(), "a commit is written before it is synced");
             Sync();
         }
         catch (StorageException e) when (e.Problem.IsTransient)
@@ -232,6 +233,7 @@ internal sealed class JournalFile : IJournalStorage
         {
             Configure(connection);
             Format.CreateOrVerify(connection, path);
+            connection.CombineWrites();
             return connection;
         }
         catch

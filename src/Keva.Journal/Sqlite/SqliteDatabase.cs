@@ -118,6 +118,12 @@ internal sealed class SqliteDatabase : IDisposable
     /// <summary>Switches on <see cref="GradualSync"/>. Call this in WAL mode, once the file has a table.</summary>
     public void EnableGradualSync() => GradualSync.Enable(handle);
 
+    /// <inheritdoc cref="CombinedWrites.Enable(sqlite3)"/>
+    public void CombineWrites() => CombinedWrites.Enable(handle);
+
+    /// <inheritdoc cref="CombinedWrites.HoldsLogBytes"/>
+    public bool HoldsLogBytes() => CombinedWrites.HoldsLogBytes(handle);
+
     /// <summary>
     /// After this call, closing the connection leaves the files as they are. Normally, closing copies the write-ahead log into the main
     /// file, but after a disk error nothing more may be written.

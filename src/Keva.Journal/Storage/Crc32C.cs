@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.InteropServices;
 
 namespace Keva.Journal.Storage;
 
@@ -10,6 +11,9 @@ namespace Keva.Journal.Storage;
 /// </summary>
 public struct Crc32C
 {
+    private const int StripeWords = 512;
+    private const int RoundBytes = 3 * StripeWords * sizeof(ulong);
+
     /// <summary>The checksum of all fields that were added; 0 if there were none.</summary>
     public uint Value { get; private set; }
 
@@ -17,6 +21,11 @@ public struct Crc32C
     public static uint Append(uint checksum, ReadOnlySpan<byte> bytes)
     {
         var state = ~checksum;
+        for (; BitConverter.IsLittleEndian && bytes.Length >= RoundBytes; bytes = bytes[RoundBytes..])
+        {
+            state = Stripes.Append(state, MemoryMarshal.Cast<byte, ulong>(bytes));
+        }
+
         while (bytes.Length >= sizeof(ulong))
         {
             state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
@@ -38,5 +47,55 @@ public struct Crc32C
     {
         Add((long)bytes.Length);
         Value = Append(Value, bytes);
+    }
+
+    /// <summary>
+    /// The processor's instruction takes three cycles, but a new one can start in every cycle. So this class computes three stripes side by
+    /// side. A CRC is linear: the state after two stripes is the first stripe's state, continued over zeros, xor the second stripe's state.
+    /// </summary>
+    private static class Stripes
+    {
+        // For each bit of the state: what a stripe of zeros turns that bit into.
+        private static readonly uint[] AfterZeros = ComputeAfterZeros();
+
+        public static uint Append(uint first, ReadOnlySpan<ulong> words)
+        {
+            var (second, third) = (0U, 0U);
+            words = words[..(3 * StripeWords)];
+            for (var i = 0; i < StripeWords; i++)
+            {
+                first = BitOperations.Crc32C(first, words[i]);
+                second = BitOperations.Crc32C(second, words[StripeWords + i]);
+                third = BitOperations.Crc32C(third, words[(2 * StripeWords) + i]);
+            }
+
+            return SkipStripe(SkipStripe(first) ^ second) ^ third;
+        }
+
+        private static uint SkipStripe(uint state)
+        {
+            var result = 0U;
+            for (; state != 0; state &= state - 1)
+            {
+                result ^= AfterZeros[BitOperations.TrailingZeroCount(state)];
+            }
+
+            return result;
+        }
+
+        private static uint[] ComputeAfterZeros()
+        {
+            var states = new uint[32];
+            for (var bit = 0; bit < states.Length; bit++)
+            {
+                states[bit] = 1U << bit;
+                for (var i = 0; i < StripeWords; i++)
+                {
+                    states[bit] = BitOperations.Crc32C(states[bit], 0UL);
+                }
+            }
+
+            return states;
+        }
     }
 }

@@ -67,5 +67,23 @@ public sealed class EntryBatch
         return true;
     }
 
+    /// <summary>
+    /// Encodes the entries, and points their payloads into the encoded form, as on a follower. The log then holds one array for the batch,
+    /// and the proposals die before the garbage collector has to move them.
+    /// </summary>
+    internal static EntryBatch Pack(LogEntry[] entries)
+    {
+        var bytes = EntryBatchCodec.Encode(entries);
+        var end = EntryBatchCodec.HeaderSize;
+        foreach (ref var entry in entries.AsSpan())
+        {
+            var start = end + EntryBatchCodec.EntryOverhead;
+            end = start + entry.Payload.Length;
+            entry = entry with { Payload = bytes[start..end] };
+        }
+
+        return new EntryBatch(entries, bytes);
+    }
+
     private sealed record EncodedForm(ReadOnlyMemory<byte> Bytes);
 }

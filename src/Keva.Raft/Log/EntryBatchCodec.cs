@@ -22,7 +22,7 @@ public static class EntryBatchCodec
             size = checked(size + EntryOverhead + entry.Payload.Length);
         }
 
-        var bytes = new byte[size];
+        var bytes = GC.AllocateUninitializedArray<byte>(size);
         var span = bytes.AsSpan();
         BinaryPrimitives.WriteUInt32LittleEndian(span, (uint)entries.Length);
         BinaryPrimitives.WriteInt64LittleEndian(span[4..], entries.IsEmpty ? 0 : entries[0].Index.Value);

@@ -362,7 +362,7 @@ internal sealed class LeaderRole : Role
 
     private void Append(LogEntry[] entries)
     {
-        if (State.Append(new EntryBatch(entries)))
+        if (State.Append(EntryBatch.Pack(entries)))
         {
             OnConfigurationChanged();
         }

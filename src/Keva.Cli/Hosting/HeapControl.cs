@@ -18,8 +18,8 @@ internal enum HeapAction
 /// </summary>
 internal sealed class HeapControl
 {
-    private const long BusyGarbageBytes = 96 << 20;
-    private const long IdleGarbageBytes = 24 << 20;
+    private const long MaxGarbageBytes = 96 << 20;
+    private const long MinGarbageBytes = 24 << 20;
 
     // A large node collects when its garbage has reached this fraction of its data.
     private const int GarbageDivisor = 8;
@@ -35,11 +35,17 @@ internal sealed class HeapControl
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
 
+    // Collections this far apart cost next to nothing. So only a node that makes garbage quickly holds much of it.
+    private static readonly TimeSpan CheapInterval = TimeSpan.FromSeconds(10);
+
     // The least by which the heap has exceeded the data since the last collection began. Anything above that is probably garbage.
     private long minExcess = long.MaxValue;
     private long allocatedBefore;
     private int idleTicks;
     private bool hasCollected;
+    private TimeSpan sinceCollection;
+
+    private TimeSpan Interval => idleTicks == 0 ? BusyInterval : IdleInterval;
 
     /// <summary>Call this once, when the node has started. The task ends when the node stops.</summary>
     /// <param name="heldBytes">Returns the size of the node's data and of its log.</param>
@@ -56,7 +62,7 @@ internal sealed class HeapControl
                 case HeapAction.Compact: StartupMemory.Release(compacts: true); break;
             }
 
-            timer.Period = control.idleTicks == 0 ? BusyInterval : IdleInterval;
+            timer.Period = control.Interval;
         }
     }
 
@@ -67,13 +73,16 @@ internal sealed class HeapControl
     /// <param name="allocated">How many bytes the process has ever allocated.</param>
     public HeapAction Tick(long heap, long held, long allocated)
     {
+        sinceCollection += Interval;
         idleTicks = allocated - allocatedBefore > BusyAllocationBytes ? 0 : idleTicks + 1;
         allocatedBefore = allocated;
         var excess = heap - held;
         minExcess = Math.Min(minExcess, excess);
-        if (excess - minExcess > Math.Max(idleTicks > 1 ? IdleGarbageBytes : BusyGarbageBytes, held / GarbageDivisor))
+        var isCheap = idleTicks > 1 || sinceCollection >= CheapInterval;
+        if (excess - minExcess > Math.Max(isCheap ? MinGarbageBytes : MaxGarbageBytes, held / GarbageDivisor))
         {
             minExcess = excess;
+            sinceCollection = TimeSpan.Zero;
             hasCollected = true;
             idleTicks = Math.Min(idleTicks, 1);
             return HeapAction.CollectInBackground;

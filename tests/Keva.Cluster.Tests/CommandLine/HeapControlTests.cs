@@ -38,6 +38,14 @@ public sealed class HeapControlTests
         Assert.Equal(Enumerable.Repeat(HeapAction.Compact, compactions), later.Where(action => action != HeapAction.None));
     }
 
+    [Fact]
+    public void A_busy_node_that_makes_garbage_slowly_collects_early()
+    {
+        var steps = Enumerable.Range(0, 1000).TakeWhile(step => Poll(heap: 10 + (step / 10), data: 10, isBusy: true) == HeapAction.None);
+
+        Assert.Equal(25, steps.Count() / 10);
+    }
+
     private HeapAction Poll(long heap, long data, bool isBusy) =>
         control.Tick(heap * Mebibyte, data * Mebibyte, allocated += isBusy ? 10 * Mebibyte : 0);
 }

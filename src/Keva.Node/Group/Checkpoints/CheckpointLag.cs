@@ -19,6 +19,9 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     // With this share, the checkpoint costs about as many written bytes as the journal does.
     private const double LogPerRewrittenByte = 0.4;
 
+    private const long MinOutgrownBytes = 8 << 20;
+    private const int OutgrownFactor = 8;
+
     // The highest worthwhile size of the log since the last write began, and the one before that write.
     private long worthwhileBytes;
     private long worthwhileAtBegin;
@@ -54,6 +57,10 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     public bool IsDue(StateMachine state) => BytesWaiting(state) >= worthwhileBytes
         && (state.AppliedIndex - Checkpointed >= settings.CheckpointMaxLogEntries
             || appliedBytes - checkpointedBytes >= settings.CheckpointMaxLogBytes);
+
+    /// <summary>Whether the log is far larger than all data, so that a short write would free much memory.</summary>
+    public bool HasOutgrown(StateMachine state) =>
+        settings.LogGrowsWithData && appliedBytes - checkpointedBytes >= Math.Max(MinOutgrownBytes, OutgrownFactor * state.UsedBytes);
 
     /// <summary>Call this after the state has changed.</summary>
     public void OnChanged(StateMachine state)

@@ -7,6 +7,9 @@ internal sealed class CheckpointSchedule(TimeSpan interval, CheckpointLag lag)
 {
     private const int MinTicksPerInterval = 6;
 
+    // Under a heavy load, the log reaches its limit within these ticks. So such a load causes no additional writes.
+    private const int MinTicksBeforeEarlyWrite = 4;
+
     // Even with a long interval, the schedule must soon notice that clients have stopped writing.
     private static readonly TimeSpan MaxTickInterval = TimeSpan.FromSeconds(5);
 
@@ -26,12 +29,12 @@ internal sealed class CheckpointSchedule(TimeSpan interval, CheckpointLag lag)
     public bool IsDueByLogSize(StateMachine state) => !IsPostponed && lag.IsDue(state);
 
     /// <summary>Returns whether a write is due.</summary>
-    public bool Tick(long appliedIndex)
+    public bool Tick(StateMachine state)
     {
         // On an idle node, writing early delays no request, and makes the next restart faster.
-        var isIdle = appliedIndex == appliedAtLastTick;
-        appliedAtLastTick = appliedIndex;
-        return ++ticksSinceWrite >= TicksPerInterval || isIdle;
+        var isIdle = state.AppliedIndex == appliedAtLastTick;
+        appliedAtLastTick = state.AppliedIndex;
+        return ++ticksSinceWrite >= TicksPerInterval || isIdle || (ticksSinceWrite >= MinTicksBeforeEarlyWrite && lag.HasOutgrown(state));
     }
 
     public void OnWriteStarted() => ticksSinceWrite = 0;

@@ -63,7 +63,7 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
 
     public void Tick()
     {
-        if (schedule.Tick(state.AppliedIndex))
+        if (schedule.Tick(state))
         {
             StartWrite();
         }

@@ -53,6 +53,34 @@ public sealed class CheckpointLagTests
         Assert.Equal(logMebibytes, node.MaxLogBytes >> 20);
     }
 
+    [Theory]
+    [InlineData(1, 1 << 20, "store.max-bytes=auto", 8)]
+    [InlineData(1, 10 << 20, "store.max-bytes=auto", 4)]
+    [InlineData(2500, 1 << 20, "store.max-bytes=auto", 60)]
+    [InlineData(1, 1 << 20, "journal.checkpoint-max-log-bytes=1GiB", 60)]
+    public void A_log_far_larger_than_the_data_gets_an_early_checkpoint(int keys, int bytesPerTick, string setting, int expectedTicks)
+    {
+        var store = new FilledStore();
+        for (var number = 0; number < keys; number++)
+        {
+            store.Do(FilledStore.Set($"k{number}", ValueBytes));
+        }
+
+        var settings = SettingsWith(setting).Journal;
+        var lag = new CheckpointLag(settings, store.State.AppliedIndex);
+        var schedule = new CheckpointSchedule(settings.CheckpointInterval, lag);
+        var ticks = 0;
+        do
+        {
+            store.Do(FilledStore.Set("k0", ValueBytes));
+            lag.OnApplied(bytesPerTick);
+            ticks++;
+        }
+        while (!schedule.Tick(store.State));
+
+        Assert.Equal(expectedTicks, ticks);
+    }
+
     private static NodeSettings SettingsWith(params string[] settings) =>
         SettingsLoader.Load(new StartOptions { Set = settings }).Settings!;
 }

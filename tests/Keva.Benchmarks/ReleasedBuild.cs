@@ -10,15 +10,22 @@ namespace Keva.Benchmarks;
 internal static class ReleasedBuild
 {
     private const string Project = "src/Keva.Cli/Keva.Cli.csproj";
+    private const string PublishScript = "scripts/publish";
+    private const string NativeOption = "--native";
     private const int ShownDigits = 7;
 
     // Several tests may want the same build at once.
     private static readonly SemaphoreSlim OneBuild = new(1);
 
+    /// <summary>Returns the ordinary build.</summary>
+    public static Task<KevaBuild> ForCommitAsync(string commit, string repository, CancellationToken cancellation) =>
+        ForCommitAsync(commit, repository, prefersNative: false, cancellation);
+
     /// <param name="commit">Anything that git accepts as a commit.</param>
     /// <param name="repository">A directory in the repository that contains the commit.</param>
+    /// <param name="prefersNative">Whether to build the native program, if the commit has one. That takes several minutes.</param>
     /// <exception cref="BenchmarkException">There is no git, there is no such commit, or the commit cannot be built.</exception>
-    public static async Task<KevaBuild> ForCommitAsync(string commit, string repository, CancellationToken cancellation)
+    public static async Task<KevaBuild> ForCommitAsync(string commit, string repository, bool prefersNative, CancellationToken cancellation)
     {
         var root = await RootOfAsync(repository, commit, cancellation);
         var found = await ProgramOutput.RunAsync(
@@ -30,7 +37,8 @@ internal static class ReleasedBuild
         }
 
         var hash = found.Output.Trim();
-        var builds = Path.Combine(root, "artifacts", "against", "published");
+        var isNative = prefersNative && await HasNativeProgramAsync(root, hash, cancellation);
+        var builds = Path.Combine(root, "artifacts", "against", isNative ? "native" : "published");
         var build = new KevaBuild(NameOf(commit, hash), Path.Combine(builds, hash, KevaBuild.Name));
         await OneBuild.WaitAsync(cancellation);
         try
@@ -38,7 +46,7 @@ internal static class ReleasedBuild
             if (!File.Exists(build.Program))
             {
                 Console.Error.WriteLine($"Building {build.SystemName} ...");
-                await MakeAsync(root, hash, Path.Combine(builds, hash), cancellation);
+                await MakeAsync(root, hash, Path.Combine(builds, hash), isNative, cancellation);
             }
         }
         finally
@@ -51,6 +59,12 @@ internal static class ReleasedBuild
 
     private static string NameOf(string commit, string hash) =>
         $"{KevaBuild.Name}@{(hash.StartsWith(commit, StringComparison.OrdinalIgnoreCase) ? hash[..ShownDigits] : commit)}";
+
+    private static async Task<bool> HasNativeProgramAsync(string root, string hash, CancellationToken cancellation)
+    {
+        var script = await ProgramOutput.RunAsync("git", ["-C", root, "show", $"{hash}:{PublishScript}"], cancellation);
+        return script.Output.Contains(NativeOption, StringComparison.Ordinal);
+    }
 
     private static async Task<string> RootOfAsync(string directory, string commit, CancellationToken cancellation)
     {
@@ -65,7 +79,7 @@ internal static class ReleasedBuild
     /// Builds the program in a temporary directory and renames that at the end. So an interrupted build is never
     /// mistaken for a complete one.
     /// </summary>
-    private static async Task MakeAsync(string root, string hash, string directory, CancellationToken cancellation)
+    private static async Task MakeAsync(string root, string hash, string directory, bool isNative, CancellationToken cancellation)
     {
         var sources = $"{directory}-{Guid.NewGuid():n}";
         Directory.CreateDirectory(sources);
@@ -80,23 +94,37 @@ internal static class ReleasedBuild
             }
 
             var program = Path.Combine(sources, "published");
-
-            // Ignore warnings, because a later SDK may report new ones. Leave no process of the build running, because
-            // it would disturb the measurement. Tests measure nothing meanwhile, so they share the warm compiler of scripts/test.
-            var servers = Environment.GetEnvironmentVariable("KEVA_SHARE_COMPILER") is "1" ? "-nodeReuse:false" : "--disable-build-servers";
-            await ProgramOutput.CaptureAsync(
-                "dotnet",
-                [
-                    "publish", Path.Combine(sources, Project), "-c", "Release", "-p:AheadOfTime=true",
-                    "-o", program, "--nologo", "-v", "quiet", servers,
-                    "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "--artifacts-path", Path.Combine(sources, "built"),
-                ],
-                cancellation);
+            await (isNative ? PublishNativeAsync(sources, program, cancellation) : PublishOrdinaryAsync(sources, program, cancellation));
             Directory.Move(program, directory);
         }
         finally
         {
             Directory.Delete(sources, recursive: true);
         }
+    }
+
+    // The script passes no options on, so the environment tells MSBuild to leave no process running.
+    private static Task<string> PublishNativeAsync(string sources, string program, CancellationToken cancellation) =>
+        ProgramOutput.CaptureAsync(
+            "env",
+            [
+                "MSBUILDDISABLENODEREUSE=1", "UseSharedCompilation=false", "RunAnalyzers=false",
+                "bash", Path.Combine(sources, PublishScript), NativeOption, program,
+            ],
+            cancellation);
+
+    private static Task<string> PublishOrdinaryAsync(string sources, string program, CancellationToken cancellation)
+    {
+        // Ignore warnings, because a later SDK may report new ones. Leave no process of the build running, because
+        // it would disturb the measurement. Tests measure nothing meanwhile, so they share the warm compiler of scripts/test.
+        var servers = Environment.GetEnvironmentVariable("KEVA_SHARE_COMPILER") is "1" ? "-nodeReuse:false" : "--disable-build-servers";
+        return ProgramOutput.CaptureAsync(
+            "dotnet",
+            [
+                "publish", Path.Combine(sources, Project), "-c", "Release", "-p:AheadOfTime=true",
+                "-o", program, "--nologo", "-v", "quiet", servers,
+                "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "--artifacts-path", Path.Combine(sources, "built"),
+            ],
+            cancellation);
     }
 }

@@ -17,7 +17,7 @@ internal static class BenchCommand
 
     private static readonly Option<string[]> Against = new("--against")
     {
-        Description = "Also measure 'etcd', the 'ordinary' build of today's sources, or the ordinary build of a git commit or tag. "
+        Description = "Also measure 'etcd', the 'ordinary' build of today's sources, or a git commit or tag, built like today's program. "
             + "The systems take turns. Can be given once for each of the three.",
         HelpName = "etcd|ordinary|COMMIT",
     };
@@ -156,7 +156,7 @@ internal static class BenchCommand
         // Check the machine before building anything, because a build would make it look busy.
         var machine = await Machine.DetectAsync(directory, isAgainstEtcd);
         var release = CommitsIn(against) is [var commit, ..]
-            ? await ReleasedBuild.ForCommitAsync(commit, AppContext.BaseDirectory, cancellation)
+            ? await ReleasedBuild.ForCommitAsync(commit, AppContext.BaseDirectory, KevaBuild.Current.IsNative, cancellation)
             : null;
         var options = new BenchOptions
         {

@@ -39,9 +39,14 @@ internal sealed record BenchOptions
 
     /// <summary>
     /// How long a load runs on each cluster before its first measurement. If a measurement takes less than a second,
-    /// the user only wants to see that the benchmark works.
+    /// the user only wants to see that the benchmark works. Native programs compile nothing, so they are warm sooner.
     /// </summary>
-    public double ClusterWarmUpSeconds => Seconds < 1 ? Seconds : 10;
+    public double ClusterWarmUpSeconds => Seconds switch
+    {
+        < 1 => Seconds,
+        _ when Array.TrueForAll(Builds, build => build.IsNative) => 3,
+        _ => 10,
+    };
 
     /// <summary>Whether to measure the bare HTTP server, too.</summary>
     public bool IsWithBareServer { get; init; } = true;

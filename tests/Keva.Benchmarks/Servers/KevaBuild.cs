@@ -12,6 +12,10 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// </summary>
     public static readonly KevaBuild Current = new(Name, ProgramIn("KEVA_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, Name));
 
+    /// <summary>Whether the program lacks the assembly that an ordinary build has beside it.</summary>
+    public bool IsNative =>
+        File.Exists(Program) && !File.Exists((File.ResolveLinkTarget(Program, returnFinalTarget: true)?.FullName ?? Program) + ".dll");
+
     /// <summary>Returns the ordinary build of today's sources, which <c>scripts/bench</c> names in an environment variable.</summary>
     /// <exception cref="BenchmarkException">The variable names no file.</exception>
     public static KevaBuild FindOrdinary()

@@ -21,25 +21,43 @@ public sealed class ReleasedBuildTests : IDisposable
             """);
         var program = Path.Combine(sources, "Program.cs");
         await File.WriteAllTextAsync(program, "System.Console.Write(\"old\");");
-        await GitAsync("init", "--quiet");
-        await GitAsync("add", ".");
-        await GitAsync(
-            "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false",
-            "commit", "--quiet", "--message", "Old");
-        await GitAsync("tag", "v1");
+        await CommitAsync("v1");
         await File.WriteAllTextAsync(program, "this is not C#");
 
         var build = await ReleasedBuild.ForCommitAsync("v1", sources, CancellationToken.None);
         var builtAt = File.GetLastWriteTimeUtc(build.Program);
         var again = await ReleasedBuild.ForCommitAsync("v1", sources, CancellationToken.None);
+        var fallback = await ReleasedBuild.ForCommitAsync("v1", sources, prefersNative: true, CancellationToken.None);
 
         Assert.Equal("keva@v1", build.SystemName);
         Assert.Equal("old", await ProgramOutput.CaptureAsync(build.Program, [], CancellationToken.None));
         Assert.Equal(build, again);
+        Assert.Equal(build, fallback);
+        Assert.False(build.IsNative);
         Assert.Equal(builtAt, File.GetLastWriteTimeUtc(again.Program));
         Assert.Equal(
             Path.GetDirectoryName(build.Program),
             Assert.Single(Directory.GetFileSystemEntries(repository.Sub("artifacts/against/published"))));
+    }
+
+    [FactOnLinux]
+    public async Task The_native_program_is_built_by_the_script_of_the_commit_and_only_on_request()
+    {
+        Directory.CreateDirectory(repository.Sub("src/Keva.Cli"));
+        Directory.CreateDirectory(repository.Sub("scripts"));
+        await File.WriteAllTextAsync(repository.Sub("src/Keva.Cli/Keva.Cli.csproj"), "");
+        await File.WriteAllTextAsync(repository.Sub("scripts/publish"), """[ "$1" = --native ] && mkdir "$2" && touch "$2"/keva""");
+        await CommitAsync("v1");
+        var hash = (await GitAsync("rev-parse", "HEAD")).Trim();
+        var cached = Path.Combine(Directory.CreateDirectory(repository.Sub($"artifacts/against/published/{hash}")).FullName, "keva");
+        await File.WriteAllTextAsync(cached, "");
+
+        var ordinary = await ReleasedBuild.ForCommitAsync("v1", repository.Path, CancellationToken.None);
+        var native = await ReleasedBuild.ForCommitAsync("v1", repository.Path, prefersNative: true, CancellationToken.None);
+
+        Assert.Equal(cached, ordinary.Program);
+        Assert.Equal(repository.Sub($"artifacts/against/native/{hash}/keva"), native.Program);
+        Assert.True(native.IsNative);
     }
 
     [FactOnLinux]
@@ -60,6 +78,16 @@ public sealed class ReleasedBuildTests : IDisposable
         Assert.Contains("can only be taken from a git repository", refusal.Message, StringComparison.Ordinal);
     }
 
-    private Task GitAsync(params string[] arguments) =>
+    private async Task CommitAsync(string tag)
+    {
+        await GitAsync("init", "--quiet");
+        await GitAsync("add", ".");
+        await GitAsync(
+            "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false",
+            "commit", "--quiet", "--message", "Old");
+        await GitAsync("tag", tag);
+    }
+
+    private Task<string> GitAsync(params string[] arguments) =>
         ProgramOutput.CaptureAsync("git", ["-C", repository.Path, .. arguments], CancellationToken.None);
 }

@@ -15,7 +15,7 @@ internal static class BenchRun
         new FailoverScenario(), new WarmUpScenario(), new ThreeMillionScenario(), new GrowthScenario(), new ScaleScenario(),
         new ScaleScenario(isSpread: true), new FootprintScenario(), new GrpcScenario(), new CheckpointScenario(),
         new OrderScenario(), new PartsScenario(), new BrokenLinkScenario(), new JoinScenario(), new OverloadScenario(),
-        new QueueScenario(), new TransferScenario(), new PrefixDeleteScenario(),
+        new QueueScenario(), new TransferScenario(), new PrefixDeleteScenario(), new OrderScenario(isLocal: true),
     ];
 
     public static IScenario[] ScenariosFor(BenchOptions options) =>

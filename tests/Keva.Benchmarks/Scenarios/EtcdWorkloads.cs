@@ -8,7 +8,7 @@ namespace Keva.Benchmarks.Scenarios;
 
 /// <summary>What programs on etcd do most, besides single reads and writes. An instance measures one round.</summary>
 /// <remarks>The numbers of the fields are those of <c>src/Keva.Etcd/etcd.proto</c>.</remarks>
-internal sealed class EtcdWorkloads(BenchContext context, int port, int[] serverProcesses) : IDisposable
+internal sealed class EtcdWorkloads(BenchContext context, int port, int[] serverProcesses, double warmUpSeconds) : IDisposable
 {
     private const int InFlight = 64;
     private const int LeaseCount = 1000;
@@ -122,7 +122,7 @@ internal sealed class EtcdWorkloads(BenchContext context, int port, int[] server
     /// <summary>Repeats each operation on a thread of its own.</summary>
     private async Task<LoadResult> MeasureAsync(params Action[] operations)
     {
-        await RepeatAllAsync(context.Options.WarmUpSeconds);
+        await RepeatAllAsync(warmUpSeconds);
         var begin = MachineUsage.Now(serverProcesses);
         var counts = await RepeatAllAsync(context.Options.Seconds);
         var end = MachineUsage.Now(serverProcesses);

@@ -10,10 +10,10 @@ using Keva.LoadGenerator.Measuring;
 
 namespace Keva.Benchmarks.Scenarios;
 
-/// <summary>Measures what one order of revisions costs, on five nodes with three parts. Older releases cannot watch these keys.</summary>
-internal sealed class OrderScenario : IScenario
+/// <summary>Measures what one order of revisions costs, on five nodes with three parts.</summary>
+/// <param name="isLocal">Whether to measure only events, on three nodes. Each of those nodes has all parts.</param>
+internal sealed class OrderScenario(bool isLocal = false) : IScenario
 {
-    private const int Nodes = 5;
     private const int Parts = 3;
     private const int Keys = 20_000;
     private const int ValueBytes = 100;
@@ -30,7 +30,8 @@ internal sealed class OrderScenario : IScenario
         ("order-watchers", "processor time of the other nodes, with 20 writes a second, by the number of watchers on one node"),
     ];
 
-    public IReadOnlyList<(string Name, string Title)> Workloads => All;
+    public IReadOnlyList<(string Name, string Title)> Workloads =>
+        isLocal ? [("order-event-3", "like order-event, but on three nodes, which have all parts")] : All;
 
     public bool IsInDefaultRun => false;
 
@@ -42,17 +43,17 @@ internal sealed class OrderScenario : IScenario
         {
             foreach (var build in context.Options.Builds)
             {
-                clusters.Add((KevaCluster)await context.StartAsync(new KevaCluster(build, context.Options.Directory, Nodes)));
+                clusters.Add((KevaCluster)await context.StartAsync(new KevaCluster(build, context.Options.Directory, isLocal ? 3 : 5)));
                 await clusters[^1].SpaceLeadersAsync(await clusters[^1].SpreadAsync(Parts, context.Cancellation), context.Cancellation);
                 await measurement.FillAsync(clusters[^1], Keys, ValueBytes);
                 var warmUp = JobFor(clusters[^1], connections: 64, writeShare: 0.5) with { Seconds = context.Options.ClusterWarmUpSeconds };
                 await context.Generator.RunAsync(warmUp, context.Cancellation);
             }
 
-            foreach (var (name, title) in All.Where(workload => context.IsWanted(workload.Name)))
+            foreach (var (name, title) in Workloads.Where(workload => context.IsWanted(workload.Name)))
             {
                 context.Figures.Describe(name, title);
-                var able = name is "order-event" or "order-watchers" ? clusters[..1] : clusters;
+                var able = name is "order-watchers" ? clusters[..1] : clusters;
                 await context.TakeTurnsAsync(able, context.Options.Rounds, async (cluster, _) =>
                 {
                     await measurement.WaitUntilQuietAsync(clusters);
@@ -94,7 +95,7 @@ internal sealed class OrderScenario : IScenario
                 "order-read-64" => LoadAsync(connections: 64, writeShare: 0),
                 "order-gathered" => BesideWriterAsync(callers: 8, () => ReadSeveralAsync(http)),
                 "order-list" => BesideWriterAsync(callers: 1, () => http.GetByteArrayAsync($"{Url}/v1/storage/keys?values=true")),
-                "order-event" => MeasureEventsAsync(),
+                "order-event" or "order-event-3" => MeasureEventsAsync(),
                 _ => MeasureWatchersAsync(http),
             });
         }
@@ -158,7 +159,7 @@ internal sealed class OrderScenario : IScenario
                 await Task.Delay(2 * Random.Shared.NextDouble() * WriteInterval, context.Cancellation);
                 using var value = new ReadOnlyMemoryContent(Space.Value);
                 beforeWrite();
-                var url = $"{cluster.Nodes[number % Nodes].Url}/v1/storage/key/{AnyKey()}";
+                var url = $"{cluster.Nodes[number % cluster.Nodes.Count].Url}/v1/storage/key/{AnyKey()}";
                 using var answer = await http.PutAsync(url, value, context.Cancellation);
                 answer.EnsureSuccessStatusCode();
                 await afterWrite();

@@ -42,6 +42,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     private static readonly Load[] SpreadLoads =
     [
         new("spread-write-144", 1, 144, IsSpread: true), new("spread-write-864", 1, 864, IsSpread: true),
+        new("spread-write-864-single", 1, 864, IsSpread: true) { IsUnbatched = true },
         new("spread-client-144", 1, 144, IsSpread: true, UsesClient: true),
         new("spread-client-864", 1, 864, IsSpread: true, UsesClient: true),
     ];
@@ -71,18 +72,19 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     {
         // Create the cgroups first: if that fails, no time is lost. They can be removed only after the nodes have ended.
         var parent = CgroupParent.OfThisProcess();
+        var hasThreeClusters = Array.Exists(Loads, load => load.HasThreeClusters && context.IsWanted(load.Name));
         var limits = new List<ProcessorLimit>();
         try
         {
-            while (limits.Count < (isSpread ? Nine : Three) + Nine)
+            while (limits.Count < (hasThreeClusters ? Nine : Three) + Nine)
             {
                 limits.Add(new ProcessorLimit(parent));
             }
 
             await using var nine = await context.StartCurrentAsync(Nine);
             await using var three = await context.StartCurrentAsync(Three);
-            await using var second = isSpread ? await context.StartCurrentAsync(Three) : null;
-            await using var third = isSpread ? await context.StartCurrentAsync(Three) : null;
+            await using var second = hasThreeClusters ? await context.StartCurrentAsync(Three) : null;
+            await using var third = hasThreeClusters ? await context.StartCurrentAsync(Three) : null;
             KevaCluster[] small = [.. new[] { three, second, third }.OfType<KevaCluster>()];
             foreach (var (limit, processId) in limits.Zip(small.Prepend(nine).SelectMany(cluster => cluster.ProcessIds)))
             {
@@ -130,7 +132,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
             // With spread keys, only the .NET client finds the leaders. It does so from any one address.
             var impossible = !isSpread ? null : load.UsesClient ? NineAtAny : NineAtLeaders;
             Arrangement[] possible = [.. arrangements.Where(arrangement => arrangement.System != impossible)];
-            possible = isSpread ? [.. possible, new(ThreeClusters, small, IsAtLeaders: load.UsesClient)] : possible;
+            possible = load.HasThreeClusters ? [.. possible, new(ThreeClusters, small, IsAtLeaders: load.UsesClient)] : possible;
             await context.TakeTurnsAsync(possible, context.Options.Rounds, async (arrangement, round) =>
             {
                 await measurement.WaitUntilQuietAsync([.. small.Clusters, .. nine.Clusters]);
@@ -189,6 +191,8 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         if (!load.UsesClient)
         {
             Add(Metric.ProcessorPerRequest, result.ServerProcessorSeconds / result.Requests * 1e6);
+            Add(Metric.ContextSwitches, (double)result.ServerContextSwitches / result.Requests);
+            Add(Metric.PageFaults, (double)result.ServerPageFaults / result.Requests);
             Add(Metric.Processor, result.ServerProcessorSeconds / result.Seconds / side.Nodes.Count * 100);
         }
 
@@ -206,6 +210,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
             Ports = [.. nodes.Select(node => node.Port)],
             Prefixes = [.. nodes.Select((_, index) => isAtLeaders && !isSpread ? [side.Prefixes[index]] : side.Prefixes)],
             Connections = load.Connections,
+            IsUnbatched = load.IsUnbatched,
             Threads = GeneratorProcess.ThreadsFor(load.Connections),
             Seconds = context.Options.Seconds,
             WriteShare = load.WriteShare,
@@ -222,8 +227,13 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
 
     private sealed record Load(string Name, double WriteShare, int Connections, bool IsSpread = false, bool UsesClient = false)
     {
+        public bool IsUnbatched { get; init; }
+
+        public bool HasThreeClusters => IsSpread && !IsUnbatched;
+
         public string Title => (WriteShare > 0 ? "durable writes" : "linearizable reads") + FormattableString.Invariant(
-            $", {Connections} {Callers}: 9 nodes with {Division} against 3 nodes, each node held to {ShareOfCore * 100:0}% of a core");
+            $", {Connections} {Callers}: 9 nodes with {Division} against 3 nodes, each node held to {ShareOfCore * 100:0}% of a core")
+            + (IsUnbatched ? ", each request by itself" : "");
 
         private string Callers => UsesClient ? "callers of the .NET client" : "connections";
 

@@ -40,6 +40,20 @@ public sealed class BenchmarkTests
     }
 
     [FactOnLinux]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task The_gRPC_driver_hands_over_a_lock_and_reaches_all_watchers()
+    {
+        var data = Path.Combine(AppContext.BaseDirectory, "bench-test-data-of-grpc");
+        var (exitCode, output) = await RunAsync(
+            ["--rounds", "1", "--seconds", "0.1", "--only", "grpc-lock", "--only", "grpc-watchers-100", "--directory", data]);
+
+        Assert.True(exitCode == 0, output);
+        Assert.Contains("grpc-lock: hand-overs", output, StringComparison.Ordinal);
+        Assert.Contains("grpc-watchers-100: writes", output, StringComparison.Ordinal);
+        Assert.Contains("switches/request", output, StringComparison.Ordinal);
+    }
+
+    [FactOnLinux]
     public async Task Comparing_two_builds_reports_the_startup_and_command_costs_of_both()
     {
         using var directory = new TemporaryDirectory();

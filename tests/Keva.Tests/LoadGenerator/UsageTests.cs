@@ -13,6 +13,19 @@ public sealed class UsageTests
     }
 
     [Fact]
+    public void Page_faults_leave_out_those_of_child_processes() =>
+        Assert.Equal(709, ProcessUsage.PageFaultsIn("4242 (a) S 1 2 3 4 5 6 700 80 9 1000 150 50"));
+
+    [Fact]
+    public void Context_switches_include_new_threads_and_leave_out_ended_threads()
+    {
+        var before = new ContextSwitches(new() { ["ended"] = 1000, ["running"] = 10 });
+        var after = new ContextSwitches(new() { ["running"] = 30, ["new"] = 3 });
+
+        Assert.Equal(23, after.Since(before));
+    }
+
+    [Fact]
     public void A_proc_field_is_parsed_by_its_name()
     {
         const string io = "rchar: 1\nwrite_bytes: 4096\ncancelled_write_bytes: 8\n";

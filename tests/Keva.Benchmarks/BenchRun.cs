@@ -1,6 +1,7 @@
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
+using Keva.Benchmarks.Soak;
 
 namespace Keva.Benchmarks;
 
@@ -16,6 +17,7 @@ internal static class BenchRun
         new ScaleScenario(isSpread: true), new FootprintScenario(), new GrpcScenario(), new CheckpointScenario(),
         new OrderScenario(), new PartsScenario(), new BrokenLinkScenario(), new JoinScenario(), new OverloadScenario(),
         new QueueScenario(), new TransferScenario(), new PrefixDeleteScenario(), new OrderScenario(isLocal: true),
+        new SteadyMemoryScenario(), new SoakScenario(),
     ];
 
     public static IScenario[] ScenariosFor(BenchOptions options) =>
@@ -48,7 +50,7 @@ internal static class BenchRun
             Console.WriteLine(line);
         }
 
-        var budgets = EvaluateBudgets(context);
+        BudgetResult[] budgets = [.. EvaluateBudgets(context), .. Budgets.EvaluateSoak(context.Figures)];
         if (budgets.Length > 0)
         {
             Console.WriteLine();

@@ -32,6 +32,8 @@ internal static class BenchCommand
         Description = "How long each measurement takes.",
         DefaultValueFactory = _ => 3,
     };
+    private static readonly Option<double?> Minutes =
+        new("--minutes") { Description = "How long the workloads 'soak' and 'steady-memory' take. The defaults are 30 and 5." };
     private static readonly Option<int> Rounds = new("--rounds")
     {
         Description = "How often each measurement is repeated. Fewer than five rounds do not show how much the figures vary.",
@@ -67,6 +69,7 @@ internal static class BenchCommand
             }
         });
         Seconds.Validators.Add(result => Limit(result, result.GetValueOrDefault<double>(), 0.1, 3600));
+        Minutes.Validators.Add(result => Limit(result, result.GetValueOrDefault<double?>() ?? 0, 0.25, 10_000));
         Rounds.Validators.Add(result => Limit(result, result.GetValueOrDefault<int>(), 1, 1000));
     }
 
@@ -80,7 +83,7 @@ internal static class BenchCommand
         var root = new RootCommand(
             "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
-            Against, EtcdUnshared, Seconds, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
+            Against, EtcdUnshared, Seconds, Minutes, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
         root.Validators.Add(result =>
         {
@@ -161,6 +164,7 @@ internal static class BenchCommand
         var options = new BenchOptions
         {
             Seconds = result.GetValue(Seconds),
+            Minutes = result.GetValue(Minutes),
             Rounds = result.GetValue(Rounds),
             Only = result.GetValue(ForBudgets) ? Budgets.WorkloadsForRelease : result.GetValue(Only) ?? [],
             IsWithBareServer = !result.GetValue(ForBudgets),

@@ -37,4 +37,11 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric Writes = new("writes", "writes", 0);
     public static readonly Metric Allocated = new("allocated_bytes_per_request", "allocated B", 0);
     public static readonly Metric Operations = new("operations_per_second", "operations/s", 0);
+    public static readonly Metric OpenFiles = new("open_files", "open files", 0);
+    public static readonly Metric Threads = new("threads", "threads", 0);
+    public static readonly Metric FilesOnDisk = new("files_on_disk", "files on disk", 0);
+    public static readonly Metric DiskSpace = new("disk_mb", "disk MB", 0);
+    public static readonly Metric Kills = new("kills", "kills", 0);
+    public static readonly Metric Failures = new("failed_steps", "failed steps", 0);
+    public static readonly Metric Growing = new("growing_resources", "growing resources", 0);
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Keva.Benchmarks.Figures;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
+using Keva.Benchmarks.Soak;
 using static Keva.Benchmarks.Reports.Bound;
 
 namespace Keva.Benchmarks.Reports;
@@ -80,6 +81,12 @@ internal static class Budgets
         Over("transfers, hot account: spread over unspread", "transfer-hot", "transfer-hot-unspread", Metric.Throughput, AtLeast(1 / 3.0)),
     ];
 
+    private static readonly Budget[] OfSoak =
+    [
+        Limit("soak: resources that do not level off", SoakScenario.Name, Metric.Growing, AtMost(0, "")),
+        Limit("soak: errors", SoakScenario.Name, Metric.Errors, AtMost(0, "")),
+    ];
+
     private static readonly Budget Errors = new("errors in all workloads", null, AtMost(0, ""), figures =>
         new Measurement(
             figures.All.Where(figure => figure.System == Keva && figure.Metric == Metric.Errors).Sum(figure => figure.Rounds.Sum()), []));
@@ -104,6 +111,10 @@ internal static class Budgets
         ];
         return [.. budgets.Select(budget => budget.Evaluate(figures))];
     }
+
+    /// <summary>Returns nothing if the run had no soak.</summary>
+    public static IEnumerable<BudgetResult> EvaluateSoak(FigureSet figures) =>
+        OfSoak.Select(budget => budget.Evaluate(figures)).Where(result => result.Verdict != Verdict.NotMeasured);
 
     public static IEnumerable<string> Lines(IEnumerable<BudgetResult> results)
     {

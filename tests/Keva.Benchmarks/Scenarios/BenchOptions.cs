@@ -9,6 +9,9 @@ internal sealed record BenchOptions
     /// <summary>How long each measurement takes.</summary>
     public required double Seconds { get; init; }
 
+    /// <summary>How long a workload with a steady load takes; null for that workload's default.</summary>
+    public double? Minutes { get; init; }
+
     public required int Rounds { get; init; }
 
     /// <summary>The names of the workloads to run, in which <c>*</c> stands for any text. If there are none, all workloads run.</summary>

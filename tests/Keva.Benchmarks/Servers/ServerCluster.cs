@@ -98,6 +98,15 @@ internal abstract class ServerCluster : IAsyncDisposable
         }
     }
 
+    /// <exception cref="BenchmarkException">A node has ended.</exception>
+    public void VerifyRunning()
+    {
+        if (Nodes.FirstOrDefault(node => !node.IsRunning) is { } ended)
+        {
+            throw new BenchmarkException($"{Name}: {ended.Name} has ended. Its log:\n{ended.LogEnd()}");
+        }
+    }
+
     /// <summary>Returns the leader, once all running nodes agree on it.</summary>
     public Task<ServerNode> LeaderAsync(CancellationToken cancellation) =>
         WaitForAsync(() => FindLeaderAsync(cancellation), $"the nodes of {Name} do not agree on a leader", cancellation);

@@ -14,6 +14,8 @@ namespace Keva.Benchmarks.Scenarios;
 /// <param name="isLocal">Whether to measure only events, on three nodes. Each of those nodes has all parts.</param>
 internal sealed class OrderScenario(bool isLocal = false) : IScenario
 {
+    private const string Event = "order-event";
+    private const string LocalEvent = "order-event-3";
     private const int Parts = 3;
     private const int Keys = 20_000;
     private const int ValueBytes = 100;
@@ -26,12 +28,12 @@ internal sealed class OrderScenario(bool isLocal = false) : IScenario
         ("order-read-64", "linearizable reads of spread keys, 64 connections to all nodes"),
         ("order-gathered", "transactions that read 16 spread keys, 8 at a time, beside a writer"),
         ("order-list", "pages of 1,000 spread keys with their values, beside a writer"),
-        ("order-event", "from the start of a write of a spread key to its event in a watch of all keys, with 20 writes a second"),
+        (Event, "from the start of a write of a spread key to its event in a watch of all keys, with 20 writes a second"),
         ("order-watchers", "processor time of the other nodes, with 20 writes a second, by the number of watchers on one node"),
     ];
 
     public IReadOnlyList<(string Name, string Title)> Workloads =>
-        isLocal ? [("order-event-3", "like order-event, but on three nodes, which have all parts")] : All;
+        isLocal ? [(LocalEvent, "like order-event, but on three nodes, which have all parts")] : All;
 
     public bool IsInDefaultRun => false;
 
@@ -39,15 +41,16 @@ internal sealed class OrderScenario(bool isLocal = false) : IScenario
     {
         var clusters = new List<KevaCluster>();
         var measurement = new LoadMeasurement(context);
+        var needsKeys = Workloads.Any(workload => context.IsWanted(workload.Name) && workload.Name is not (Event or LocalEvent));
         try
         {
             foreach (var build in context.Options.Builds)
             {
                 clusters.Add((KevaCluster)await context.StartAsync(new KevaCluster(build, context.Options.Directory, isLocal ? 3 : 5)));
                 await clusters[^1].SpaceLeadersAsync(await clusters[^1].SpreadAsync(Parts, context.Cancellation), context.Cancellation);
-                await measurement.FillAsync(clusters[^1], Keys, ValueBytes);
-                var warmUp = JobFor(clusters[^1], connections: 64, writeShare: 0.5) with { Seconds = context.Options.ClusterWarmUpSeconds };
-                await context.Generator.RunAsync(warmUp, context.Cancellation);
+                await (needsKeys ? measurement.FillAsync(clusters[^1], Keys, ValueBytes) : Task.CompletedTask);
+                var warmUp = JobFor(clusters[^1], connections: 64, writeShare: needsKeys ? 0.5 : 1);
+                await context.Generator.RunAsync(warmUp with { Seconds = context.Options.ClusterWarmUpSeconds }, context.Cancellation);
             }
 
             foreach (var (name, title) in Workloads.Where(workload => context.IsWanted(workload.Name)))
@@ -95,7 +98,7 @@ internal sealed class OrderScenario(bool isLocal = false) : IScenario
                 "order-read-64" => LoadAsync(connections: 64, writeShare: 0),
                 "order-gathered" => BesideWriterAsync(callers: 8, () => ReadSeveralAsync(http)),
                 "order-list" => BesideWriterAsync(callers: 1, () => http.GetByteArrayAsync($"{Url}/v1/storage/keys?values=true")),
-                "order-event" or "order-event-3" => MeasureEventsAsync(),
+                Event or LocalEvent => MeasureEventsAsync(),
                 _ => MeasureWatchersAsync(http),
             });
         }

@@ -23,7 +23,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     private const double ShareOfCore = 0.15;
     private const int Three = 3;
     private const int Nine = 9;
-    private const int KeysOfSpaces = 999;
+    private const int FewKeys = 999;
 
     // A batch of the client has each key only once. With few keys, the bench would mostly measure the writes that are left over.
     private const int SpreadKeys = 100_000;
@@ -42,7 +42,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     private static readonly Load[] SpreadLoads =
     [
         new("spread-write-144", 1, 144, IsSpread: true), new("spread-write-864", 1, 864, IsSpread: true),
-        new("spread-write-864-single", 1, 864, IsSpread: true) { IsUnbatched = true },
+        new("spread-write-864-single", 1, 864, IsSpread: true) { IsUnbatched = true, Keys = FewKeys },
         new("spread-client-144", 1, 144, IsSpread: true, UsesClient: true),
         new("spread-client-864", 1, 864, IsSpread: true, UsesClient: true),
     ];
@@ -145,7 +145,8 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     /// <summary>Writes the keys and warms up the nodes, without a limit. More nodes need longer, because they share the cores.</summary>
     private async Task PrepareAsync(BenchContext context, Side side)
     {
-        var job = await JobAsync(context, side, isAtLeaders: false, new Load("warm-up", 0.5, 144));
+        var keys = Loads.Where(load => context.IsWanted(load.Name)).Max(load => load.Keys);
+        var job = await JobAsync(context, side, isAtLeaders: false, new Load("warm-up", 0.5, 144) { Keys = keys });
         foreach (var (cluster, prefix) in side.Clusters.SelectMany(_ => side.Prefixes, (cluster, prefix) => (cluster, prefix)))
         {
             var filling = job with { Kind = LoadKind.Fill, Ports = [cluster.Nodes[0].Port], Prefixes = [[prefix]] };
@@ -214,7 +215,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
             Threads = GeneratorProcess.ThreadsFor(load.Connections),
             Seconds = context.Options.Seconds,
             WriteShare = load.WriteShare,
-            Keys = isSpread ? SpreadKeys : KeysOfSpaces / side.Prefixes.Length,
+            Keys = load.Keys / side.Prefixes.Length,
             ValueBytes = ValueBytes,
             ServerProcesses = [.. side.Clusters.SelectMany(cluster => cluster.ProcessIds)],
         };
@@ -227,6 +228,8 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
 
     private sealed record Load(string Name, double WriteShare, int Connections, bool IsSpread = false, bool UsesClient = false)
     {
+        public int Keys { get; init; } = IsSpread ? SpreadKeys : FewKeys;
+
         public bool IsUnbatched { get; init; }
 
         public bool HasThreeClusters => IsSpread && !IsUnbatched;

@@ -1,5 +1,4 @@
 using Keva.Benchmarks.Scenarios;
-using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Benchmarks;
 

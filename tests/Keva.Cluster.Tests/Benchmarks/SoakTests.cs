@@ -1,7 +1,6 @@
 using Keva.Benchmarks.Figures;
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Soak;
-using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Benchmarks;
 

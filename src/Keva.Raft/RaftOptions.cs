@@ -40,6 +40,9 @@ public sealed record RaftOptions
     /// </summary>
     public long MaxInflightBytes { get; init; } = 4 * 1024 * 1024;
 
+    /// <summary>How many bytes of entries may wait for the next tick, if the quorum does not need their follower.</summary>
+    internal long MaxDeferredBytes { get; init; }
+
     /// <summary>
     /// The limit for the total size of the entries in the leader's log that are not committed, not durable, or not applied yet. Beyond this
     /// limit, the leader refuses proposals as busy.

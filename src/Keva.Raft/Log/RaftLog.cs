@@ -242,6 +242,12 @@ public sealed class RaftLog
             }
         }
 
+        return Merge(from, to, maxBytes);
+    }
+
+    /// <summary>Like <see cref="Slice"/>, but does not stop at the end of a recent batch. The result must be encoded anew.</summary>
+    internal EntryBatch Merge(LogIndex from, LogIndex to, long maxBytes)
+    {
         var first = Position(from);
         var last = Position(to);
         var count = 0;

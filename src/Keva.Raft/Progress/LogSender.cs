@@ -31,7 +31,10 @@ internal sealed class LogSender(RaftState state)
                 return;
             }
 
-            SendAppend(id, progress, log.Slice(progress.NextIndex, log.LastIndex, state.Options.MaxAppendBytes));
+            var entries = progress.Deferral.HasEntries
+                ? log.Merge(progress.NextIndex, log.LastIndex, state.Options.MaxAppendBytes)
+                : log.Slice(progress.NextIndex, log.LastIndex, state.Options.MaxAppendBytes);
+            SendAppend(id, progress, entries);
         }
     }
 

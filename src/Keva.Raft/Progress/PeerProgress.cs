@@ -64,6 +64,8 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
 
     public InflightWindow Inflight { get; } = new(options.MaxInflightAppends, options.MaxInflightBytes);
 
+    public AppendDeferral Deferral { get; } = new(options);
+
     public bool IsPaused => HasOtherHistory || State switch
     {
         ReplicationState.Probe => probeInFlight,
@@ -91,6 +93,7 @@ internal sealed class PeerProgress(LogIndex nextIndex, RaftOptions options)
     public void Tick()
     {
         EmptyAppendSent = false;
+        Deferral.Tick();
         if (IsActive)
         {
             ticksSinceContact++;

@@ -15,6 +15,9 @@ internal sealed class ProgressTracker(RaftState state)
     /// <summary>What the leader knows about each follower.</summary>
     public SortedDictionary<NodeId, PeerProgress> ByNode { get; } = [];
 
+    /// <summary>The content of <see cref="ByNode"/>. Each flush visits all followers, and walking a tree allocates a stack.</summary>
+    public KeyValuePair<NodeId, PeerProgress>[] All { get; private set; } = [];
+
     public bool AnyDeparting => departing.Count > 0;
 
     /// <summary>
@@ -26,7 +29,7 @@ internal sealed class ProgressTracker(RaftState state)
         get
         {
             var shortest = state.Options.LeaseTime;
-            foreach (var progress in ByNode.Values)
+            foreach (var (_, progress) in All)
             {
                 shortest = progress.LeaseTime < shortest ? progress.LeaseTime : shortest;
             }
@@ -40,7 +43,7 @@ internal sealed class ProgressTracker(RaftState state)
     {
         get
         {
-            foreach (var progress in ByNode.Values)
+            foreach (var (_, progress) in All)
             {
                 if (!progress.CanPersist || progress.MatchIndex != state.Log.LastIndex || progress.AppliedIndex != state.Log.LastIndex)
                 {
@@ -66,6 +69,7 @@ internal sealed class ProgressTracker(RaftState state)
             }
         }
 
+        All = [.. ByNode];
         foreach (var id in ByNode.Keys)
         {
             if (state.Configuration.Find(id) is null)
@@ -75,9 +79,50 @@ internal sealed class ProgressTracker(RaftState state)
         }
     }
 
+    public void OnAppended(long bytes)
+    {
+        foreach (var (_, progress) in All)
+        {
+            progress.Deferral.OnAppended(bytes);
+        }
+    }
+
+    public void OnCommitted(LogIndex index)
+    {
+        foreach (var (_, progress) in All)
+        {
+            progress.Deferral.OnCommitted(isInQuorum: progress.MatchIndex >= index);
+        }
+    }
+
+    public void OnUnreachable(NodeId peer)
+    {
+        ByNode.GetValueOrDefault(peer)?.OnUnreachable();
+
+        // The quorum may need another follower now.
+        foreach (var (_, progress) in All)
+        {
+            progress.Deferral.Suspend();
+        }
+    }
+
+    /// <summary>Whether a follower must get deferred entries or a commit notice at the next tick.</summary>
+    public bool AnyAwaitsTick()
+    {
+        foreach (var (_, progress) in All)
+        {
+            if (progress.Deferral.HasEntries || progress.CommitSent < LogIndex.Min(state.Log.CommitIndex, progress.MatchIndex))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     public void Tick()
     {
-        foreach (var progress in ByNode.Values)
+        foreach (var (_, progress) in All)
         {
             progress.Tick();
         }
@@ -132,6 +177,7 @@ internal sealed class ProgressTracker(RaftState state)
             {
                 departing.Remove(id);
                 ByNode.Remove(id);
+                All = [.. ByNode];
             }
         }
     }

@@ -168,7 +168,7 @@ internal sealed class LeaderRole : Role
 
     public override int TicksUntilDue =>
         transfer is null && !followers.AnyDeparting && State.LocalReads.IsEmpty
-            && !AnyBehindCommitIndex() && !(wasPartialRound && reads.RoundsInFlight > 0)
+            && !followers.AnyAwaitsTick() && !(wasPartialRound && reads.RoundsInFlight > 0)
             ? Math.Max(1, Math.Min(HeartbeatInterval - ticksSinceHeartbeat, State.Options.ElectionTicks - ticksSinceQuorumCheck))
             : 1;
 
@@ -224,9 +224,13 @@ internal sealed class LeaderRole : Role
             SendHeartbeats(reads.BeginRound(State.Log.CommitIndex, State.Now), toAll: false);
         }
 
-        foreach (var (id, progress) in followers.ByNode)
+        foreach (var (id, progress) in followers.All)
         {
-            sender.SendEntries(id, progress);
+            if (isTickOver || transfer is not null || !progress.Deferral.TryDefer())
+            {
+                sender.SendEntries(id, progress);
+                progress.Deferral.OnSent(isWholeLog: progress.NextIndex > State.Log.LastIndex);
+            }
 
             // Notify at once only the followers whose clients wait for the commit. The other followers learn of the commit with the next
             // entries. They get a separate notice only if no entries are sent before the next tick.
@@ -245,12 +249,13 @@ internal sealed class LeaderRole : Role
         if (followers.ByNode.TryGetValue(follower, out var progress))
         {
             progress.AwaitedCommit = LogIndex.Max(progress.AwaitedCommit, index);
+            progress.Deferral.Suspend();
         }
     }
 
     public override void OnReadRequested(long readId) => reads.Add(new ReadRequester(NodeId.None, readId));
 
-    public override void OnPeerUnreachable(NodeId peer) => followers.ByNode.GetValueOrDefault(peer)?.OnUnreachable();
+    public override void OnPeerUnreachable(NodeId peer) => followers.OnUnreachable(peer);
 
     public void OnSnapshotSent(NodeId peer, LogIndex lastIndex)
     {
@@ -362,7 +367,9 @@ internal sealed class LeaderRole : Role
 
     private void Append(LogEntry[] entries)
     {
-        if (State.Append(EntryBatch.Pack(entries)))
+        var batch = EntryBatch.Pack(entries);
+        followers.OnAppended(batch.Size);
+        if (State.Append(batch))
         {
             OnConfigurationChanged();
         }
@@ -441,7 +448,7 @@ internal sealed class LeaderRole : Role
     private void SendHeartbeats(long round, bool toAll)
     {
         wasPartialRound = !toAll;
-        foreach (var (id, progress) in followers.ByNode)
+        foreach (var (id, progress) in followers.All)
         {
             if (toAll || reads.NeedsHeartbeat(id, State.Configuration))
             {
@@ -452,19 +459,6 @@ internal sealed class LeaderRole : Role
         }
 
         ReleaseConfirmedReads();
-    }
-
-    private bool AnyBehindCommitIndex()
-    {
-        foreach (var progress in followers.ByNode.Values)
-        {
-            if (progress.CommitSent < LogIndex.Min(State.Log.CommitIndex, progress.MatchIndex))
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private void ReleaseConfirmedReads()
@@ -500,6 +494,7 @@ internal sealed class LeaderRole : Role
         }
 
         log.CommitTo(reached);
+        followers.OnCommitted(reached);
         State.OnLeaderCommit(reached);
         if (State.IsConfigurationCommitted)
         {
@@ -526,7 +521,7 @@ internal sealed class LeaderRole : Role
     // configuration, so a majority has the whole log.
     private void StepDownAsNonVoter()
     {
-        foreach (var (id, progress) in followers.ByNode)
+        foreach (var (id, progress) in followers.All)
         {
             sender.SendCommitNotice(id, progress);
         }

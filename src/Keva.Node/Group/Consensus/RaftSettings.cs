@@ -32,6 +32,9 @@ public sealed record RaftSettings
     /// <summary>The maximum total size of the unanswered AppendEntries per follower. 1 KiB to 1 GiB.</summary>
     public required long MaxInflightBytes { get; init; }
 
+    /// <summary>The maximum total size of the entries that wait a tick for a follower outside the quorum. 0 to 1 MiB.</summary>
+    public long MaxDeferredBytes { get; init; }
+
     /// <summary>
     /// The maximum total size of the uncommitted entries that a leader holds. Beyond this, it refuses writes as busy. 64 KiB to 16 GiB.
     /// </summary>
@@ -82,6 +85,7 @@ public sealed record RaftSettings
         MaxAppendBytes = (int)section.ByteSize("max-append-bytes", "1KiB", "64MiB"),
         MaxInflightAppends = (int)section.Count("max-inflight-appends", 1, 4096),
         MaxInflightBytes = section.ByteSize("max-inflight-bytes", "1KiB", "1GiB"),
+        MaxDeferredBytes = section.ByteSize("max-deferred-bytes", "0B", "1MiB"),
         MaxUncommittedBytes = section.ByteSize("max-uncommitted-bytes", "64KiB", "16GiB"),
         MaxUnappliedBytes = section.ByteSize("max-unapplied-bytes", "64KiB", "16GiB"),
         SnapshotChunkBytes = (int)section.ByteSize("snapshot-chunk-bytes", "4KiB", "64MiB"),

@@ -21,6 +21,7 @@ internal static class RaftOptionsFactory
             MaxAppendBytes = raft.MaxAppendBytes,
             MaxInflightAppends = raft.MaxInflightAppends,
             MaxInflightBytes = raft.MaxInflightBytes,
+            MaxDeferredBytes = raft.MaxDeferredBytes,
             MaxUncommittedBytes = raft.MaxUncommittedBytes,
             MaxUnappliedBytes = raft.MaxUnappliedBytes,
             RetainedLogEntries = raft.RetainedLogEntries,

@@ -6,30 +6,25 @@ namespace Keva.Node.Platform.Remoting.Associations;
 /// <summary>
 /// Receives the messages for this node. It is not an actor, because an actor would add one more pass through a mailbox to each message.
 /// </summary>
-internal sealed class PeerMessageReceiver : MinimalActorRef
+internal sealed class PeerMessageReceiver : CacheableActorRef
 {
     private const string Name = "keva";
 
     private readonly IInboundPeers inbound;
     private readonly Attachments attachments;
 
-    private PeerMessageReceiver(IActorRefProvider provider, IInboundPeers inbound, Attachments attachments)
+    private PeerMessageReceiver(ActorSystem system, ActorPath path, IInboundPeers inbound, Attachments attachments)
+        : base(system, path)
     {
-        Provider = provider;
         this.inbound = inbound;
         this.attachments = attachments;
-        Path = provider.TempPath().Parent / Name;
     }
-
-    public override ActorPath Path { get; }
-
-    public override IActorRefProvider Provider { get; }
 
     /// <summary>From now on, messages that arrive in the actor system go to <paramref name="inbound"/>.</summary>
     public static void Register(ActorSystem system, IInboundPeers inbound, Attachments attachments)
     {
         var provider = ((ExtendedActorSystem)system).Provider;
-        var receiver = new PeerMessageReceiver(provider, inbound, attachments);
+        var receiver = new PeerMessageReceiver(system, provider.TempPath().Parent / Name, inbound, attachments);
         provider.RegisterTempActor(receiver, receiver.Path);
     }
 

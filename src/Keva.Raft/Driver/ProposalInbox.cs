@@ -66,9 +66,12 @@ internal sealed class ProposalInbox
             }
         }
 
-        foreach (var group in refused.GroupBy(item => (Origin: origins.GetValueOrDefault(item.Id), item.Reason)))
+        if (refused.Count > 0)
         {
-            refuse(group.Key.Origin, term, group.Key.Reason, group.Select(item => item.Id).ToArray());
+            foreach (var group in refused.GroupBy(item => (Origin: origins.GetValueOrDefault(item.Id), item.Reason)))
+            {
+                refuse(group.Key.Origin, term, group.Key.Reason, group.Select(item => item.Id).ToArray());
+            }
         }
 
         proposals.Clear();

@@ -16,7 +16,7 @@ internal readonly record struct ReadRequester(NodeId From, long ReadId);
 /// </summary>
 internal sealed class ReadIndexQueue(NodeId self)
 {
-    private readonly SortedDictionary<NodeId, long> answeredRound = [];
+    private readonly Dictionary<NodeId, long> answeredRound = [];
     private readonly Queue<Batch> inFlight = new();
     private List<ReadRequester> waiting = [];
 

@@ -284,14 +284,15 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     // input.
     private void RunDueTicks()
     {
-        if (setup.Now() - armedFor >= PauseThreshold)
+        var now = setup.Now();
+        if (now - armedFor >= PauseThreshold)
         {
             // Forget the timer, so that one pause counts once. The next flush sets a new timer.
             armedFor = null;
             admission.OnPause();
         }
 
-        for (var count = ticks.TakeDue(setup.Now()); count > 0; count--)
+        for (var count = ticks.TakeDue(now); count > 0; count--)
         {
             OnTick();
         }

@@ -2,7 +2,9 @@ using System.Buffers;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Keva.Etcd.Calls;
+using Keva.Node.Dispatch;
 using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -25,6 +27,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     private static readonly Status NotPost = Unimplemented("A call needs the method POST.");
     private static readonly Status NotHttp2 = Invalid("gRPC needs HTTP/2.");
 
+    private readonly RequestsUnderWay shortCalls = new();
     private int calls;
     private int callsWithoutToken;
 
@@ -40,6 +43,12 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         using var exchange = new Exchange(http, node, budget, stopping);
         var needsNoToken = exchange.Method is { NeedsToken: false };
         var anonymousCalls = needsNoToken ? Interlocked.Increment(ref callsWithoutToken) : 0;
+        var isShort = exchange.Method is { IsStream: false, Waits: false };
+        if (isShort)
+        {
+            shortCalls.Begin();
+        }
+
         try
         {
             // A call needs about as much memory as a connection of HTTP/1.1, but one connection can have many calls.
@@ -62,7 +71,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             else
             {
                 // A variable would keep the request in memory for as long as the call waits.
-                await method.ServeAsync(exchange, await ReadAndReadmitAsync(exchange, method));
+                await StartAsync(method, exchange, await ReadAndReadmitAsync(exchange, method));
             }
         }
         catch (RpcException refusal)
@@ -77,6 +86,11 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         finally
         {
             Interlocked.Decrement(ref calls);
+            if (isShort)
+            {
+                shortCalls.End();
+            }
+
             if (needsNoToken)
             {
                 Interlocked.Decrement(ref callsWithoutToken);
@@ -124,6 +138,18 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         }
 
         return request;
+    }
+
+    // Under low load, this thread also runs the actors that get the request.
+    private Task StartAsync(EtcdMethod method, Exchange exchange, ReadOnlyMemory<byte> body)
+    {
+        Task answered;
+        using (shortCalls.IsLowLoad ? Turns.BeginTurn() : default)
+        {
+            answered = method.ServeAsync(exchange, body);
+        }
+
+        return answered;
     }
 
     private int MaxBytesOf(EtcdMethod method) => method switch

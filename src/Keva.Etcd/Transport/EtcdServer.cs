@@ -103,6 +103,9 @@ internal sealed class EtcdServer(FrontSetup node) : IFront
             options => options.CompressionProviders = [new Gzip(pipeline.MaxStreamedBytes)]);
         var built = builder.Build();
         built.Use(pipeline.ServeAsync);
+
+        // Only streams need routing. By default, it would run first, for every call.
+        built.UseRouting();
         built.MapGrpcService<StreamCalls>();
         return built;
     }

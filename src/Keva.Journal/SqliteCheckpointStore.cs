@@ -31,6 +31,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     private SqliteIncomingCheckpoint? incoming;
     private StorageProblem? broken;
     private bool isShrinkPosted;
+    private bool hadLongWal;
     private bool isClosed;
 
     private SqliteCheckpointStore(string path)
@@ -83,7 +84,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
         Post(() =>
         {
             // If this write fills the disk, the log can give the space back only if it holds no earlier commit.
-            RunGuarded(() => RunWrite(() => file!.TryTruncateWal()));
+            RunGuarded(() => RunWrite(() => TryEmptyWal()));
             completed(RunGuarded(() => RunWrite(() => file!.Write(changes().Span, metadata))));
 
             // Empty the write-ahead log only after reporting the result of the write, so that the caller does not have to wait for the
@@ -130,7 +131,7 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
     {
         // An open snapshot keeps the write-ahead log from being emptied, and each step would make that log longer.
         var hasShrunk = false;
-        RunGuarded(() => RunWrite(() => hasShrunk = !isClosed && file!.TryTruncateWal() && file.TryShrink()));
+        RunGuarded(() => RunWrite(() => hasShrunk = !isClosed && TryEmptyWal() && file!.TryShrink()));
         if (hasShrunk && !isShrinkPosted)
         {
             isShrinkPosted = true;
@@ -140,6 +141,26 @@ public sealed class SqliteCheckpointStore : ICheckpointStore
                 Shrink();
             });
         }
+    }
+
+    private bool TryEmptyWal()
+    {
+        if (!file!.IsWalWorthKeeping())
+        {
+            return file.TryTruncateWal();
+        }
+
+        // Only the second long log in a row shows that further ones will follow.
+        worker.RunWhenIdle(OnIdle);
+        var isEmpty = hadLongWal ? file.TryRewindWal() : file.TryTruncateWal();
+        hadLongWal = true;
+        return isEmpty;
+    }
+
+    private void OnIdle()
+    {
+        hadLongWal = false;
+        RunGuarded(() => RunWrite(() => _ = isClosed || file!.TryTruncateWal()));
     }
 
     private CheckpointFile OpenFile()

@@ -19,6 +19,9 @@ internal sealed class CheckpointFile : IDisposable
     // in the order of their keys, so a cache helps only with the few pages on the way to the present block.
     private const string SmallCache = "PRAGMA cache_size=-384";
 
+    private const long MinKeptWalBytes = 16 << 20;
+    private const int FreeBytesPerKeptByte = 32;
+
     private static readonly SqliteFormat Format = new(
         "checkpoint",
         ApplicationId,
@@ -207,6 +210,17 @@ internal sealed class CheckpointFile : IDisposable
     /// log.
     /// </summary>
     public bool TryTruncateWal() => database.CheckpointWal(truncate: true);
+
+    /// <summary>Like <see cref="TryTruncateWal"/>, but the log keeps its length, and the next commit overwrites it.</summary>
+    public bool TryRewindWal() => database.CheckpointWal(truncate: false);
+
+    /// <summary>
+    /// Whether the write-ahead log is long, and the disk can spare its space. To grow again, the log would need new pages of memory and new
+    /// blocks of the disk, and each sync would have to write the file system's metadata.
+    /// </summary>
+    public bool IsWalWorthKeeping() =>
+        new FileInfo(path + "-wal") is { Exists: true, Length: >= MinKeptWalBytes and var bytes }
+        && DiskSpace.FreeBytesFor(path) > FreeBytesPerKeptByte * bytes;
 
     /// <inheritdoc cref="IncrementalVacuum.TryRelease"/>
     public bool TryShrink() => vacuum.TryRelease(isUrgent: false);

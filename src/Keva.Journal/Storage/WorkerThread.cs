@@ -7,10 +7,12 @@ namespace Keva.Journal.Storage;
 internal sealed class WorkerThread(string name)
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleWorkDelay = TimeSpan.FromSeconds(3);
 
     private readonly object gate = new();
     private readonly Queue<Action> queue = [];
     private volatile Thread? thread;
+    private Action? idleWork;
     private bool completed;
 
     /// <summary>Adds an action. After <see cref="Complete"/>, returns false and does not run the action.</summary>
@@ -35,6 +37,12 @@ internal sealed class WorkerThread(string name)
             return true;
         }
     }
+
+    /// <summary>
+    /// Runs the action after some seconds without work, unless <see cref="Complete"/> comes first. A second call replaces the action. Call
+    /// this only from an action.
+    /// </summary>
+    public void RunWhenIdle(Action work) => idleWork = work;
 
     /// <summary>Accepts no more actions. The thread ends after it has run the accepted ones.</summary>
     public void Complete()
@@ -63,7 +71,13 @@ internal sealed class WorkerThread(string name)
         {
             if (queue.Count == 0 && !completed)
             {
-                Monitor.Wait(gate, IdleTimeout);
+                Monitor.Wait(gate, idleWork is null ? IdleTimeout : IdleWorkDelay);
+            }
+
+            if (queue.Count == 0 && !completed && idleWork is not null)
+            {
+                queue.Enqueue(idleWork);
+                idleWork = null;
             }
 
             thread = queue.TryDequeue(out var work) ? thread : null;

@@ -11,6 +11,20 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
     private protected override CheckpointHarness CreateHarness(int seed = 1) => new SqliteCheckpointHarness();
 
     [Fact]
+    public void After_long_writes_in_a_row_an_idle_store_gives_back_the_space_of_its_log()
+    {
+        using var harness = new SqliteCheckpointHarness();
+        harness.Open();
+        for (var pass = 1; pass <= 3; pass++)
+        {
+            Assert.Null(harness.Write(At(pass), [Put("key", new string((char)('0' + pass), 17 << 20))]));
+        }
+
+        Assert.True(SpinWait.SpinUntil(() => new FileInfo(harness.CheckpointPath + "-wal").Length == 0, TimeSpan.FromMinutes(1)));
+        Assert.Equal((byte)'3', Assert.Single(harness.Load().Records).Value.Span[^1]);
+    }
+
+    [Fact]
     public void A_flipped_byte_is_detected_or_harmless()
     {
         using var harness = new SqliteCheckpointHarness();

@@ -288,7 +288,7 @@ public static class CommandCodec
         return bytes;
     }
 
-    private static void WriteOrigin(Span<byte> bytes, ProposalOrigin origin)
+    internal static void WriteOrigin(Span<byte> bytes, ProposalOrigin origin)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, origin.Session);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[8..], origin.Sequence);

@@ -19,6 +19,12 @@ public sealed record ClientWrite(ICommand Command, WriteRouting Routing)
     /// <summary>Between nodes: the write must get a higher revision than this one; 0 for any.</summary>
     internal long After { get; init; }
 
+    /// <summary>
+    /// The command as another node has encoded it; empty for this node's own clients. The gateway that gets the write owns these bytes,
+    /// and writes its origin into them. So only one gateway may get the write, and only once.
+    /// </summary>
+    internal Memory<byte> Encoded { get; init; }
+
     /// <summary>The span to which the write belongs; null if it is not traced.</summary>
     public Activity? Trace { get; init; }
 }

@@ -71,7 +71,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
         var origin = new ProposalOrigin(options.Session, ++lastSequence);
         var command = InSupportedForm(write.Command);
-        var payload = command.Encode(origin);
+        var payload = Encode(write, command, origin);
         var entry = new PendingWrite(bytes, write.Routing, client, now, write.Trace)
         {
             CommandVersion = CommandVersions.Of(command.Kind),
@@ -332,6 +332,17 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         && commandVersion >= CommandVersions.Of(CommandKind.RepeatableTransaction)
             ? transaction with { IsKeptInBrief = true }
             : command;
+
+    private static ReadOnlyMemory<byte> Encode(ClientWrite write, ICommand command, ProposalOrigin origin)
+    {
+        if (write.Encoded.IsEmpty || !ReferenceEquals(command, write.Command))
+        {
+            return command.Encode(origin);
+        }
+
+        CommandCodec.WriteOrigin(write.Encoded.Span, origin);
+        return write.Encoded;
+    }
 
     private bool MustRedirect(WriteRouting routing) =>
         routing == WriteRouting.LeaderOnly && !leadership.Leader.IsNone && !isLeader;

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Runtime.InteropServices;
 using System.Text;
 using Google.Protobuf;
 using Keva.Node.Gateway;
@@ -160,6 +161,9 @@ internal static class SpaceRequests
         {
             OnlyInTerm = wire.Term > 0 ? new Term(wire.Term) : null,
             After = wire.After,
+
+            // The parser has copied these bytes into an array of their own.
+            Encoded = MemoryMarshal.AsMemory(wire.Command.Memory),
         }
         : null;
 

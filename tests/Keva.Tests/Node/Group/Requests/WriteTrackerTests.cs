@@ -1,6 +1,7 @@
 using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
+using Keva.Node.Routing.Forwarding;
 using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Messages;
@@ -30,6 +31,19 @@ public sealed class WriteTrackerTests
     private static ProposalId Id(ulong sequence) => new(Session, sequence);
 
     private void Lead(NodeId leader, long term, bool self = false) => tracker.OnLeadership(new Leadership(new Term(term), leader), self);
+
+    [Fact]
+    public void A_forwarded_write_is_proposed_in_the_bytes_in_which_it_arrived()
+    {
+        var forwarded = (ClientWrite)SpaceRequests.Decode(SpaceRequests.Encode(Set()))!;
+        Lead(Leader, 1, self: true);
+
+        tracker.Add(forwarded, "alice", Start);
+
+        var payload = Assert.Single(tracker.TakeProposals(Start)!.Value.Proposals).Payload;
+        Assert.True(payload.Span.Overlaps(forwarded.Encoded.Span));
+        Assert.Equal(Set().Command.Encode(new ProposalOrigin(Session, 1)), payload.ToArray());
+    }
 
     [Fact]
     public void A_write_is_answered_with_its_revision_once_it_is_applied()

@@ -26,7 +26,8 @@ internal sealed class EtcdServer(FrontSetup node) : IFront
 
     // Kestrel's defaults are up to a megabyte for each connection. Thousands of connections would exceed a small node's memory.
     private const int BufferBytes = 16 * 1024;
-    private const int WindowBytes = 128 * 1024;
+    private const int MinWindowBytes = 128 * 1024;
+    private const int MaxWindowBytes = 1024 * 1024;
 
     private readonly ILogger logger = node.Loggers.CreateLogger("Keva.Etcd");
     private readonly AnswerBudget budget = new(node.Http.UnreadAnswerBytes ?? node.Http.Settings.MaxQueuedBytes);
@@ -118,8 +119,11 @@ internal sealed class EtcdServer(FrontSetup node) : IFront
         kestrel.Limits.MaxRequestHeadersTotalSize = BufferBytes;
         kestrel.Limits.MaxResponseBufferSize = BufferBytes;
         kestrel.Limits.Http2.MaxStreamsPerConnection = MaxCallsPerConnection;
-        kestrel.Limits.Http2.InitialConnectionWindowSize = WindowBytes;
-        kestrel.Limits.Http2.InitialStreamWindowSize = WindowBytes / 2;
+
+        // A client waits for a round trip after each window, so large values need a wide one.
+        var window = (int)Math.Clamp(node.Http.ConnectionInputBytes, MinWindowBytes, MaxWindowBytes);
+        kestrel.Limits.Http2.InitialConnectionWindowSize = window;
+        kestrel.Limits.Http2.InitialStreamWindowSize = window / 2;
 
         // Without pings, the watches of a client whose machine has died would stay for ever.
         kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromMinutes(2);

@@ -23,6 +23,9 @@ internal sealed class MemoryPlan
     // Each queue gets at most this fraction of the memory.
     private const int QueueDivisor = 24;
 
+    // The unread requests of all connections get this fraction.
+    private const int InputDivisor = 8;
+
     private const int BytesPerConnection = 64 * 1024;
     private const long MaxUnreadChangeBytes = 64 << 20;
 
@@ -62,6 +65,7 @@ internal sealed class MemoryPlan
             MaxRevisionBytes = Math.Max(Settings.Store.HistoryBytes, Mebibyte),
             UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),
             UnreadAnswerBytes = queue,
+            ConnectionInputBytes = MemoryBytes / InputDivisor / Settings.Http.MaxConnections,
             SavedHistoryBytes = settings.Store.HistoryBytes,
             OrderedHistoryBytes = Math.Min(HistoryBytesForGroups, queue / 2),
             KeepsPreviousValues = settings.KeepsPreviousValues,

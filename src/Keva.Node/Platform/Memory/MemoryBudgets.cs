@@ -46,6 +46,9 @@ internal sealed record MemoryBudgets
     /// <summary>The limit on the answers that clients have not read yet.</summary>
     public long UnreadAnswerBytes { get; init; } = NoLimit;
 
+    /// <summary>The unread requests that each connection of a client may hold, even if all connections do so.</summary>
+    public long ConnectionInputBytes { get; init; } = NoLimit;
+
     /// <summary>Keys with these prefixes may be evicted. No prefix begins with another one.</summary>
     public ImmutableArray<byte[]> EvictPrefixes { get; init; } = [];
 }

@@ -46,6 +46,12 @@ public sealed class MemoryPlanTests
     public void A_malformed_capacity_setting_is_refused_with_the_reason(string setting, string reason) => Assert.Contains(
         reason, Assert.Single(SettingsLoader.Load(new StartOptions { Set = [setting] }).Problems).Message, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(384, 10_000, 8)]
+    [InlineData(8000, 1000, 1024)]
+    public void Connections_share_an_eighth_of_the_memory_for_their_input(long heap, int connections, long kibibytes) => Assert.Equal(
+        kibibytes, PlanFor(heap, ownsProcess: true, $"http.max-connections={connections}").Budgets.ConnectionInputBytes >> 10);
+
     private static MemoryPlan PlanFor(long heapMebibytes, bool ownsProcess, params string[] settings) =>
         new(SettingsLoader.Load(new StartOptions { Set = [.. settings] }).Settings!, heapMebibytes * Mebibyte, ownsProcess);
 }

@@ -50,6 +50,9 @@ public sealed record KevaHttpOptions
     /// <summary>The limit on the answers that clients have not read yet; null for <see cref="HttpSettings.MaxQueuedBytes"/>.</summary>
     internal long? UnreadAnswerBytes { get; init; }
 
+    /// <summary>The memory that the node can spare for the unread requests of each connection.</summary>
+    internal long ConnectionInputBytes { get; init; }
+
     /// <summary>Whether watches can report previous values.</summary>
     internal bool KeepsPreviousValues { get; init; }
 

@@ -123,6 +123,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node orders a forwarded write after a given revision, and can advance a group for a forwarded list.</summary>
     OrderedRequests = 1024,
 
+    /// <summary>As a leader, the node reports a commit at once to a follower that asks for it.</summary>
+    AwaitedCommits = 16384,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

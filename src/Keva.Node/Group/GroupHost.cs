@@ -109,6 +109,7 @@ internal sealed class GroupHost : IDisposable
             JournalBusyFor = setup.JournalBusyFor,
             Memory = memory,
             Revisions = setup.Revisions,
+            IsWatched = () => statistics.Store.IsWatched,
             Guard = members.Guard,
             Fitness = setup.Fitness,
             Quarantine = setup.Quarantine,

@@ -10,7 +10,11 @@ public sealed record AppendEntriesRequest(Term Term, EntryId Previous, EntryBatc
 /// A follower accepts an AppendEntries request. Its log matches the leader's up to <paramref name="MatchIndex"/>, and is durable up to that
 /// index.
 /// </summary>
-public sealed record AppendEntriesAccepted(Term Term, LogIndex MatchIndex) : RaftMessage(Term);
+public sealed record AppendEntriesAccepted(Term Term, LogIndex MatchIndex) : RaftMessage(Term)
+{
+    /// <summary>Whether the follower wants to hear at once when these entries are committed.</summary>
+    internal bool AwaitsCommit { get; init; }
+}
 
 /// <summary>
 /// A follower rejects an AppendEntries request, because its log lacks the entry that precedes the new entries.

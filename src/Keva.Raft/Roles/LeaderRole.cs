@@ -300,6 +300,11 @@ internal sealed class LeaderRole : Role
             return;
         }
 
+        if (message.AwaitsCommit)
+        {
+            AwaitCommit(from, message.MatchIndex);
+        }
+
         if (progress.OnAccepted(message.MatchIndex))
         {
             AdvanceCommitIndex();

@@ -21,6 +21,7 @@ public sealed class StoreStatistics
     private long history;
     private long historyBytes;
     private long received;
+    private volatile bool isWatched;
     private volatile RoundState rounds = RoundState.Empty;
     private volatile IReadOnlyList<ReadOnlyMemory<byte>> overdueSessions = [];
 
@@ -39,6 +40,13 @@ public sealed class StoreStatistics
     {
         get => overdueSessions;
         set => overdueSessions = value;
+    }
+
+    /// <summary>Whether a client waits for this replica's changes. The node's own watch of the tokens does not count.</summary>
+    internal bool IsWatched
+    {
+        get => isWatched;
+        set => isWatched = value;
     }
 
     public long Keys => Volatile.Read(ref keys);

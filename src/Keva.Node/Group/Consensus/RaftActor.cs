@@ -92,7 +92,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         ShareVerdict();
         stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
         stamper.Recover(core.Log);
-        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = stamper.Complete };
+        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = Complete };
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamper.PrefaceOf,
@@ -418,6 +418,12 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
     }
 
+    // A follower's watchers would otherwise get the last write only with the leader's next tick.
+    private RaftMessage Complete(NodeId to, RaftMessage message) =>
+        message is AppendEntriesAccepted accepted && setup.IsWatched() && Can(to, NodeAbilities.AwaitedCommits) == true
+            ? accepted with { AwaitsCommit = true }
+            : stamper.Complete(to, message);
+
     // Returns null while the peer is not connected.
     private bool? Can(NodeId peer, NodeAbilities ability) => connected.GetValueOrDefault(peer)?.Abilities.HasFlag(ability);
 
@@ -570,6 +576,9 @@ public sealed record RaftActorSetup(
 
     /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
     public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;
+
+    /// <inheritdoc cref="StoreStatistics.IsWatched"/>
+    internal Func<bool> IsWatched { get; init; } = static () => false;
 
     /// <summary>Protects the spaces; null in the group of a space.</summary>
     internal IPlacementGuard? Guard { get; init; }

@@ -270,6 +270,7 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     private void PublishStatistics()
     {
         statistics.PublishWatches(Count, history.Count, history.Bytes);
+        statistics.IsWatched = Count > watchers.CountOf(SystemKeys.Tokens.Span);
         if (Count == 0)
         {
             Timers.Cancel(ProgressDue.Instance);

@@ -29,6 +29,9 @@ internal sealed class KeyWatchers
     public static bool MayAffect(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> beginning) =>
         beginning.StartsWith(prefix) ? IsMatch(prefix, beginning) : prefix.StartsWith(beginning);
 
+    public int CountOf(ReadOnlySpan<byte> prefix) =>
+        groups.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(prefix, out var group) ? group.Watchers.Count : 0;
+
     public void Add(ReadOnlyMemory<byte> prefix, ChannelWriter<KeyChanges> watcher)
     {
         var key = prefix.ToArray();

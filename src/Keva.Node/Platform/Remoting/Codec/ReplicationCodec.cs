@@ -89,11 +89,11 @@ internal static class ReplicationCodec
     {
         Term = message.Term.Value,
         MatchIndex = message.MatchIndex.Value,
+        AwaitsCommit = message.AwaitsCommit,
     };
 
-    public static AppendEntriesAccepted FromWire(Wire.AppendEntriesAccepted wire, ref FieldChecks checks) => new(
-        checks.PositiveTerm(wire.Term),
-        checks.Index(wire.MatchIndex, "the match index"));
+    public static AppendEntriesAccepted FromWire(Wire.AppendEntriesAccepted wire, ref FieldChecks checks) =>
+        new(checks.PositiveTerm(wire.Term), checks.Index(wire.MatchIndex, "the match index")) { AwaitsCommit = wire.AwaitsCommit };
 
     public static Wire.AppendEntriesRejected ToWire(AppendEntriesRejected message) => new()
     {

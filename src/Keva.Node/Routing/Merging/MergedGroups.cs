@@ -12,13 +12,16 @@ internal sealed record GroupAdvanced(uint Group, WriteOutcome Outcome);
 
 /// <summary>
 /// Sends the requests of a node's merges to the Raft groups. All merges share the requests that advance a group, so any number of watches
-/// costs a group at most 40 log entries a second.
+/// costs a group at most 40 log entries a second on average.
 /// </summary>
 /// <param name="cluster">The gateway of group 0.</param>
 /// <param name="self">Gets the answers.</param>
 internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, IInternalActorRef self, MergeMailbox mailbox)
 {
-    private static readonly TimeSpan MinAdvanceInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan AdvanceInterval = TimeSpan.FromMilliseconds(25);
+
+    // After a quiet time, a few requests may follow each other at once. So only the events of a steady load wait for the interval.
+    private static readonly TimeSpan Burst = 4 * AdvanceInterval;
 
     // A replica that stops may never answer.
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
@@ -99,7 +102,8 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
         if (answer.Outcome.Error is null && lags.TryGetValue(answer.Group, out var lag))
         {
             lag.Reached = Math.Max(lag.Reached, answer.Outcome.Revision);
-            lag.NotBefore = lag.SentAt + MinAdvanceInterval;
+            lag.PacedUntil = (lag.PacedUntil > lag.SentAt ? lag.PacedUntil : lag.SentAt) + AdvanceInterval;
+            lag.NotBefore = lag.PacedUntil - Burst;
         }
         else if (lags.TryGetValue(answer.Group, out lag))
         {
@@ -138,6 +142,9 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
         public bool IsBehind => Wanted > Reached;
 
         public TimeSpan SentAt { get; set; }
+
+        /// <summary>When the next request would be due if all earlier ones had kept the interval.</summary>
+        public TimeSpan PacedUntil { get; set; }
 
         public TimeSpan NotBefore { get; set; }
     }

@@ -7,22 +7,26 @@ using Keva.Node.Watching;
 namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>
-/// Sends the changes of a space's keys to nodes that have no replica but whose clients watch these keys. Each request starts a local watch,
-/// which ends when the request is answered. So if the requesting node dies, the local watches for that node end within a few seconds.
+/// Sends the changes of a space's keys to nodes that have no replica but whose clients watch these keys. The local watch stays registered
+/// from one page to the next. It may end at any time, because the next request can begin a new one from the history.
 /// </summary>
 internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
+
+    // Without a further request in this time, the other node has died, has turned to another member, or has a slow client.
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
 
     private static readonly KevaFailure NotBegun = new(KevaError.Stopping, "this node is giving up its replica of the space");
 
     private readonly IActorRef gateway;
     private readonly int maxBytes;
     private readonly Func<TimeSpan> now;
-    private readonly Dictionary<ulong, PendingRead> waiting = [];
+    private readonly Dictionary<ulong, LocalWatch> watches = [];
+    private long unsentBytes;
 
     /// <param name="gateway">The gateway of the replica.</param>
-    /// <param name="maxBytes">The maximum size of the keys and values in an answer, in bytes.</param>
+    /// <param name="maxBytes">The maximum size of the keys and values in an answer, and of all unsent changes together.</param>
     /// <param name="now">Monotonic time since some fixed moment.</param>
     public WatchPagesActor(IActorRef gateway, int maxBytes, Func<TimeSpan> now)
     {
@@ -30,137 +34,177 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         this.maxBytes = maxBytes;
         this.now = now;
         Receive<ReadWatch>(OnRead);
-        Receive<EndWatch>(message => AnswerIfWaiting(message.Watch));
-        Receive<Begun>(message => OnBegun(message.Reader, message.Answer));
-        Receive<ChangesReceived>(message => OnChanges(message.Reader, message.Changes));
-        Receive<Tick>(_ => OnTick());
+        Receive<EndWatch>(message => End(watches.GetValueOrDefault(message.Watch)));
+        Receive<Update>(OnUpdate);
+
+        // A wait without changes ends the local watch, too. So the next request finds out if this replica has stopped serving.
+        Receive<Tick>(_ => EndAll(watch => now() >= watch.Deadline));
         Receive<GatewayClosing>(message =>
         {
             // Answer all waiting requests now. The other nodes then ask again, and learn that this replica no longer serves.
-            AnswerAll(_ => true);
+            EndAll(_ => true);
             gateway.Forward(message);
         });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private void OnRead(ReadWatch message)
+    private void OnRead(ReadWatch request)
     {
-        // An earlier request of the same watch may still be waiting, because a node asks again if it gets no answer.
-        AnswerIfWaiting(message.Watch);
-        var self = Self;
-        var reader = new PendingRead(Self, message, Sender, now() + message.MaxWait);
-        waiting.Add(message.Watch, reader);
-        var watch = new WatchKeys(message.Prefix, message.From.Since, reader)
+        if (watches.TryGetValue(request.Watch, out var watch))
         {
-            IsSingleKey = message.IsOfKey,
-            FollowsAllGroups = message.FollowsAllGroups,
-        };
-        gateway.Tell(watch, new ReplyRef(
-            ((IInternalActorRef)self).Provider, answer => self.Tell(new Begun(reader, (KeysWatched)answer), ActorRefs.NoSender)));
-        if (message.Until > 0)
-        {
-            gateway.Tell(new AwaitRevision(message.Prefix, reader, message.Until), ActorRefs.NoSender);
+            // An earlier request may still be waiting, because a node asks again if it gets no answer, or needs a certain revision.
+            Answer(watch);
         }
 
-        if (waiting.Count == 1)
+        if (watch?.Unsent?.Covers(request.From) != true)
+        {
+            End(watch);
+            watch = Begin(request);
+        }
+
+        watch.Request = request;
+        watch.Requester = Sender;
+        watch.Deadline = now() + (request.MaxWait > TimeSpan.Zero ? request.MaxWait : TickInterval);
+        if (watch.IsAnswerDue)
+        {
+            Answer(watch);
+        }
+        else if (request.Until > 0)
+        {
+            gateway.Tell(new AwaitRevision(watch.Prefix, watch, request.Until), ActorRefs.NoSender);
+        }
+    }
+
+    private LocalWatch Begin(ReadWatch request)
+    {
+        var watch = new LocalWatch(Self, request);
+        watches.Add(request.Watch, watch);
+        var keys = new WatchKeys(request.Prefix, request.From.Since, watch)
+        {
+            IsSingleKey = request.IsOfKey,
+            FollowsAllGroups = request.FollowsAllGroups,
+        };
+        gateway.Tell(keys, new ReplyRef(((IInternalActorRef)Self).Provider, answer => watch.OnAnswer((KeysWatched)answer)));
+        if (watches.Count == 1)
         {
             Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval, TickInterval);
         }
+
+        return watch;
     }
 
-    private void OnBegun(PendingRead reader, KeysWatched answer)
+    private void OnUpdate(Update update)
     {
-        if (answer.Missed is { } missed)
-        {
-            OnChanges(reader, missed);
-        }
-        else
-        {
-            Answer(reader, WatchPage.Failed(answer.Failure!));
-        }
-    }
-
-    /// <param name="reader">The reader that has received the changes.</param>
-    /// <param name="changes">The changes; null if the watch has ended.</param>
-    private void OnChanges(PendingRead reader, KeyChanges? changes)
-    {
-        reader.Latest = changes is null ? reader.Latest : WatchPage.Of(changes, reader.Request.From, maxBytes);
-        var hasReached = reader.Request.Until > 0 && reader.Latest.Revision >= reader.Request.Until;
-        if (changes is null || hasReached || reader.Latest.Changes.Count > 0 || reader.Request.MaxWait == TimeSpan.Zero)
-        {
-            Answer(reader, reader.Latest);
-        }
-    }
-
-    private void OnTick() => AnswerAll(reader => now() >= reader.Deadline);
-
-    private void AnswerAll(Func<PendingRead, bool> isDue)
-    {
-        foreach (var reader in waiting.Values.Where(isDue).ToArray())
-        {
-            Answer(reader, reader.Latest);
-        }
-    }
-
-    private void AnswerIfWaiting(ulong watch)
-    {
-        if (waiting.TryGetValue(watch, out var reader))
-        {
-            Answer(reader, reader.Latest);
-        }
-    }
-
-    private void Answer(PendingRead reader, WatchPage page)
-    {
-        // Changes may arrive after the request has been answered. They can be dropped, because the watch's next request asks for them
-        // again.
-        if (!waiting.TryGetValue(reader.Request.Watch, out var current) || current != reader)
+        var (watch, changes, failure) = update;
+        if (watches.GetValueOrDefault(watch.Request.Watch) != watch)
         {
             return;
         }
 
-        waiting.Remove(reader.Request.Watch);
-        gateway.Tell(new UnwatchKeys(reader.Request.Prefix, reader), ActorRefs.NoSender);
-        reader.Requester.Tell(page);
-        if (waiting.Count == 0)
+        if (changes is null)
+        {
+            End(watch, failure);
+            return;
+        }
+
+        var unsent = watch.Unsent ??= new UnsentChanges(watch.Request.From.Since ?? changes.Revision);
+        unsentBytes -= unsent.Bytes;
+        unsent.Add(changes);
+        unsentBytes += unsent.Bytes;
+        if (watch.IsAnswerDue)
+        {
+            Answer(watch);
+        }
+
+        if (unsentBytes > maxBytes)
+        {
+            End(watch);
+        }
+    }
+
+    private void Answer(LocalWatch watch, KevaFailure? failure = null)
+    {
+        if (watch.Requester is { } requester)
+        {
+            requester.Tell(failure is null ? TakePage(watch) : WatchPage.Failed(failure));
+            watch.Requester = null;
+            watch.Deadline = now() + Linger;
+        }
+    }
+
+    private WatchPage TakePage(LocalWatch watch)
+    {
+        if (watch.Unsent is not { } unsent)
+        {
+            return watch.Request.From.Since is { } since ? new WatchPage(null, [], since) : WatchPage.Failed(NotBegun);
+        }
+
+        unsentBytes -= unsent.Bytes;
+        var page = unsent.TakePage(watch.Request.From, maxBytes);
+        unsentBytes += unsent.Bytes;
+        return page;
+    }
+
+    private void EndAll(Func<LocalWatch, bool> isDue) => watches.Values.Where(isDue).ToList().ForEach(watch => End(watch));
+
+    private void End(LocalWatch? watch, KevaFailure? failure = null)
+    {
+        if (watch is null)
+        {
+            return;
+        }
+
+        Answer(watch, failure);
+        watches.Remove(watch.Request.Watch);
+        unsentBytes -= watch.Unsent?.Bytes ?? 0;
+        gateway.Tell(new UnwatchKeys(watch.Prefix, watch), ActorRefs.NoSender);
+        if (watches.Count == 0)
         {
             Timers.Cancel(Tick.Instance);
         }
     }
 
-    /// <summary>A request that waits for changes. It forwards the changes from the local watch to the actor.</summary>
-    private sealed class PendingRead(IActorRef actor, ReadWatch request, IActorRef requester, TimeSpan deadline) : ChannelWriter<KeyChanges>
+    /// <summary>Another node's watch in this replica. It turns what the replica writes into messages.</summary>
+    private sealed class LocalWatch(IActorRef actor, ReadWatch first) : ChannelWriter<KeyChanges>
     {
-        public ReadWatch Request => request;
+        public ReadOnlyMemory<byte> Prefix { get; } = first.Prefix;
 
-        public IActorRef Requester => requester;
+        /// <summary>The latest request.</summary>
+        public ReadWatch Request { get; set; } = first;
 
-        public TimeSpan Deadline => deadline;
+        /// <summary>Null once the request is answered.</summary>
+        public IActorRef? Requester { get; set; }
 
-        /// <summary>The answer if there is no change.</summary>
-        public WatchPage Latest { get; set; } = request.From.Since is { } since
-            ? new WatchPage(null, [], since)
-            : WatchPage.Failed(NotBegun);
+        public TimeSpan Deadline { get; set; }
+
+        /// <summary>Null until the replica has accepted the watch.</summary>
+        public UnsentChanges? Unsent { get; set; }
+
+        public bool IsAnswerDue => Unsent is { } unsent && (
+            Request.MaxWait == TimeSpan.Zero
+            || unsent.HasChangesAfter(Request.From)
+            || (Request.Until > 0 && unsent.Revision >= Request.Until));
+
+        public void OnAnswer(KeysWatched answer) => actor.Tell(new Update(this, answer.Missed, answer.Failure), ActorRefs.NoSender);
 
         public override bool TryWrite(KeyChanges item)
         {
-            actor.Tell(new ChangesReceived(this, item), ActorRefs.NoSender);
+            OnAnswer(new KeysWatched(item, null));
             return true;
         }
 
         public override bool TryComplete(Exception? error = null)
         {
-            actor.Tell(new ChangesReceived(this, null), ActorRefs.NoSender);
+            OnAnswer(new KeysWatched(null, null));
             return true;
         }
 
         public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellationToken = default) => ValueTask.FromResult(true);
     }
 
-    private sealed record Begun(PendingRead Reader, KeysWatched Answer);
-
-    private sealed record ChangesReceived(PendingRead Reader, KeyChanges? Changes);
+    /// <summary>Changes, or a refusal, or neither if the replica has ended the watch.</summary>
+    private sealed record Update(LocalWatch Watch, KeyChanges? Changes, KevaFailure? Failure);
 
     private sealed record Tick
     {

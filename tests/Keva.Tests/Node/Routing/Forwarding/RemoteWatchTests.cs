@@ -26,6 +26,7 @@ public sealed class RemoteWatchTests
     private readonly IActorRef watches;
     private int served;
     private int asked;
+    private int registrations;
     private (ReadWatch Request, IActorRef Asker)? waiting;
     private long revision;
 
@@ -79,6 +80,54 @@ public sealed class RemoteWatchTests
 
         Assert.Equal(
             log.SelectMany(message => message.Changes).Where(change => change.Record.Key.Span.StartsWith(Prefix)).Select(Describe), heard);
+    }
+
+    [Fact]
+    public void A_member_registers_a_watch_once_for_all_its_pages_and_awaited_revisions()
+    {
+        Watch(since: null);
+        for (var i = 0; i < 20; i++)
+        {
+            Tell(watches, new AwaitRevision(Prefix, client.Writer, revision + 1));
+            Write(keys: 1, valueBytes: 10);
+            CatchUp(members[0], 1);
+            Assert.Equal(("s/0", revision), Assert.Single(ReadAll()));
+            world.AdvanceBy(TimeSpan.FromSeconds(2));
+        }
+
+        Assert.Equal(1, registrations);
+    }
+
+    [Fact]
+    public void A_member_sends_a_lost_page_again()
+    {
+        Watch(since: null);
+        var unanswered = waiting;
+        waiting = null;
+        Write(keys: 1, valueBytes: 10);
+        CatchUp(members[0], 1);
+        Assert.Empty(ReadAll());
+
+        waiting = unanswered;
+        GoToMember(0);
+
+        Assert.Equal(("s/0", 1L), Assert.Single(ReadAll()));
+    }
+
+    [Fact]
+    public void A_member_collects_at_most_a_page_while_the_other_node_asks_for_none()
+    {
+        Watch(since: null);
+        waiting = null;
+        Write(keys: 1, valueBytes: 10);
+        Write(keys: 1, valueBytes: 10);
+        Write(keys: 1, MaxPageBytes);
+
+        CatchUp(members[0], 2);
+        Assert.True(members[0].Statistics.IsWatched);
+
+        CatchUp(members[0], 1);
+        Assert.False(members[0].Statistics.IsWatched);
     }
 
     [Fact]
@@ -177,9 +226,16 @@ public sealed class RemoteWatchTests
     {
         var statistics = new StoreStatistics();
         var keys = system.ActorOf(ActorProps.Create(() => new KeyWatchActor(historyBytes: 500_000, statistics)), $"keys{number}");
+        var gateway = system.ActorOf(
+            ScriptedActor.Props((me, message) =>
+            {
+                registrations += message is WatchKeys ? 1 : 0;
+                keys.Tell(message, me.From);
+            }),
+            $"gateway{number}");
         return new Member(
             keys,
-            system.ActorOf(ActorProps.Create(() => new WatchPagesActor(keys, MaxPageBytes, () => world.Now)), $"pages{number}"),
+            system.ActorOf(ActorProps.Create(() => new WatchPagesActor(gateway, MaxPageBytes, () => world.Now)), $"pages{number}"),
             statistics);
     }
 

@@ -19,6 +19,9 @@ namespace Keva.Node.Service.Locks;
 internal sealed class LockService(IKeyValueStore store, WriteRouting routing, RequestRules rules, LockRequests requests, TimeProvider clock)
     : ILockService
 {
+    // A session further back in the queue reads the queue again each time this many sessions have left.
+    private const int EntriesPerRead = 32;
+
     private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
 
     private static readonly KevaFailure Taken = new(KevaError.Locked, "Another session holds the lock.");
@@ -137,21 +140,22 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         {
             // The node's own store answers at once. Waiting for it with a token would need the thread pool, which the simulator lacks.
             using var watch = await store.WatchAsync(queue, revision, CancellationToken.None);
-            if (watch.Error is not null || HasGone(entry, watch.Missed))
+            if (watch.Error is not null || HasGone(entry.Key, watch.Missed))
             {
                 return false;
             }
 
             watch.ClearMissed();
+            byte[]? ahead;
             do
             {
-                var page = await store.ListAsync(new KeyRange { Prefix = queue, Limit = 1 }, ReadConsistency.Stale);
-                if (page.Keys is [var first] && AreSame(first.Key, entry.Key))
+                (var isFirst, ahead) = await FindAheadAsync(queue, entry);
+                if (isFirst)
                 {
                     return true;
                 }
             }
-            while (await StaysAsync(entry, watch, either.Token));
+            while (await StaysAsync(entry, ahead, watch, either.Token));
         }
         catch (OperationCanceledException)
         {
@@ -161,20 +165,37 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         return false;
     }
 
-    /// <summary>Waits for a change of the queue. Returns false if the entry is gone, or if the watch has ended.</summary>
-    private static async Task<bool> StaysAsync(KeyValueRecord entry, KeyWatch watch, CancellationToken cancellation)
+    /// <summary>Finds the key of an entry that must leave before this one can be first; null if the read shows none.</summary>
+    private async Task<(bool IsFirst, byte[]? Ahead)> FindAheadAsync(ReadOnlyMemory<byte> queue, KeyValueRecord entry)
     {
-        var stays = await watch.Changes.WaitToReadAsync(cancellation);
-        while (watch.Changes.TryRead(out var changes))
+        var page = await store.ListAsync(new KeyRange { Prefix = queue, Limit = EntriesPerRead }, ReadConsistency.Stale);
+        var ahead = page.Keys.Count(other => other.Key.Span.SequenceCompareTo(entry.KeySpan) < 0);
+        return (page.Keys is [var first, ..] && AreSame(first.Key, entry.Key), ahead > 0 ? page.Keys[ahead - 1].Key.ToArray() : null);
+    }
+
+    /// <summary>
+    /// Waits until the entry ahead has left, or for any change if that entry is unknown. So a hand-over makes only one session read the
+    /// queue. Returns false if the session's own entry is gone, or if the watch has ended.
+    /// </summary>
+    private static async Task<bool> StaysAsync(KeyValueRecord entry, byte[]? ahead, KeyWatch watch, CancellationToken cancellation)
+    {
+        var stays = true;
+        var mayBeFirst = false;
+        while (stays && !mayBeFirst)
         {
-            stays &= !HasGone(entry, changes);
+            stays = await watch.Changes.WaitToReadAsync(cancellation);
+            while (watch.Changes.TryRead(out var changes))
+            {
+                stays &= !HasGone(entry.Key, changes);
+                mayBeFirst |= ahead is null || HasGone(ahead, changes);
+            }
         }
 
         return stays;
     }
 
-    private static bool HasGone(KeyValueRecord entry, KeyChanges changes) =>
-        changes.Changes.Any(change => change.Kind != KeyChangeKind.Set && AreSame(change.Record.Key, entry.Key));
+    private static bool HasGone(ReadOnlyMemory<byte> key, KeyChanges changes) =>
+        changes.Changes.Any(change => change.Kind != KeyChangeKind.Set && AreSame(change.Record.Key, key));
 
     /// <returns>Null if the entry was already gone.</returns>
     private async Task<LockOutcome?> GiveUpAsync(

@@ -12,5 +12,8 @@ internal sealed record CallStream<TRequest, TAnswer>(
     /// <summary>Like <see cref="SendAsync"/>, but the message may wait for the next message, or for <see cref="FlushAsync"/>.</summary>
     public Func<TAnswer, Task> BufferAsync { get; init; } = SendAsync;
 
+    /// <summary>Buffers a message that consists of two sequences of encoded fields; null unless the stream speaks gRPC.</summary>
+    public Action<byte[], byte[]>? BufferEncoded { get; init; }
+
     public Func<Task> FlushAsync { get; init; } = static () => Task.CompletedTask;
 }

@@ -1,9 +1,16 @@
 using Keva.Etcd.Wire;
+using Keva.Node.Contracts;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Ranges;
 
 namespace Keva.Etcd.Calls;
+
+/// <summary>The changes of a batch from which a watch builds one message.</summary>
+/// <param name="End">The index after the last change.</param>
+/// <param name="Bytes">The size of the events; 0 if the watch wants none of these changes.</param>
+/// <param name="Format">Null unless the message has the whole batch, so that other watches can use the same bytes.</param>
+internal readonly record struct WatchMessage(int First, int End, long Bytes, EventFormat? Format);
 
 /// <summary>Decides which changes one watch reports, and in which messages.</summary>
 /// <param name="since">The watch reports the changes after this revision.</param>
@@ -12,6 +19,9 @@ internal sealed class WatchFilter(WatchCreation request, KeyInterval keys, long 
 {
     // Many clients accept at most 4 MiB in a message. A message ends at the first end of a revision after this size.
     private const long MessageBytes = 256 * 1024;
+
+    // A longer message consists mostly of values. Encoding them is only a copy, so a shared copy would save nothing.
+    private const long MaxSharedBytes = 64 * 1024;
 
     private readonly bool wantsPuts = !request.Filters.Contains(WatchCreation.Types.Filter.Noput);
     private readonly bool wantsDeletes = !request.Filters.Contains(WatchCreation.Types.Filter.Nodelete);
@@ -25,24 +35,28 @@ internal sealed class WatchFilter(WatchCreation request, KeyInterval keys, long 
     public long LastIncompleteIn(KeyChanges batch) =>
         wantsPrevious ? batch.Changes.LastOrDefault(change => !change.KnowsPrevious && WantsPrevious(change) && Wants(change)).Revision : 0;
 
-    /// <summary>Splits the batch into messages. The events are built only when the caller reads them.</summary>
-    public IEnumerable<(IEnumerable<WatchEvent> Events, long Bytes)> MessagesOf(KeyChanges batch)
+    /// <summary>Returns the message that begins with the change at this index.</summary>
+    public WatchMessage MessageAt(IReadOnlyList<KeyChange> changes, int first)
     {
-        var changes = batch.Changes;
-        var first = 0;
+        var end = first;
         var bytes = 0L;
-        for (var end = 1; end <= changes.Count; end++)
+        var whole = 0;
+        for (; end < changes.Count && (bytes < MessageBytes || changes[end].Revision == changes[end - 1].Revision); end++)
         {
-            var change = changes[end - 1];
-            bytes += Wants(change) ? BytesOf(change.Record) + (WantsPrevious(change) ? BytesOf(change.Previous) : 0) : 0;
-            if (end == changes.Count ? bytes > 0 : bytes >= MessageBytes && changes[end].Revision > change.Revision)
+            var change = changes[end];
+            if (Wants(change))
             {
-                yield return (changes.Skip(first).Take(end - first).Where(Wants).Select(EventOf), bytes);
-                first = end;
-                bytes = 0;
+                bytes += BytesOf(change.Record) + (WantsPrevious(change) ? BytesOf(change.Previous) : 0);
+                whole += WantsPrevious(change) == wantsPrevious ? 1 : 0;
             }
         }
+
+        var format = wantsPrevious ? EventFormat.GrpcWithPrevious : EventFormat.Grpc;
+        return new WatchMessage(first, end, bytes, whole == changes.Count && bytes <= MaxSharedBytes ? format : null);
     }
+
+    public IEnumerable<WatchEvent> EventsOf(KeyChanges batch, WatchMessage message) =>
+        batch.Changes.Take(message.First..message.End).Where(Wants).Select(EventOf);
 
     private static long BytesOf(KeyValueRecord record) => record.IsNone ? 0 : RangeSelection.BytesPerRecord + record.ContentSize;
 

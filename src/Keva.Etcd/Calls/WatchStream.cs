@@ -1,4 +1,4 @@
-using System.Threading.Channels;
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Grpc.Core;
 using Keva.Etcd.Wire;
@@ -29,7 +29,8 @@ internal sealed class WatchStream : IDisposable
     private readonly Dictionary<long, Watch> watches = [];
 
     // The watches that have changes to report. Each watch is in here at most once.
-    private readonly Channel<Watch> ready = Channel.CreateUnbounded<Watch>();
+    private readonly ConcurrentQueue<Watch> ready = new();
+    private readonly StreamSignal signal = new();
     private long nextId;
     private long bufferedBytes;
 
@@ -115,8 +116,6 @@ internal sealed class WatchStream : IDisposable
         }
 
         long? since = request.StartRevision > 0 ? request.StartRevision - 1 : null;
-        var (error, _, floor) = await call.Services.Ranges.GetFloorAsync();
-        ThrowIf(error);
         var source = await call.Services.Ranges.WatchAsync(keys, since, stream.Ended);
         if (source.Error is { Error: not KevaError.Compacted } failure)
         {
@@ -126,7 +125,7 @@ internal sealed class WatchStream : IDisposable
             return;
         }
 
-        var watch = new Watch(IdFor(request), source, new WatchFilter(request, keys, since ?? source.Missed.Revision, floor));
+        var watch = new Watch(IdFor(request), source, new WatchFilter(request, keys, since ?? source.Missed.Revision, source.Floor));
         watches.Add(watch.Id, watch);
         var header = since is null ? call.HeaderAt(watch.Filter.Since) : call.Header();
         await stream.SendAsync(new WatchAnswer { Header = header, WatchId = watch.Id, Created = true });
@@ -140,7 +139,12 @@ internal sealed class WatchStream : IDisposable
         await ReportAsync(watch, source.Missed);
         source.ClearMissed();
         source.TooSlow.Register(() => Interrupt(watch));
-        _ = QueueWhenReadyAsync(watch);
+        source.Queue!.Listen(() => OnChanged(watch));
+        source.Queue.FinishReading();
+        if (source.Changes.Count > 0 || source.Changes.Completion.IsCompleted)
+        {
+            OnChanged(watch);
+        }
     }
 
     private string? Validate(WatchCreation request)
@@ -182,15 +186,12 @@ internal sealed class WatchStream : IDisposable
     }
 
     /// <summary>Runs outside of the turns, and may outlive the stream.</summary>
-    private async Task QueueWhenReadyAsync(Watch watch)
+    private void OnChanged(Watch watch)
     {
-        if (await watch.Source.Changes.WaitToReadAsync(CancellationToken.None))
+        if (!watch.SetReady(isReady: true))
         {
-            ready.Writer.TryWrite(watch);
-        }
-        else
-        {
-            Interrupt(watch);
+            ready.Enqueue(watch);
+            signal.Set();
         }
     }
 
@@ -205,16 +206,28 @@ internal sealed class WatchStream : IDisposable
     // One change may concern many watches of the stream. They share a turn, and their events share the writes to the connection.
     private async Task ReportChangesAsync()
     {
-        while (await ready.Reader.WaitToReadAsync(stream.Ended))
+        await using var closing = stream.Ended.Register(signal.Close);
+        var report = ReportReadyAsync;
+        while (await signal.WaitAsync())
         {
-            await RunLockedAsync(async () =>
+            await RunLockedAsync(report);
+        }
+
+        stream.Ended.ThrowIfCancellationRequested();
+    }
+
+    private async Task ReportReadyAsync()
+    {
+        signal.Reset();
+        for (var left = ready.Count; left > 0 && ready.TryDequeue(out var watch); left--)
+        {
+            watch.SetReady(isReady: false);
+            await ReportQueuedAsync(watch, long.MaxValue);
+            watch.Source.Queue!.FinishReading();
+            if (watch.Source.Changes.Completion.IsCompleted)
             {
-                for (var left = ready.Reader.Count; left > 0 && ready.Reader.TryRead(out var watch); left--)
-                {
-                    await ReportQueuedAsync(watch, long.MaxValue);
-                    _ = watch.IsCanceled ? Task.CompletedTask : QueueWhenReadyAsync(watch);
-                }
-            });
+                Interrupt(watch);
+            }
         }
     }
 
@@ -240,28 +253,52 @@ internal sealed class WatchStream : IDisposable
             return;
         }
 
-        foreach (var (events, bytes) in watch.Filter.MessagesOf(batch))
+        for (var next = 0; next < batch.Changes.Count;)
         {
-            if (bufferedBytes + bytes <= AnswerBudget.FreeBytes)
-            {
-                bufferedBytes += bytes;
-                await stream.BufferAsync(AnswerOf(watch, events));
-            }
-            else
+            var message = watch.Filter.MessageAt(batch.Changes, next);
+            next = message.End;
+            if (bufferedBytes + message.Bytes > AnswerBudget.FreeBytes)
             {
                 bufferedBytes = 0;
-                await SendAsync(watch, events, bytes);
+                await SendAsync(watch, batch, message);
+            }
+            else if (message.Bytes > 0)
+            {
+                bufferedBytes += message.Bytes;
+                await BufferAsync(watch, batch, message);
             }
         }
     }
 
-    private Task SendAsync(Watch watch, IEnumerable<WatchEvent> events, long bytes) =>
-        call.SendEventsAsync(bytes, () => stream.SendAsync(AnswerOf(watch, events)), stream.Ended);
+    private Task SendAsync(Watch watch, KeyChanges batch, WatchMessage message) => call.SendEventsAsync(
+        message.Bytes,
+        async () =>
+        {
+            await BufferAsync(watch, batch, message);
+            await stream.FlushAsync();
+        },
+        stream.Ended);
+
+    private Task BufferAsync(Watch watch, KeyChanges batch, WatchMessage message)
+    {
+        if (stream.BufferEncoded is { } buffer && message.Format is { } format
+            && watch.Source.Queue!.EncodeOnce(batch, format, (this, watch.Filter, message), EncodeWithoutId) is { } shared)
+        {
+            buffer(watch.EncodedId, shared);
+            return Task.CompletedTask;
+        }
+
+        return stream.BufferAsync(AnswerOf(watch.Id, watch.Filter.EventsOf(batch, message)));
+    }
+
+    // Protobuf leaves out a field that is 0.
+    private static byte[] EncodeWithoutId(KeyChanges batch, (WatchStream Stream, WatchFilter Filter, WatchMessage Message) first) =>
+        first.Stream.AnswerOf(id: 0, first.Filter.EventsOf(batch, first.Message)).ToByteArray();
 
     // Some clients resume from the revision in the header. So that revision must not be ahead of events that are still to come.
-    private WatchAnswer AnswerOf(Watch watch, IEnumerable<WatchEvent> events)
+    private WatchAnswer AnswerOf(long id, IEnumerable<WatchEvent> events)
     {
-        var answer = new WatchAnswer { WatchId = watch.Id, Events = { events } };
+        var answer = new WatchAnswer { WatchId = id, Events = { events } };
         answer.Header = call.HeaderAt(answer.Events[^1].Kv.ModRevision);
         return answer;
     }
@@ -285,6 +322,13 @@ internal sealed class WatchStream : IDisposable
 
     private sealed record Watch(long Id, KeyWatch Source, WatchFilter Filter)
     {
+        private bool isQueued;
+
+        public byte[] EncodedId { get; } = new WatchAnswer { WatchId = Id }.ToByteArray();
+
         public bool IsCanceled { get; set; }
+
+        /// <summary>Returns the previous value. Any thread may call this.</summary>
+        public bool SetReady(bool isReady) => Interlocked.Exchange(ref isQueued, isReady);
     }
 }

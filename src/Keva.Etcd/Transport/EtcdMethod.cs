@@ -114,14 +114,16 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
 
     private Task<bool> ServeGrpcAsync(Exchange exchange, IAsyncStreamReader<TRequest> requests, IServerStreamWriter<TAnswer> answers)
     {
+        var writer = exchange.Http.Response.BodyWriter;
         answers.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
         return RunAsync(exchange, lifetime => new(requests.ReadAllAsync(), SendAsync, lifetime.End, lifetime.Ended)
         {
             BufferAsync = answers.WriteAsync,
+            BufferEncoded = (first, second) => GrpcFrames.Write(writer, first, second),
             FlushAsync = FlushAsync,
         });
 
-        Task FlushAsync() => exchange.Http.Response.BodyWriter.FlushAsync(CancellationToken.None).AsTask();
+        Task FlushAsync() => writer.FlushAsync(CancellationToken.None).AsTask();
 
         async Task SendAsync(TAnswer answer)
         {

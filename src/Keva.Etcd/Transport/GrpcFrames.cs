@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
 using Grpc.Core;
@@ -32,6 +33,17 @@ internal static class GrpcFrames
         using var packed = new MemoryStream(body, PrefixBytes, length);
         using var message = Gzip.Decompress(packed, maxBytes, unpacked => exchange.Call.ReserveRequest(body.Length + unpacked));
         return message.GetBuffer().AsMemory(0, (int)message.Length);
+    }
+
+    /// <summary>Writes two sequences of encoded fields as one message of a stream. The first sequence must be short.</summary>
+    public static void Write(IBufferWriter<byte> writer, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
+    {
+        var start = writer.GetSpan(PrefixBytes + first.Length);
+        start[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(start[1..], first.Length + second.Length);
+        first.CopyTo(start[PrefixBytes..]);
+        writer.Advance(PrefixBytes + first.Length);
+        writer.Write(second);
     }
 
     /// <summary>Sends the answer and the call's further chunks as one message. Protobuf merges messages that follow each other.</summary>

@@ -22,9 +22,6 @@ internal interface IRangeStore
     /// <param name="since">The last revision whose changes the caller does not want, also a future one; null for now.</param>
     Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation);
 
-    /// <summary>Returns the revision of the last compaction that this node has applied; 0 if there was none.</summary>
-    Task<RangeOutcome> GetFloorAsync();
-
     /// <summary>Refuses all later reads and watches below this revision, which the store must have reached.</summary>
     Task<RangeOutcome> CompactAsync(long revision);
 

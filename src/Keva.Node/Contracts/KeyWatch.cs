@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Store;
 
@@ -35,6 +36,12 @@ public sealed class KeyWatch(KevaFailure? error, KeyChanges missed, ChannelReade
     internal CancellationToken TooSlow { get; init; }
 
     public ChannelReader<KeyChanges> Changes => changes;
+
+    /// <summary>Null if the changes do not come from a node's queue, as after a refusal.</summary>
+    internal IWatchQueue? Queue => changes as IWatchQueue;
+
+    /// <summary>For a watch of an interval: the revision of the last compaction before the watch began.</summary>
+    internal long Floor { get; set; }
 
     public static KeyWatch Refused(KevaFailure failure)
     {

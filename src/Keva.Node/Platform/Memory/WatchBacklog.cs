@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Keva.Node.Base;
+using Keva.Node.Contracts;
 using Keva.Node.Watching;
 
 namespace Keva.Node.Platform.Memory;
@@ -16,12 +17,15 @@ internal sealed class WatchBacklog(long maxBytes)
     private const int BytesPerSlot = 32;
 
     // A batch without its records, and each change in the batch.
-    private const int BytesPerBatch = 128;
+    private const int BytesPerBatch = 176;
     private const int BytesPerChange = 64;
+
+    // Encodings are kept only below this fraction of the limit, so that they leave most of the memory to the changes of slow watchers.
+    private const int ShareOfEncodings = 8;
 
     private readonly Lock gate = new();
     private readonly PinnedMemory records = new();
-    private readonly Dictionary<KeyChanges, int> readers = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<KeyChanges, UnreadBatch> batches = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<Queue> lagging = [];
     private long listBytes;
     private long lastNumber;
@@ -36,13 +40,16 @@ internal sealed class WatchBacklog(long maxBytes)
     /// <summary>How many clients watch keys through this node, in whichever groups.</summary>
     public long Clients => Volatile.Read(ref clients);
 
+    private bool HasRoomForEncodings => Bytes < maxBytes / ShareOfEncodings;
+
     /// <param name="maxBatches">How many batches of changes the queue holds.</param>
     public Queue Open(int maxBatches) => new(this, maxBatches);
 
-    private void Hold(KeyChanges batch)
+    private UnreadBatch Hold(KeyChanges batch)
     {
         listBytes += BytesPerSlot;
-        if (CollectionsMarshal.GetValueRefOrAddDefault(readers, batch, out _)++ == 0)
+        var unread = CollectionsMarshal.GetValueRefOrAddDefault(batches, batch, out _) ??= new UnreadBatch(batch);
+        if (unread.Readers++ == 0)
         {
             listBytes += BytesPerBatch + ((long)BytesPerChange * batch.Changes.Count);
             foreach (var change in batch.Changes)
@@ -51,15 +58,18 @@ internal sealed class WatchBacklog(long maxBytes)
                 records.Hold(change.Previous.IsNone ? default : change.Previous.Key);
             }
         }
+
+        return unread;
     }
 
-    private void Release(KeyChanges batch)
+    private void Release(UnreadBatch unread)
     {
         listBytes -= BytesPerSlot;
-        if (--readers[batch] == 0)
+        if (--unread.Readers == 0)
         {
-            readers.Remove(batch);
-            listBytes -= BytesPerBatch + ((long)BytesPerChange * batch.Changes.Count);
+            var batch = unread.Batch;
+            batches.Remove(batch);
+            listBytes -= BytesPerBatch + ((long)BytesPerChange * batch.Changes.Count) + unread.EncodedBytes;
             foreach (var change in batch.Changes)
             {
                 records.Release(change.Record.Key);
@@ -68,10 +78,25 @@ internal sealed class WatchBacklog(long maxBytes)
         }
     }
 
+    /// <summary>Returns the encoding that counts. Two threads may have encoded the batch at the same time.</summary>
+    private byte[] Keep(UnreadBatch unread, EventFormat format, byte[] encoded)
+    {
+        lock (gate)
+        {
+            if (unread.Readers > 0 && unread.Find(format) is null)
+            {
+                unread.Add(format, encoded);
+                listBytes += encoded.Length;
+            }
+
+            return unread.Find(format) ?? encoded;
+        }
+    }
+
     /// <summary>Call this before a batch is added. So a batch of any size reaches the watchers that have read everything before.</summary>
     private void EnforceLimit(KeyChanges next)
     {
-        if (Bytes <= maxBytes || readers.ContainsKey(next))
+        if (Bytes <= maxBytes || batches.ContainsKey(next))
         {
             return;
         }
@@ -91,10 +116,11 @@ internal sealed class WatchBacklog(long maxBytes)
     {
         private readonly WatchBacklog backlog;
         private readonly Channel<KeyChanges> unread;
-        private readonly Queue<(KeyChanges Batch, long Number)> held = new();
+        private readonly Queue<(UnreadBatch Batch, long Number)> held = new();
         private readonly CancellationTokenSource tooSlow = new();
         private long? writtenThrough;
-        private bool isReadingFirst;
+        private volatile UnreadBatch? reading;
+        private volatile Action? onChanged;
         private bool isEnded;
         private bool isClientWatch;
 
@@ -175,14 +201,13 @@ internal sealed class WatchBacklog(long maxBytes)
 
         private void Hold(KeyChanges batch)
         {
-            held.Enqueue((batch, ++backlog.lastNumber));
+            held.Enqueue((backlog.Hold(batch), ++backlog.lastNumber));
             backlog.lagging.Add(this);
-            backlog.Hold(batch);
         }
 
         private void FinishReading()
         {
-            if (isReadingFirst)
+            if (reading is not null)
             {
                 ReleaseFirst();
             }
@@ -190,7 +215,7 @@ internal sealed class WatchBacklog(long maxBytes)
 
         private void ReleaseFirst()
         {
-            isReadingFirst = false;
+            reading = null;
             backlog.Release(held.Dequeue().Batch);
             if (held.Count == 0)
             {
@@ -209,7 +234,7 @@ internal sealed class WatchBacklog(long maxBytes)
                     {
                         queue.backlog.EnforceLimit(missed);
                         queue.Hold(missed);
-                        queue.isReadingFirst = true;
+                        queue.reading = queue.held.Peek().Batch;
                     }
                 }
             }
@@ -227,15 +252,17 @@ internal sealed class WatchBacklog(long maxBytes)
                 lock (queue.backlog.gate)
                 {
                     queue.backlog.EnforceLimit(item);
-                    var isWritten = queue.unread.Writer.TryWrite(item);
-                    if (isWritten)
+                    if (!queue.unread.Writer.TryWrite(item))
                     {
-                        queue.writtenThrough = Math.Max(queue.writtenThrough ?? 0, item.Revision);
-                        queue.Hold(item);
+                        return false;
                     }
 
-                    return isWritten;
+                    queue.writtenThrough = Math.Max(queue.writtenThrough ?? 0, item.Revision);
+                    queue.Hold(item);
                 }
+
+                queue.onChanged?.Invoke();
+                return true;
             }
 
             public override bool TryComplete(Exception? error = null)
@@ -249,14 +276,21 @@ internal sealed class WatchBacklog(long maxBytes)
                     queue.TryContinue = null;
                 }
 
-                return (revision is not null && tryContinue?.Invoke(revision.Value) == true) || queue.unread.Writer.TryComplete(error);
+                if (revision is not null && tryContinue?.Invoke(revision.Value) == true)
+                {
+                    return true;
+                }
+
+                var wasOpen = queue.unread.Writer.TryComplete(error);
+                queue.onChanged?.Invoke();
+                return wasOpen;
             }
 
             public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellationToken = default) =>
                 queue.unread.Writer.WaitToWriteAsync(cancellationToken);
         }
 
-        private sealed class QueueReader(Queue queue) : ChannelReader<KeyChanges>
+        private sealed class QueueReader(Queue queue) : ChannelReader<KeyChanges>, IWatchQueue
         {
             public override Task Completion => queue.unread.Reader.Completion;
 
@@ -273,18 +307,41 @@ internal sealed class WatchBacklog(long maxBytes)
                 lock (queue.backlog.gate)
                 {
                     queue.FinishReading();
-                    return queue.isReadingFirst = queue.unread.Reader.TryRead(out item);
+                    var isRead = queue.unread.Reader.TryRead(out item);
+                    queue.reading = isRead ? queue.held.Peek().Batch : null;
+                    return isRead;
                 }
             }
 
             public override ValueTask<bool> WaitToReadAsync(CancellationToken cancellationToken = default)
             {
-                lock (queue.backlog.gate)
+                FinishReading();
+                return queue.unread.Reader.WaitToReadAsync(cancellationToken);
+            }
+
+            public void Listen(Action onChanged) => queue.onChanged = onChanged;
+
+            public void FinishReading()
+            {
+                if (queue.reading is not null)
                 {
-                    queue.FinishReading();
+                    lock (queue.backlog.gate)
+                    {
+                        queue.FinishReading();
+                    }
+                }
+            }
+
+            public byte[]? EncodeOnce<TState>(KeyChanges batch, EventFormat format, TState state, Func<KeyChanges, TState, byte[]> encode)
+            {
+                if (queue.reading is not { } current || !ReferenceEquals(current.Batch, batch))
+                {
+                    return null;
                 }
 
-                return queue.unread.Reader.WaitToReadAsync(cancellationToken);
+                return current.Find(format) ?? (current.Readers > 1 && queue.backlog.HasRoomForEncodings
+                    ? queue.backlog.Keep(current, format, encode(batch, state))
+                    : null);
             }
         }
     }

@@ -40,8 +40,6 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
     public Task<RangeOutcome> CompactAsync(long revision) =>
         token.Rights.MayWrite("compact_rev_key"u8) ? store.CompactAsync(revision) : Task.FromResult(new RangeOutcome(null));
 
-    public Task<RangeOutcome> GetFloorAsync() => store.GetFloorAsync();
-
     public Task<RangeOutcome> GetWatchProgressAsync() => store.GetWatchProgressAsync();
 
     /// <summary>

@@ -56,6 +56,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
         var watch = await cluster.WatchAsync(keys.CommonPrefix, since, cancellation);
         if (!spaces().Overlaps(keys))
         {
+            watch.Floor = floor.Revision;
             return watch;
         }
 
@@ -73,7 +74,7 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
         (await GetFloorAsync()).Error is { } failure ? new RangeOutcome(failure) : await cluster.AskWatchProgressAsync();
 
     // This read also waits for the watches. The store answers a write before it passes the changes on to them, but a read only afterwards.
-    public async Task<RangeOutcome> GetFloorAsync()
+    private async Task<RangeOutcome> GetFloorAsync()
     {
         var record = await cluster.GetAsync(SystemKeys.Floor, ReadConsistency.Stale);
         return new RangeOutcome(record.Error, Revision: CompactionFloor.In(record.Value.Span));

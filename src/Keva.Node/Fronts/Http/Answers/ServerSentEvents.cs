@@ -70,6 +70,24 @@ internal sealed class ServerSentEvents(HttpExchange exchange)
         ? ValueTask.CompletedTask
         : exchange.WriteBodyAsync(writer ??= exchange.StartStream(KevaHeaders.EventStream));
 
+    /// <summary>Removes and returns the unsent events. They must have no long key or value (<see cref="JsonBody.Whole"/>).</summary>
+    public byte[] TakeEncoded()
+    {
+        var encoded = Unsent.Whole!.Value.ToArray();
+        Unsent.Clear();
+        return encoded;
+    }
+
+    /// <summary>Sends what <see cref="TakeEncoded"/> has returned, for this stream or for another.</summary>
+    public async ValueTask SendEncodedAsync(ReadOnlyMemory<byte> events)
+    {
+        writer ??= exchange.StartStream(KevaHeaders.EventStream);
+        for (var sent = 0; sent < events.Length; sent += BodySender.SmallSliceBytes)
+        {
+            await exchange.WriteChunkAsync(writer, events.Slice(sent, Math.Min(BodySender.SmallSliceBytes, events.Length - sent)));
+        }
+    }
+
     private Utf8JsonWriter BeginEvent(string? id, string name)
     {
         Unsent.IsStreaming = true;

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Watching;
 using Keva.Store;
@@ -53,6 +54,55 @@ public sealed class WatchBacklogTests
 
         Assert.True(one.Writer.TryWrite(batch) && other.Writer.TryWrite(batch));
         Assert.True(one.Reader.TryRead(out _) && other.Reader.TryRead(out _));
+    }
+
+    [Fact]
+    public void Watchers_share_one_encoding_for_each_format_which_counts_until_the_last_has_read_it()
+    {
+        var batch = Change(valueBytes: 10);
+        var readers = Deliver(batch, watchers: 10);
+        var before = backlog.Bytes;
+
+        var encodings = readers.Select((reader, i) => Encode(reader, batch, i < 5 ? EventFormat.Grpc : EventFormat.ServerSent)).ToList();
+
+        Assert.Equal([5, 5], encodings.GroupBy(bytes => bytes).Select(same => same.Count()));
+        Assert.Equal(before + 2000, backlog.Bytes);
+        readers.ForEach(reader => reader.FinishReading());
+        Assert.Equal(0, backlog.Bytes);
+    }
+
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(2, MaxBytes / 2)]
+    public void The_backlog_keeps_no_encoding_for_a_lone_watcher_or_when_memory_is_short(int watchers, int valueBytes)
+    {
+        var batch = Change(valueBytes);
+
+        Assert.Null(Encode(Deliver(batch, watchers)[0], batch, EventFormat.Grpc));
+    }
+
+    [Fact]
+    public void A_listener_hears_of_each_batch_and_of_the_end()
+    {
+        using var queue = backlog.Open(maxBatches: 10);
+        var heard = new List<(int, bool)>();
+        ((IWatchQueue)queue.Reader).Listen(() => heard.Add((queue.Reader.Count, queue.Reader.Completion.IsCompleted)));
+
+        queue.Writer.TryWrite(Change(valueBytes: 10));
+        queue.Reader.TryRead(out _);
+        queue.Writer.TryComplete();
+
+        Assert.Equal([(1, false), (0, true)], heard);
+    }
+
+    private static byte[]? Encode(IWatchQueue reader, KeyChanges batch, EventFormat format) =>
+        reader.EncodeOnce(batch, format, 1000, static (_, length) => new byte[length]);
+
+    private List<IWatchQueue> Deliver(KeyChanges batch, int watchers)
+    {
+        var queues = Enumerable.Range(0, watchers).Select(_ => backlog.Open(maxBatches: 10)).ToList();
+        Assert.All(queues, queue => Assert.True(queue.Writer.TryWrite(batch) && queue.Reader.TryRead(out _)));
+        return queues.ConvertAll(queue => (IWatchQueue)queue.Reader);
     }
 
     private KeyChanges Change(int valueBytes)

@@ -4,6 +4,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Watching;
 using Keva.Store;
 using Microsoft.AspNetCore.Http;
 
@@ -17,6 +18,9 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOff)
 {
     public const string Path = "/v1/storage/watch";
+
+    // Escaping can make the events of a batch six times as long.
+    private const int MaxSharedBatchBytes = 64 * 1024;
 
     private static readonly KevaFailure KeepsNoPrevious = new(
         KevaError.BadRequest, "This node keeps no previous values. Start all nodes with store.previous-values = on.");
@@ -105,27 +109,29 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
     /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>
     private static async ValueTask<bool?> TrySendAsync(ServerSentEvents stream, MergedWatch watch, bool withPrevious)
     {
-        if (watch.TryRead() is not var (origin, (changes, revision), wereMissed))
+        if (watch.TryRead() is not var (origin, batch, wereMissed))
         {
             return false;
         }
 
+        var (changes, revision) = batch;
         if (withPrevious && changes.Any(change => change.Revision > origin.Sent && !change.KnowsPrevious))
         {
             return null;
         }
 
+        var format = withPrevious ? EventFormat.ServerSentWithPrevious : EventFormat.ServerSent;
+        if (!wereMissed && CanShare(watch, changes)
+            && origin.Watch.Queue?.EncodeOnce(batch, format, (stream, watch, withPrevious), Encode) is { } shared)
+        {
+            origin.Sent = Math.Max(origin.Sent, revision);
+            await stream.SendEncodedAsync(shared);
+            return true;
+        }
+
         for (var i = 0; i < changes.Count; i++)
         {
-            // This node may lag behind the node that served the client's previous watch. Skip what the client has got from that node.
-            var change = withPrevious ? changes[i] : changes[i] with { Previous = default };
-            if (change.Revision > origin.Sent)
-            {
-                var isLast = change.Revision <= revision && (i + 1 == changes.Count || changes[i + 1].Revision > change.Revision);
-                origin.Sent = isLast ? change.Revision : origin.Sent;
-                stream.Add(isLast ? watch.Cursor : null, NameOf(change.Kind), json => Write(json, stream.Unsent, change, origin.Group));
-            }
-
+            Add(stream, watch, origin, batch, i, withPrevious);
             if (stream.IsFull)
             {
                 await stream.FlushAsync();
@@ -137,6 +143,54 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         origin.Sent = Math.Max(origin.Sent, revision);
         await (needsId ? stream.SendIdAsync(watch.Cursor) : stream.FlushAsync());
         return true;
+    }
+
+    /// <summary>Whether the changes are short, and give this client the same events and ids as any other.</summary>
+    private static bool CanShare(MergedWatch watch, IReadOnlyList<KeyChange> changes)
+    {
+        if (watch is not { Watches: [var only], Ahead: null } || changes.Count == 0 || changes[0].Revision <= only.Sent)
+        {
+            return false;
+        }
+
+        var bytes = 0L;
+        for (var i = 0; i < changes.Count; i++)
+        {
+            var change = changes[i];
+            bytes += change.Bytes;
+            if (bytes > MaxSharedBatchBytes || IsLong(change.Record) || IsLong(change.Previous))
+            {
+                return false;
+            }
+        }
+
+        return true;
+
+        static bool IsLong(KeyValueRecord record) => !record.IsNone && record.ContentSize > JsonBody.MaxEncodedStreamBytes;
+    }
+
+    private static byte[] Encode(KeyChanges batch, (ServerSentEvents Stream, MergedWatch Watch, bool WithPrevious) client)
+    {
+        for (var i = 0; i < batch.Changes.Count; i++)
+        {
+            Add(client.Stream, client.Watch, client.Watch.Watches[0], batch, i, client.WithPrevious);
+        }
+
+        return client.Stream.TakeEncoded();
+    }
+
+    private static void Add(ServerSentEvents stream, MergedWatch watch, GroupWatch origin, KeyChanges batch, int index, bool withPrevious)
+    {
+        var (changes, revision) = batch;
+        var change = withPrevious ? changes[index] : changes[index] with { Previous = default };
+
+        // This node may lag behind the node that served the client's previous watch. Skip what the client has got from that node.
+        if (change.Revision > origin.Sent)
+        {
+            var isLast = change.Revision <= revision && (index + 1 == changes.Count || changes[index + 1].Revision > change.Revision);
+            origin.Sent = isLast ? change.Revision : origin.Sent;
+            stream.Add(isLast ? watch.Cursor : null, NameOf(change.Kind), json => Write(json, stream.Unsent, change, origin.Group));
+        }
     }
 
     private static void Write(Utf8JsonWriter json, JsonBody body, KeyChange change, uint group)

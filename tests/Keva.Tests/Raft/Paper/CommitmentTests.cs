@@ -142,6 +142,24 @@ public sealed class CommitmentTests
         Assert.Empty(leader.SentOf<CommitNotice>(to: 3));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leader_sends_a_commit_notice_at_once_to_a_follower_that_asks_for_it(bool isCommittedAlready)
+    {
+        var leader = Clusters.LeaderOfThree();
+        leader.Propose("a");
+        if (isCommittedAlready)
+        {
+            leader.AnswerAppends(3);
+        }
+
+        leader.Receive(2, new AppendEntriesAccepted(leader.Core.Term, new LogIndex(2)) { AwaitsCommit = true });
+
+        Assert.Equal(new LogIndex(2), leader.SingleSent<CommitNotice>(to: 2).CommitIndex);
+        Assert.Empty(leader.SentOf<CommitNotice>(to: 3));
+    }
+
     /// <summary>A heartbeat must not make a follower commit what it does not share with the leader.</summary>
     [Fact]
     public void The_commit_index_sent_to_a_follower_never_exceeds_its_match_index()

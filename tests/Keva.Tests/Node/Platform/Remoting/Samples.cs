@@ -33,6 +33,7 @@ internal static class Samples
         ("AppendEntriesRequest", new AppendEntriesRequest(new Term(7), Id(40, 6), Entries(), new LogIndex(39))),
         ("AppendEntriesRequest without entries", new AppendEntriesRequest(new Term(7), Id(40, 6), EntryBatch.Empty, new LogIndex(40))),
         ("AppendEntriesAccepted", new AppendEntriesAccepted(new Term(7), new LogIndex(43))),
+        ("AppendEntriesAcceptedAwaiting", new AppendEntriesAccepted(new Term(7), new LogIndex(43)) { AwaitsCommit = true }),
         ("AppendEntriesRejected", new AppendEntriesRejected(new Term(7), new LogIndex(40), Id(21, 3), new LogIndex(35))),
         ("CommitNotice", new CommitNotice(new Term(7), new LogIndex(43))),
         ("HeartbeatRequest",

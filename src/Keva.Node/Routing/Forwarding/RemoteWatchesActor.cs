@@ -12,7 +12,7 @@ namespace Keva.Node.Routing.Forwarding;
 /// of the space, and only as fast as the client takes them. So a slow client needs little memory. If no member can serve the next page, the
 /// watch ends, and the client resumes from the same position with a new watch.
 /// </summary>
-internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
+internal sealed class RemoteWatchesActor : UntypedActor, IWithTimers
 {
     /// <summary>The maximum number of pages of changes that are buffered until the client reads them.</summary>
     public const int MaxUnread = 4;
@@ -38,14 +38,22 @@ internal sealed class RemoteWatchesActor : ReceiveActor, IWithTimers
     {
         this.members = members;
         lastNumber = firstNumber;
-        Receive<WatchKeys>(OnWatch);
-        Receive<UnwatchKeys>(OnUnwatch);
-        Receive<AwaitRevision>(OnAwait);
-        Receive<PageRead>(OnPage);
-        Receive<Retry>(_ => OnRetry());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case PageRead message: OnPage(message); break;
+            case AwaitRevision message: OnAwait(message); break;
+            case WatchKeys message: OnWatch(message); break;
+            case UnwatchKeys message: OnUnwatch(message); break;
+            case Retry: OnRetry(); break;
+            default: Unhandled(received); break;
+        }
+    }
 
     protected override void PostStop()
     {

@@ -10,7 +10,7 @@ namespace Keva.Node.Routing.Forwarding;
 /// Sends the changes of a space's keys to nodes that have no replica but whose clients watch these keys. The local watch stays registered
 /// from one page to the next. It may end at any time, because the next request can begin a new one from the history.
 /// </summary>
-internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
+internal sealed class WatchPagesActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
@@ -33,21 +33,29 @@ internal sealed class WatchPagesActor : ReceiveActor, IWithTimers
         this.gateway = gateway;
         this.maxBytes = maxBytes;
         this.now = now;
-        Receive<ReadWatch>(OnRead);
-        Receive<EndWatch>(message => End(watches.GetValueOrDefault(message.Watch)));
-        Receive<Update>(OnUpdate);
-
-        // A wait without changes ends the local watch, too. So the next request finds out if this replica has stopped serving.
-        Receive<Tick>(_ => EndAll(watch => now() >= watch.Deadline));
-        Receive<GatewayClosing>(message =>
-        {
-            // Answer all waiting requests now. The other nodes then ask again, and learn that this replica no longer serves.
-            EndAll(_ => true);
-            gateway.Forward(message);
-        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void OnReceive(object received)
+    {
+        switch (received)
+        {
+            case ReadWatch message: OnRead(message); break;
+            case Update message: OnUpdate(message); break;
+            case EndWatch message: End(watches.GetValueOrDefault(message.Watch)); break;
+            case Tick:
+                // A wait without changes ends the local watch, too. So the next request finds out if this replica has stopped serving.
+                EndAll(watch => now() >= watch.Deadline);
+                break;
+            case GatewayClosing:
+                // Answer all waiting requests now. The other nodes then ask again, and learn that this replica no longer serves.
+                EndAll(_ => true);
+                gateway.Forward(received);
+                break;
+            default: Unhandled(received); break;
+        }
+    }
 
     private void OnRead(ReadWatch request)
     {

@@ -212,8 +212,6 @@ internal sealed class WatchStream : IDisposable
         {
             await RunLockedAsync(report);
         }
-
-        stream.Ended.ThrowIfCancellationRequested();
     }
 
     private async Task ReportReadyAsync()

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Grpc.AspNetCore.Server.Model;
 using Grpc.Core;
@@ -99,24 +100,52 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
         new Method<TRequest, TAnswer>(
             MethodType.DuplexStreaming, Service, Name, BinaryMessages<TRequest>.Marshaller, BinaryMessages<TAnswer>.Marshaller),
         [],
-        (_, requests, answers, context) => ServeGrpcAsync(Exchange.FromContext(context), requests, answers));
+        async (_, requests, answers, context) => context.Status = await ServeGrpcAsync(Exchange.FromContext(context), requests, answers));
 
     public override Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body)
     {
         var requests = JsonMessages.Parse<TRequest>(body);
         exchange.Call.ReleaseRequest();
-        return RunAsync(exchange, lifetime => new(
-            requests.ToAsyncEnumerable(),
-            answer => exchange.SendJsonLineAsync("result", JsonMessages.Format(answer)),
-            lifetime.End,
-            lifetime.Ended));
+        return ServeJsonAsync(exchange, requests.ToAsyncEnumerable());
     }
 
-    private Task<bool> ServeGrpcAsync(Exchange exchange, IAsyncStreamReader<TRequest> requests, IServerStreamWriter<TAnswer> answers)
+    /// <summary>
+    /// Ends without an exception when the stream ends. A client of a lock resets a stream at each hand-over, and an exception would be
+    /// thrown again by every method that awaits it.
+    /// </summary>
+    private static async IAsyncEnumerable<TRequest> ReadAllAsync(
+        IAsyncStreamReader<TRequest> requests, StreamLifetime lifetime, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var next = requests.MoveNext(cancellation);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (next.Exception?.InnerException is IOException)
+            {
+                lifetime.End(Status.DefaultCancelled);
+            }
+
+            if (lifetime.Reason is not null || !await next)
+            {
+                yield break;
+            }
+
+            yield return requests.Current;
+        }
+    }
+
+    private async Task ServeJsonAsync(Exchange exchange, IAsyncEnumerable<TRequest> requests)
+    {
+        var status = await RunAsync(exchange, lifetime => new(
+            requests, answer => exchange.SendJsonLineAsync("result", JsonMessages.Format(answer)), lifetime.End, lifetime.Ended));
+        EtcdErrors.ThrowIf(status.StatusCode != StatusCode.OK, status);
+    }
+
+    private Task<Status> ServeGrpcAsync(Exchange exchange, IAsyncStreamReader<TRequest> requests, IServerStreamWriter<TAnswer> answers)
     {
         var writer = exchange.Http.Response.BodyWriter;
         answers.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
-        return RunAsync(exchange, lifetime => new(requests.ReadAllAsync(), SendAsync, lifetime.End, lifetime.Ended)
+        return RunAsync(exchange, lifetime => new(ReadAllAsync(requests, lifetime, lifetime.Ended), SendAsync, lifetime.End, lifetime.Ended)
         {
             BufferAsync = answers.WriteAsync,
             BufferEncoded = (first, second) => GrpcFrames.Write(writer, first, second),
@@ -132,13 +161,13 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
         }
     }
 
-    private Task<bool> RunAsync(Exchange exchange, Func<StreamLifetime, CallStream<TRequest, TAnswer>> open)
+    private Task<Status> RunAsync(Exchange exchange, Func<StreamLifetime, CallStream<TRequest, TAnswer>> open)
     {
         exchange.Count(StatusCode.OK);
         return WithinLifetimeAsync(exchange, async lifetime =>
         {
             await handle(exchange.Call, open(lifetime));
-            return true;
+            return lifetime.Reason ?? Status.DefaultSuccess;
         });
     }
 }

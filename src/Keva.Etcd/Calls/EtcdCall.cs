@@ -1,6 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Keva.Etcd.Wire;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Service;
@@ -113,6 +114,12 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
                 ThrowIf(result?.Refusal == RangeRefusal.FutureRevision, FutureRevision);
                 ThrowIf(error);
                 stall ??= HasLongAnswer ? AbortIfStalled() : null;
+                if (HasLongAnswer && Turns.IsInTurn)
+                {
+                    // Encoding a long answer would delay the actors that wait for this thread.
+                    await Task.Yield();
+                }
+
                 return (HeaderAt(revision), result!);
             }
 

@@ -4,7 +4,6 @@ using Grpc.Core;
 using Keva.Etcd.Calls;
 using Keva.Node.Dispatch;
 using Keva.Node.Fronts.Http.Server;
-using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -27,7 +26,6 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     private static readonly Status NotPost = Unimplemented("A call needs the method POST.");
     private static readonly Status NotHttp2 = Invalid("gRPC needs HTTP/2.");
 
-    private readonly RequestsUnderWay shortCalls = new();
     private int calls;
     private int callsWithoutToken;
 
@@ -40,13 +38,19 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     /// <param name="grpc">Serves a stream of gRPC.</param>
     public async Task ServeAsync(HttpContext http, RequestDelegate grpc)
     {
+        if (Turns.IsInTurn)
+        {
+            // In HTTP/1.1, the thread that sent the previous answer may find the next request. The actors need that thread back.
+            await Task.Yield();
+        }
+
         using var exchange = new Exchange(http, node, budget, stopping);
         var needsNoToken = exchange.Method is { NeedsToken: false };
         var anonymousCalls = needsNoToken ? Interlocked.Increment(ref callsWithoutToken) : 0;
         var isShort = exchange.Method is { IsStream: false, Waits: false };
         if (isShort)
         {
-            shortCalls.Begin();
+            node.ShortCalls.Begin();
         }
 
         try
@@ -88,7 +92,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             Interlocked.Decrement(ref calls);
             if (isShort)
             {
-                shortCalls.End();
+                node.ShortCalls.End();
             }
 
             if (needsNoToken)
@@ -144,7 +148,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     private Task StartAsync(EtcdMethod method, Exchange exchange, ReadOnlyMemory<byte> body)
     {
         Task answered;
-        using (shortCalls.IsLowLoad ? Turns.BeginTurn() : default)
+        using (node.ShortCalls.IsLowLoad ? Turns.BeginTurn() : default)
         {
             answered = method.ServeAsync(exchange, body);
         }

@@ -15,6 +15,10 @@ public sealed class LateSurvivorTests(ITestOutputHelper output)
         var (early, late) = (cluster.Nodes[0], cluster.Nodes[1]);
         await early.WriteToAllAsync(["a/", "b/"]);
         await early.DoAsync("spread", "a/", "--yes");
+
+        // The move needs only a majority of each part. A backup makes the replicas of this node catch up.
+        await early.WaitUntilOwnReplicasServeAsync();
+        Assert.True((await early.Client.SendAsync(HttpMethod.Get, "/v1/backup")).IsSuccess);
         await early.StopAsync();
         await late.WriteToAllAsync(["a/", "b/"]);
         await late.DoAsync("spread", "b/", "--yes");

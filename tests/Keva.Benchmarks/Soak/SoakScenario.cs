@@ -34,7 +34,7 @@ internal sealed class SoakScenario : IScenario
             from resource in Resource.All
             from node in cluster.Nodes.Take(resource.OutlivesKill ? Nodes : Spared)
             select new Series(resource, node, [])).ToList();
-        await using var load = new SteadyLoad(cluster);
+        await using var load = new SteadyLoad(cluster, hasSessionKeys: true);
         using var timer = new PeriodicTimer(TimeSpan.FromMinutes(1) / SamplesPerMinute);
         var began = Stopwatch.GetTimestamp();
         var kills = 0;

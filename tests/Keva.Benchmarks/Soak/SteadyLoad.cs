@@ -29,13 +29,14 @@ internal sealed class SteadyLoad : IAsyncDisposable
     private long lastFence;
     private KevaLock? holder;
 
-    public SteadyLoad(ServerCluster cluster)
+    /// <param name="hasSessionKeys">Whether each session owns a spread key. Release 0.5 refuses such keys.</param>
+    public SteadyLoad(ServerCluster cluster, bool hasSessionKeys)
     {
         this.cluster = cluster;
         Start("write", Writers, WritePace, WriteAsync);
         Start("short-watch", cluster.Nodes.Count, SlowPace, step => WatchAsync(step, isLong: false));
         Start("long-watch", cluster.Nodes.Count, SlowPace, step => WatchAsync(step, isLong: true));
-        Start("session", cluster.Nodes.Count, SlowPace, UseSessionAsync);
+        Start("session", cluster.Nodes.Count, SlowPace, step => UseSessionAsync(step, hasSessionKeys));
         Start("lock", cluster.Nodes.Count, SlowPace, HoldLockAsync);
     }
 
@@ -151,9 +152,14 @@ internal sealed class SteadyLoad : IAsyncDisposable
         }
     }
 
-    private async Task UseSessionAsync(Step step)
+    private async Task UseSessionAsync(Step step, bool hasKey)
     {
         await using var session = await step.Client.OpenSessionAsync(ttl: null, step.Token);
+        if (!hasKey)
+        {
+            return;
+        }
+
         var key = step.KeyOf(step.Number);
         await session.SetAsync(key, "present", step.Token);
         var read = await step.Client.GetAsync(key, step.Token);

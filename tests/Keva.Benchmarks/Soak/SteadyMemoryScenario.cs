@@ -38,7 +38,7 @@ internal sealed class SteadyMemoryScenario : IScenario
         var duration = TimeSpan.FromMinutes(context.Options.Minutes ?? DefaultMinutes);
         await using var cluster = (KevaCluster)await context.StartAsync(new KevaCluster(build, context.Options.Directory));
         await cluster.SpaceLeadersAsync(await cluster.SpreadAsync(Parts, context.Cancellation), context.Cancellation);
-        await using var load = new SteadyLoad(cluster);
+        await using var load = new SteadyLoad(cluster, hasSessionKeys: false);
         var began = Stopwatch.GetTimestamp();
         await Task.Delay(duration * (1 - MeasuredShare), context.Cancellation);
         for (var round = 0; round < context.Options.Rounds; round++)

@@ -189,6 +189,7 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
         inboundLinks.Tick();
         links.Tick();
         relay.Tick();
+        attachments.Tick();
 
         // Missed ticks are not made up for, so a pause of this process does not count as the silence of a peer.
         timer!.Change(RoutePolicy.TickInterval, Timeout.InfiniteTimeSpan);

@@ -22,7 +22,7 @@ internal sealed class AttachedMessage(ReadOnlyMemory<byte> bytes)
         return [.. id, message.Type.Number, .. PeerMessageSerializer.Write(from, group, message with { Tail = default })];
     }
 
-    /// <summary>Returns null if the attachment is gone, as it is after its lane has ended. The message is then lost.</summary>
+    /// <summary>Returns null if the attachment has never arrived, or has expired. The message is then lost.</summary>
     public IncomingPeerMessage? Read(Attachments attachments)
     {
         var span = bytes.Span;

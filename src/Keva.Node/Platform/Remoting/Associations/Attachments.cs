@@ -8,28 +8,32 @@ internal readonly record struct AttachmentId(ulong Lane, long Number);
 /// <summary>
 /// Holds each attachment that has arrived until Akka delivers its <see cref="AttachedMessage"/>. Any thread may use this class.
 /// </summary>
-/// <param name="maxLaneBytes">A lane with this many waiting bytes can add no attachment.</param>
-internal sealed class Attachments(long maxLaneBytes = 128 << 20)
+/// <param name="maxBytes">If this many bytes of all lanes are waiting, no attachment can be added.</param>
+internal sealed class Attachments(long maxBytes = 128 << 20)
 {
     /// <summary>A shorter tail stays in its message, and can share a bundle with other messages.</summary>
     public const int MinBytes = 16 * 1024;
 
+    /// <summary>If no attachment of a lane is taken for this many ticks, Akka has lost the messages of those that wait.</summary>
+    public const int MaxStalledTicks = 120;
+
     private readonly Lock gate = new();
     private readonly Dictionary<ulong, Lane> lanes = [];
+    private long bytes;
 
-    /// <summary>Returns false if too many bytes of the lane are waiting.</summary>
+    /// <summary>Returns false if too many bytes are waiting.</summary>
     public bool TryAdd(ulong laneId, ReadOnlyMemory<byte> attachment)
     {
         lock (gate)
         {
             var lane = CollectionsMarshal.GetValueRefOrAddDefault(lanes, laneId, out _) ??= new Lane();
-            if (lane.Bytes >= maxLaneBytes)
+            if (bytes >= maxBytes)
             {
                 return false;
             }
 
             lane.Waiting.Enqueue(attachment);
-            lane.Bytes += ChargeOf(attachment);
+            bytes += ChargeOf(attachment);
             return true;
         }
     }
@@ -45,22 +49,53 @@ internal sealed class Attachments(long maxLaneBytes = 128 << 20)
                 return false;
             }
 
-            for (; lane.Taken < id.Number; lane.Taken++)
-            {
-                attachment = lane.Waiting.Dequeue();
-                lane.Bytes -= ChargeOf(attachment);
-            }
-
+            attachment = TakeThrough(lane, id.Number);
             return true;
         }
     }
 
+    /// <summary>The lane's attachments stay, because its last messages may still be in Akka's mailboxes.</summary>
     public void OnLaneEnded(ulong laneId)
     {
         lock (gate)
         {
-            lanes.Remove(laneId);
+            if (lanes.TryGetValue(laneId, out var lane))
+            {
+                lane.HasEnded = true;
+            }
         }
+    }
+
+    public void Tick()
+    {
+        lock (gate)
+        {
+            foreach (var (id, lane) in lanes)
+            {
+                if (lane.Waiting.Count > 0 && ++lane.StalledTicks >= MaxStalledTicks)
+                {
+                    TakeThrough(lane, lane.Taken + lane.Waiting.Count);
+                }
+
+                if (lane is { HasEnded: true, Waiting.Count: 0 })
+                {
+                    lanes.Remove(id);
+                }
+            }
+        }
+    }
+
+    private ReadOnlyMemory<byte> TakeThrough(Lane lane, long number)
+    {
+        var last = ReadOnlyMemory<byte>.Empty;
+        for (; lane.Taken < number; lane.Taken++)
+        {
+            last = lane.Waiting.Dequeue();
+            bytes -= ChargeOf(last);
+        }
+
+        lane.StalledTicks = 0;
+        return last;
     }
 
     private static int ChargeOf(ReadOnlyMemory<byte> attachment) => Math.Max(MinBytes, attachment.Length);
@@ -71,6 +106,8 @@ internal sealed class Attachments(long maxLaneBytes = 128 << 20)
 
         public long Taken { get; set; }
 
-        public long Bytes { get; set; }
+        public int StalledTicks { get; set; }
+
+        public bool HasEnded { get; set; }
     }
 }

@@ -303,6 +303,13 @@ internal sealed class SocketAssociation : AssociationHandle
                 }
 
                 counters.Received(FrameHeader.Size + frame.Body.Length);
+                if (frame.Type == FrameType.Attachment && IsNew(frame.Body.Length) && !Attachments!.TryAdd(LaneId, frame.Body))
+                {
+                    // The lane must not move on to another connection: all later attachments would get wrong numbers.
+                    Close("too many attachments wait for their messages");
+                    return ClosedHere;
+                }
+
                 if (frame.Type != FrameType.Payload || !IsNew(frame.Body.Length))
                 {
                     continue;
@@ -321,13 +328,11 @@ internal sealed class SocketAssociation : AssociationHandle
         }
     }
 
-    /// <summary>Handles a frame that is no payload. Returns the problem if the frame is invalid.</summary>
+    /// <summary>Applies a frame with a count. Returns the problem if the frame is invalid.</summary>
     private string? Apply(FrameResult frame) => frame.Type switch
     {
         FrameType.Payload => null,
-        FrameType.Attachment when ledger is null || Attachments is null => "an attachment came where it has no place",
-        FrameType.Attachment =>
-            !IsNew(frame.Body.Length) || Attachments!.TryAdd(LaneId, frame.Body) ? null : "too many attachments wait for their messages",
+        FrameType.Attachment => ledger is null || Attachments is null ? "an attachment came where it has no place" : null,
         _ => ApplyCount(frame),
     };
 

@@ -12,7 +12,7 @@ public sealed class AttachmentTests
 {
     private const ulong Lane = 7;
 
-    private readonly Attachments attachments = new(maxLaneBytes: 2 * Attachments.MinBytes);
+    private readonly Attachments attachments = new(maxBytes: 2 * Attachments.MinBytes);
 
     [Fact]
     public async Task Long_tails_arrive_in_arrays_of_their_own_and_in_order_with_short_messages()
@@ -41,7 +41,7 @@ public sealed class AttachmentTests
     public void The_attachment_of_a_lost_message_is_dropped_and_frees_its_memory()
     {
         Assert.True(attachments.TryAdd(Lane, new byte[1]) && attachments.TryAdd(Lane, new byte[2]));
-        Assert.False(attachments.TryAdd(Lane, new byte[3]));
+        Assert.False(attachments.TryAdd(Lane + 1, new byte[3]));
 
         Assert.True(attachments.TryTake(new AttachmentId(Lane, 2), out var second));
 
@@ -64,12 +64,28 @@ public sealed class AttachmentTests
     }
 
     [Fact]
-    public void A_message_is_lost_with_its_lane()
+    public void The_last_message_of_a_lane_that_has_ended_gets_its_attachment()
     {
         attachments.TryAdd(Lane, new byte[1]);
         attachments.OnLaneEnded(Lane);
+        attachments.Tick();
 
-        Assert.Null(new AttachedMessage(Write(new ClientRequest(5, new byte[1]))).Read(attachments));
+        Assert.IsType<ClientRequest>(new AttachedMessage(Write(new ClientRequest(5, new byte[1]))).Read(attachments)?.Message);
+    }
+
+    [Fact]
+    public void Attachments_without_messages_expire_and_later_ones_keep_their_numbers()
+    {
+        Assert.True(attachments.TryAdd(Lane, new byte[1]) && attachments.TryAdd(Lane, new byte[2]));
+        for (var tick = 0; tick < Attachments.MaxStalledTicks; tick++)
+        {
+            attachments.Tick();
+        }
+
+        Assert.True(attachments.TryAdd(Lane, new byte[3]));
+        Assert.False(attachments.TryTake(new AttachmentId(Lane, 2), out _));
+        Assert.True(attachments.TryTake(new AttachmentId(Lane, 3), out var third));
+        Assert.Equal(3, third.Length);
     }
 
     [Fact]

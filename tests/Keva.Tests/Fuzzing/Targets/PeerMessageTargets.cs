@@ -23,8 +23,30 @@ internal static class PeerMessageTargets
             Covers = ["PeerMessageSerializer.ReadBundle"],
             Limits = new FuzzLimits { BytesPerByte = 128 },
         },
+        Attached(),
         .. PeerMessageCodec.Types.Select(type => Message(type.Number)),
     ];
+
+    private static FuzzTarget Attached()
+    {
+        var id = new AttachmentId(Lane: 7, Number: 1);
+        var request = PeerMessageCodec.Encode(new Keva.Raft.Messages.ClientRequest(5, new byte[3]));
+        return new FuzzTarget("peer message with attachment", Read, () => [AttachedMessage.Write(Samples.Host1.Id, default, request, id)])
+        {
+            Covers = ["AttachedMessage.Read"],
+        };
+
+        FuzzOutcome Read(byte[] input, FuzzMeter meter)
+        {
+            var attachments = new Attachments();
+            attachments.TryAdd(id.Lane, request.Tail);
+            using (meter.Measure())
+            {
+                var incoming = new AttachedMessage(input).Read(attachments);
+                return incoming?.Message is null ? FuzzOutcome.Refused(incoming?.Problem ?? "no such attachment") : FuzzOutcome.Accepted;
+            }
+        }
+    }
 
     private static FuzzTarget Handshake()
     {

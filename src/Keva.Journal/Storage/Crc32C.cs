@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Keva.Journal.Storage;
 
@@ -21,7 +22,7 @@ public struct Crc32C
     public static uint Append(uint checksum, ReadOnlySpan<byte> bytes)
     {
         var state = ~checksum;
-        for (; BitConverter.IsLittleEndian && bytes.Length >= RoundBytes; bytes = bytes[RoundBytes..])
+        for (; bytes.Length >= RoundBytes && Sse42.X64.IsSupported; bytes = bytes[RoundBytes..])
         {
             state = Stripes.Append(state, MemoryMarshal.Cast<byte, ulong>(bytes));
         }
@@ -58,18 +59,19 @@ public struct Crc32C
         // For each bit of the state: what a stripe of zeros turns that bit into.
         private static readonly uint[] AfterZeros = ComputeAfterZeros();
 
-        public static uint Append(uint first, ReadOnlySpan<ulong> words)
+        public static uint Append(uint state, ReadOnlySpan<ulong> words)
         {
-            var (second, third) = (0U, 0U);
+            // Not BitOperations: in the native program, each of its calls would check the processor again.
+            var (first, second, third) = ((ulong)state, 0UL, 0UL);
             words = words[..(3 * StripeWords)];
             for (var i = 0; i < StripeWords; i++)
             {
-                first = BitOperations.Crc32C(first, words[i]);
-                second = BitOperations.Crc32C(second, words[StripeWords + i]);
-                third = BitOperations.Crc32C(third, words[(2 * StripeWords) + i]);
+                first = Sse42.X64.Crc32(first, words[i]);
+                second = Sse42.X64.Crc32(second, words[StripeWords + i]);
+                third = Sse42.X64.Crc32(third, words[(2 * StripeWords) + i]);
             }
 
-            return SkipStripe(SkipStripe(first) ^ second) ^ third;
+            return SkipStripe(SkipStripe((uint)first) ^ (uint)second) ^ (uint)third;
         }
 
         private static uint SkipStripe(uint state)

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
 using Keva.Etcd.Wire;
-using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Service;
@@ -114,12 +113,6 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
                 ThrowIf(result?.Refusal == RangeRefusal.FutureRevision, FutureRevision);
                 ThrowIf(error);
                 stall ??= HasLongAnswer ? AbortIfStalled() : null;
-                if (HasLongAnswer && Turns.IsInTurn)
-                {
-                    // Encoding a long answer would delay the actors that wait for this thread.
-                    await Task.Yield();
-                }
-
                 return (HeaderAt(revision), result!);
             }
 

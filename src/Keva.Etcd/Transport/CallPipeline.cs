@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Keva.Etcd.Calls;
-using Keva.Node.Dispatch;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -38,21 +37,9 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     /// <param name="grpc">Serves a stream of gRPC.</param>
     public async Task ServeAsync(HttpContext http, RequestDelegate grpc)
     {
-        if (Turns.IsInTurn)
-        {
-            // In HTTP/1.1, the thread that sent the previous answer may find the next request. The actors need that thread back.
-            await Task.Yield();
-        }
-
         using var exchange = new Exchange(http, node, budget, stopping);
         var needsNoToken = exchange.Method is { NeedsToken: false };
         var anonymousCalls = needsNoToken ? Interlocked.Increment(ref callsWithoutToken) : 0;
-        var isShort = exchange.Method is { IsStream: false, Waits: false };
-        if (isShort)
-        {
-            node.ShortCalls.Begin();
-        }
-
         try
         {
             // A call needs about as much memory as a connection of HTTP/1.1, but one connection can have many calls.
@@ -75,7 +62,7 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             else
             {
                 // A variable would keep the request in memory for as long as the call waits.
-                await StartAsync(method, exchange, await ReadAndReadmitAsync(exchange, method));
+                await method.ServeAsync(exchange, await ReadAndReadmitAsync(exchange, method));
             }
         }
         catch (RpcException refusal)
@@ -90,11 +77,6 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         finally
         {
             Interlocked.Decrement(ref calls);
-            if (isShort)
-            {
-                node.ShortCalls.End();
-            }
-
             if (needsNoToken)
             {
                 Interlocked.Decrement(ref callsWithoutToken);
@@ -142,18 +124,6 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         }
 
         return request;
-    }
-
-    // Under low load, this thread also runs the actors that get the request.
-    private Task StartAsync(EtcdMethod method, Exchange exchange, ReadOnlyMemory<byte> body)
-    {
-        Task answered;
-        using (node.ShortCalls.IsLowLoad ? Turns.BeginTurn() : default)
-        {
-            answered = method.ServeAsync(exchange, body);
-        }
-
-        return answered;
     }
 
     private int MaxBytesOf(EtcdMethod method) => method switch

@@ -20,9 +20,6 @@ internal abstract class EtcdMethod(string service, string name, string? jsonPath
 
     public abstract bool IsStream { get; }
 
-    /// <summary>Whether a call that is no stream may wait for a long time. It then ends for the same reasons as a stream.</summary>
-    public bool Waits { get; init; }
-
     protected string Service => FullNameOf(service);
 
     protected string Name => name;
@@ -62,6 +59,9 @@ internal sealed class UnaryMethod<TRequest, TAnswer>(
     where TAnswer : class, IMessage<TAnswer>, new()
 {
     public override bool IsStream => false;
+
+    /// <summary>Whether the call may wait for a long time. It then ends for the same reasons as a stream.</summary>
+    public bool Waits { get; init; }
 
     // Not async: a call that waits must not keep its body in memory.
     public override Task ServeAsync(Exchange exchange, ReadOnlyMemory<byte> body) =>

@@ -22,7 +22,6 @@ internal interface IFront : IAsyncDisposable
 /// <param name="Http">The limits and the certificate of the HTTP server.</param>
 /// <param name="Connections">The limit on connections, which all ports of the node share.</param>
 /// <param name="RequestBytes">The limit on the requests in memory, which all ports of the node share.</param>
-/// <param name="ShortCalls">The front counts its load here. Under low load, callers of the ranges continue on an actor's thread.</param>
 internal sealed record FrontSetup(
     NodeSettings Settings,
     KevaHttpOptions Http,
@@ -30,7 +29,6 @@ internal sealed record FrontSetup(
     AccessControl Access,
     UserConnections Connections,
     ByteQuota RequestBytes,
-    RequestsUnderWay ShortCalls,
     StoreStatistics Statistics,
     RequestMetrics? Metrics,
     ILoggerFactory Loggers);

@@ -32,7 +32,7 @@ internal sealed class ServiceLayer
         Services = new Services
         {
             Keys = keys,
-            Ranges = OpenRanges(requests: null),
+            Ranges = new RangeStore(Open(gateway), setup.Rules, upgrade, () => setup.Spaces.Table),
             Operations = new OperatorServices(setup, keys, groups, upgrade),
             Order = new WriteOrder(groups, setup.Spaces, setup.Views, setup.Clock),
             Rules = setup.Rules,
@@ -50,12 +50,7 @@ internal sealed class ServiceLayer
     /// </summary>
     public Services ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
 
-    /// <param name="requests">The load of a front that never blocks; null for any other caller.</param>
-    public RangeStore OpenRanges(RequestsUnderWay? requests) =>
-        new(Open(gateway, requests), setup.Rules, upgrade, () => setup.Spaces.Table);
-
-    private KeyValueService Open(IActorRef actor, RequestsUnderWay? requests = null) =>
-        new(actor, setup.Views, setup.AnswerTimeout, requests) { Backlog = setup.Backlog };
+    private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout) { Backlog = setup.Backlog };
 
     private IActorRef? FindSpaces() => setup.Actors.TryGet<SpacesActor>(out var spaces) ? spaces : null;
 

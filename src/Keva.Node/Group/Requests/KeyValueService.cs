@@ -144,8 +144,11 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
         }
     }
 
-    public Task<RangeOutcome> ReadAsync(RangeTransaction transaction, ReadConsistency consistency) =>
-        AskAsync(new ClientRangeRead(transaction, consistency, KevaActivity.HasListeners ? Activity.Current : null), RangesTimedOut);
+    public Task<RangeOutcome> ReadAsync(RangeTransaction transaction, ReadConsistency consistency) => gateway.AskLightly(
+        new ClientRangeRead(transaction, consistency, KevaActivity.HasListeners ? Activity.Current : null),
+        timeout,
+        inTurn: false,
+        RangesTimedOut);
 
     public Task<RangeOutcome> AskWatchProgressAsync() =>
         gateway.AskLightly(GetWatchProgress.Instance, timeout, inTurn: false, RangesTimedOut);

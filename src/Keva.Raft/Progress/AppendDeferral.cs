@@ -4,8 +4,8 @@ namespace Keva.Raft.Progress;
 /// Decides whether new entries for one follower may wait for the next tick. A batch costs a follower a message and a sync, however small
 /// the batch is. So a busy leader sends each batch at once only to the followers that formed its latest quorum.
 /// <para>
-/// Each tick begins with a race among all followers. So if a follower of the quorum stalls or dies, commits pause until the next tick. To
-/// Raft, deferred entries are a delayed message, so they cannot affect safety.
+/// Each tick begins with a race among all followers. So if a follower of the quorum or the leader's disk stalls, commits pause only until
+/// the next tick. To Raft, deferred entries are a delayed message, so they cannot affect safety.
 /// </para>
 /// </summary>
 internal sealed class AppendDeferral(RaftOptions options)

@@ -125,7 +125,7 @@ internal sealed class StreamMethod<TRequest, TAnswer>(
                 lifetime.End(Status.DefaultCancelled);
             }
 
-            if (lifetime.Reason is not null || !await next)
+            if (lifetime.Ended.IsCancellationRequested || !await next)
             {
                 yield break;
             }

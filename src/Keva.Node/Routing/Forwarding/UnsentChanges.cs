@@ -1,3 +1,4 @@
+using Keva.Node.Base;
 using Keva.Node.Watching;
 using Keva.Store;
 
@@ -5,7 +6,8 @@ namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>The changes that a member has collected for the next pages of another node's watch.</summary>
 /// <param name="since">The revision after which the changes begin.</param>
-internal sealed class UnsentChanges(long since)
+/// <param name="pinned">Counts the segments of the store that the changes keep alive.</param>
+internal sealed class UnsentChanges(long since, PinnedMemory pinned)
 {
     private List<KeyChange> changes = [];
 
@@ -29,6 +31,7 @@ internal sealed class UnsentChanges(long since)
         {
             changes.Add(change);
             Bytes += change.Bytes;
+            pinned.Hold(change.Record.Key);
         }
 
         Revision = Math.Max(Revision, next.Revision);
@@ -38,15 +41,23 @@ internal sealed class UnsentChanges(long since)
     public WatchPage TakePage(WatchPosition from, int maxBytes)
     {
         var page = WatchPage.Of(new KeyChanges(changes, Revision), from, maxBytes);
+        ForgetThrough(page.Revision);
+        return page;
+    }
+
+    public void Clear() => ForgetThrough(long.MaxValue);
+
+    private void ForgetThrough(long revision)
+    {
         var count = 0;
-        for (; count < changes.Count && changes[count].Revision <= page.Revision; count++)
+        for (; count < changes.Count && changes[count].Revision <= revision; count++)
         {
             start = changes[count].Revision;
             Bytes -= changes[count].Bytes;
+            pinned.Release(changes[count].Record.Key);
         }
 
         // A new list, so that an idle watch does not keep the capacity for its longest page.
         changes = changes[count..];
-        return page;
     }
 }

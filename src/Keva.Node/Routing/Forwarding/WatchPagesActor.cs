@@ -1,8 +1,10 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using Keva.Node.Base;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Watching;
+using Keva.Store;
 
 namespace Keva.Node.Routing.Forwarding;
 
@@ -12,6 +14,9 @@ namespace Keva.Node.Routing.Forwarding;
 /// </summary>
 internal sealed class WatchPagesActor : UntypedActor, IWithTimers
 {
+    // The latest changes lie in the store's current segment, or in the one before.
+    private const int MaxPinnedBytes = 2 * RecordArena.MaxSegmentBytes;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     // Without a further request in this time, the other node has died, has turned to another member, or has a slow client.
@@ -23,6 +28,7 @@ internal sealed class WatchPagesActor : UntypedActor, IWithTimers
     private readonly int maxBytes;
     private readonly Func<TimeSpan> now;
     private readonly Dictionary<ulong, LocalWatch> watches = [];
+    private readonly PinnedMemory pinned = new();
     private long unsentBytes;
 
     /// <param name="gateway">The gateway of the replica.</param>
@@ -116,7 +122,7 @@ internal sealed class WatchPagesActor : UntypedActor, IWithTimers
             return;
         }
 
-        var unsent = watch.Unsent ??= new UnsentChanges(watch.Request.From.Since ?? changes.Revision);
+        var unsent = watch.Unsent ??= new UnsentChanges(watch.Request.From.Since ?? changes.Revision, pinned);
         unsentBytes -= unsent.Bytes;
         unsent.Add(changes);
         unsentBytes += unsent.Bytes;
@@ -125,7 +131,7 @@ internal sealed class WatchPagesActor : UntypedActor, IWithTimers
             Answer(watch);
         }
 
-        if (unsentBytes > maxBytes)
+        if (unsentBytes > maxBytes || pinned.Bytes > MaxPinnedBytes)
         {
             End(watch);
         }
@@ -166,6 +172,7 @@ internal sealed class WatchPagesActor : UntypedActor, IWithTimers
         Answer(watch, failure);
         watches.Remove(watch.Request.Watch);
         unsentBytes -= watch.Unsent?.Bytes ?? 0;
+        watch.Unsent?.Clear();
         gateway.Tell(new UnwatchKeys(watch.Prefix, watch), ActorRefs.NoSender);
         if (watches.Count == 0)
         {

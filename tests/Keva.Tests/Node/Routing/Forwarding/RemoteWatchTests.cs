@@ -131,6 +131,23 @@ public sealed class RemoteWatchTests
     }
 
     [Fact]
+    public void A_member_counts_the_segments_that_short_unsent_changes_keep_alive()
+    {
+        Watch(since: null);
+        waiting = null;
+        var watchers = new List<long>();
+        for (var i = 1; i <= 4; i++)
+        {
+            var record = Change("s/", valueBytes: 0, i).Record.CopyTo(new byte[RecordArena.MaxSegmentBytes], 0);
+            Tell(members[0].Keys, new KeysChanged([new KeyChange(KeyChangeKind.Set, i, record)], i));
+            watchers.Add(members[0].Statistics.Watchers);
+        }
+
+        // The waiting request takes the first change.
+        Assert.Equal([1, 1, 1, 0], watchers);
+    }
+
+    [Fact]
     public void Only_a_few_pages_wait_for_a_client_that_does_not_read()
     {
         Watch(since: null);

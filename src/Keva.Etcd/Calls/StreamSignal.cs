@@ -38,6 +38,10 @@ internal sealed class StreamSignal
     // A turn can put off only a few items of work, so all signals share one item.
     private sealed class PendingSignals : IThreadPoolWorkItem
     {
+        // The connections of these streams send before further streams wake. Otherwise all streams would fill buffers at the same time,
+        // and the pool of buffers would run out.
+        private const int SignalsAtOnce = 8;
+
         private readonly ConcurrentQueue<StreamSignal> signals = new();
         private bool isScheduled;
 
@@ -53,9 +57,14 @@ internal sealed class StreamSignal
         public void Execute()
         {
             Interlocked.Exchange(ref isScheduled, value: false);
-            for (var left = signals.Count; left > 0 && signals.TryDequeue(out var signal); left--)
+            for (var left = SignalsAtOnce; left > 0 && signals.TryDequeue(out var signal); left--)
             {
                 signal.wakeUps.Writer.TryWrite(item: true);
+            }
+
+            if (!signals.IsEmpty && !Interlocked.Exchange(ref isScheduled, value: true))
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
             }
         }
     }

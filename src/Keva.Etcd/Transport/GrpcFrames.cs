@@ -42,6 +42,14 @@ internal static class GrpcFrames
         start[0] = 0;
         BinaryPrimitives.WriteInt32BigEndian(start[1..], first.Length + second.Length);
         first.CopyTo(start[PrefixBytes..]);
+
+        // Each call of Kestrel's writer takes two locks.
+        if (second.TryCopyTo(start[(PrefixBytes + first.Length)..]))
+        {
+            writer.Advance(PrefixBytes + first.Length + second.Length);
+            return;
+        }
+
         writer.Advance(PrefixBytes + first.Length);
         writer.Write(second);
     }

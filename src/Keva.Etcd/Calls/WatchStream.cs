@@ -220,7 +220,7 @@ internal sealed class WatchStream : IDisposable
         for (var left = ready.Count; left > 0 && ready.TryDequeue(out var watch); left--)
         {
             watch.SetReady(isReady: false);
-            await ReportQueuedAsync(watch, long.MaxValue);
+            await ReportQueuedAsync(watch, lastRevision: null);
             watch.Source.Queue!.FinishReading();
             if (watch.Source.Changes.Completion.IsCompleted)
             {
@@ -229,14 +229,14 @@ internal sealed class WatchStream : IDisposable
         }
     }
 
-    private async Task ReportQueuedAsync(Watch watch, long lastRevision)
+    private async Task ReportQueuedAsync(Watch watch, long? lastRevision)
     {
         // Later batches wait for the next turn, so that a busy watch does not hold up the others.
         var changes = watch.Source.Changes;
         var left = changes.Count;
-        while (left-- > 0 && !watch.IsCanceled && changes.TryPeek(out var next) && next.Revision <= lastRevision)
+        while (left-- > 0 && !watch.IsCanceled && (lastRevision is null || (changes.TryPeek(out var one) && one.Revision <= lastRevision)))
         {
-            ThrowIf(!changes.TryRead(out _), Interrupted);
+            var next = changes.TryRead(out var read) ? read : throw new RpcException(Interrupted);
             await (next.Changes.Count == 0 && watch.Filter.WantsProgress && next.Revision >= watch.Filter.Since
                 ? stream.SendAsync(new WatchAnswer { Header = call.HeaderAt(next.Revision), WatchId = watch.Id })
                 : ReportAsync(watch, next));

@@ -14,7 +14,10 @@ internal enum EventFormat
 /// <summary>What a front with many watchers needs from a watch's queue, besides its changes.</summary>
 internal interface IWatchQueue
 {
-    /// <summary>Sets an action that runs after each new batch, and at the watch's end. It runs inside an actor, so keep it short.</summary>
+    /// <summary>
+    /// Sets an action that runs after each new batch, and at the watch's end. It runs inside an actor, so keep it short. From then on, the
+    /// reader must not wait for the queue.
+    /// </summary>
     void Listen(Action onChanged);
 
     /// <summary>Stops counting the last batch as unread. Reading or awaiting the next batch does this, too.</summary>

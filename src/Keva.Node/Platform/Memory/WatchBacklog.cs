@@ -26,7 +26,7 @@ internal sealed class WatchBacklog(long maxBytes)
     private readonly Lock gate = new();
     private readonly PinnedMemory records = new();
     private readonly Dictionary<KeyChanges, UnreadBatch> batches = new(ReferenceEqualityComparer.Instance);
-    private readonly HashSet<Queue> lagging = [];
+    private readonly HashSet<Queue> queues = [];
     private long listBytes;
     private long lastNumber;
     private long endedWatches;
@@ -43,7 +43,16 @@ internal sealed class WatchBacklog(long maxBytes)
     private bool HasRoomForEncodings => Bytes < maxBytes / ShareOfEncodings;
 
     /// <param name="maxBatches">How many batches of changes the queue holds.</param>
-    public Queue Open(int maxBatches) => new(this, maxBatches);
+    public Queue Open(int maxBatches)
+    {
+        var queue = new Queue(this, maxBatches);
+        lock (gate)
+        {
+            queues.Add(queue);
+        }
+
+        return queue;
+    }
 
     private UnreadBatch Hold(KeyChanges batch)
     {
@@ -101,7 +110,7 @@ internal sealed class WatchBacklog(long maxBytes)
             return;
         }
 
-        foreach (var queue in lagging.OrderBy(queue => queue.OldestNumber).ToArray())
+        foreach (var queue in queues.Where(queue => queue.IsLagging).OrderBy(queue => queue.OldestNumber).ToArray())
         {
             queue.EndAsTooSlow();
             if (Bytes <= maxBytes)
@@ -115,19 +124,25 @@ internal sealed class WatchBacklog(long maxBytes)
     internal sealed class Queue : Channel<KeyChanges>, IDisposable
     {
         private readonly WatchBacklog backlog;
-        private readonly Channel<KeyChanges> unread;
-        private readonly Queue<(UnreadBatch Batch, long Number)> held = new();
+        private readonly int maxBatches;
+        private readonly Queue<(UnreadBatch Batch, long Number)> unread = new();
+
+        // Lets a reader wait. It has an item while a batch is unread, unless the reader listens instead.
+        private readonly Channel<bool> signal = Channel.CreateBounded<bool>(1);
         private readonly CancellationTokenSource tooSlow = new();
         private long? writtenThrough;
         private volatile UnreadBatch? reading;
         private volatile Action? onChanged;
+        private long readingNumber;
+        private bool isSignalled;
+        private bool isClosed;
         private bool isEnded;
         private bool isClientWatch;
 
         public Queue(WatchBacklog backlog, int maxBatches)
         {
             this.backlog = backlog;
-            unread = Channel.CreateBounded<KeyChanges>(maxBatches);
+            this.maxBatches = maxBatches;
             (Reader, Writer) = (new QueueReader(this), new QueueWriter(this));
         }
 
@@ -140,7 +155,9 @@ internal sealed class WatchBacklog(long maxBytes)
         /// </summary>
         public Func<long, bool>? TryContinue { get; set; }
 
-        public long OldestNumber => held.Peek().Number;
+        public bool IsLagging => reading is not null || unread.Count > 0;
+
+        public long OldestNumber => reading is null ? unread.Peek().Number : readingNumber;
 
         /// <summary>Counts the changes that a new watcher has missed. They do not go through its queue.</summary>
         public static void CountMissed(ChannelWriter<KeyChanges> watcher, KeyChanges missed) =>
@@ -187,39 +204,47 @@ internal sealed class WatchBacklog(long maxBytes)
         {
             backlog.clients -= isClientWatch && !isEnded ? 1 : 0;
             isEnded = true;
-            unread.Writer.TryComplete();
-            while (unread.Reader.TryRead(out _))
+            isClosed = true;
+            backlog.queues.Remove(this);
+            FinishReading();
+
+            // The reader gets no further change, so it sees no gap.
+            while (unread.TryDequeue(out var dropped))
             {
-                // The reader gets no further change, so it sees no gap.
+                backlog.Release(dropped.Batch);
             }
 
-            while (held.Count > 0)
-            {
-                ReleaseFirst();
-            }
+            UpdateSignal();
         }
 
-        private void Hold(KeyChanges batch)
+        private (UnreadBatch Batch, long Number) Hold(KeyChanges batch) => (backlog.Hold(batch), ++backlog.lastNumber);
+
+        private void BeginReading((UnreadBatch Batch, long Number) next)
         {
-            held.Enqueue((backlog.Hold(batch), ++backlog.lastNumber));
-            backlog.lagging.Add(this);
+            reading = next.Batch;
+            readingNumber = next.Number;
         }
 
         private void FinishReading()
         {
-            if (reading is not null)
+            if (reading is { } finished)
             {
-                ReleaseFirst();
+                reading = null;
+                backlog.Release(finished);
             }
         }
 
-        private void ReleaseFirst()
+        private void UpdateSignal()
         {
-            reading = null;
-            backlog.Release(held.Dequeue().Batch);
-            if (held.Count == 0)
+            if (isSignalled != (unread.Count > 0 && onChanged is null))
             {
-                backlog.lagging.Remove(this);
+                isSignalled = !isSignalled;
+                _ = isSignalled ? signal.Writer.TryWrite(item: true) : signal.Reader.TryRead(out _);
+            }
+
+            if (isClosed && unread.Count == 0)
+            {
+                signal.Writer.TryComplete();
             }
         }
 
@@ -233,8 +258,7 @@ internal sealed class WatchBacklog(long maxBytes)
                     if (missed.Changes.Count > 0 && !queue.isEnded)
                     {
                         queue.backlog.EnforceLimit(missed);
-                        queue.Hold(missed);
-                        queue.reading = queue.held.Peek().Batch;
+                        queue.BeginReading(queue.Hold(missed));
                     }
                 }
             }
@@ -252,13 +276,14 @@ internal sealed class WatchBacklog(long maxBytes)
                 lock (queue.backlog.gate)
                 {
                     queue.backlog.EnforceLimit(item);
-                    if (!queue.unread.Writer.TryWrite(item))
+                    if (queue.isClosed || queue.unread.Count >= queue.maxBatches)
                     {
                         return false;
                     }
 
                     queue.writtenThrough = Math.Max(queue.writtenThrough ?? 0, item.Revision);
-                    queue.Hold(item);
+                    queue.unread.Enqueue(queue.Hold(item));
+                    queue.UpdateSignal();
                 }
 
                 queue.onChanged?.Invoke();
@@ -281,45 +306,80 @@ internal sealed class WatchBacklog(long maxBytes)
                     return true;
                 }
 
-                var wasOpen = queue.unread.Writer.TryComplete(error);
+                bool wasOpen;
+                lock (queue.backlog.gate)
+                {
+                    wasOpen = !queue.isClosed;
+                    queue.isClosed = true;
+                    queue.UpdateSignal();
+                }
+
                 queue.onChanged?.Invoke();
                 return wasOpen;
             }
 
             public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellationToken = default) =>
-                queue.unread.Writer.WaitToWriteAsync(cancellationToken);
+                ValueTask.FromResult(!queue.isClosed);
         }
 
         private sealed class QueueReader(Queue queue) : ChannelReader<KeyChanges>, IWatchQueue
         {
-            public override Task Completion => queue.unread.Reader.Completion;
+            public override Task Completion { get; } = queue.signal.Reader.Completion;
 
             public override bool CanCount => true;
 
-            public override int Count => queue.unread.Reader.Count;
+            public override int Count
+            {
+                get
+                {
+                    // Without the lock, a reader could find that its batches are gone before it sees the watch's end.
+                    lock (queue.backlog.gate)
+                    {
+                        return queue.unread.Count;
+                    }
+                }
+            }
 
             public override bool CanPeek => true;
 
-            public override bool TryPeek([MaybeNullWhen(false)] out KeyChanges item) => queue.unread.Reader.TryPeek(out item);
+            public override bool TryPeek([MaybeNullWhen(false)] out KeyChanges item)
+            {
+                lock (queue.backlog.gate)
+                {
+                    item = queue.unread.TryPeek(out var next) ? next.Batch.Batch : null;
+                    return item is not null;
+                }
+            }
 
             public override bool TryRead([MaybeNullWhen(false)] out KeyChanges item)
             {
                 lock (queue.backlog.gate)
                 {
                     queue.FinishReading();
-                    var isRead = queue.unread.Reader.TryRead(out item);
-                    queue.reading = isRead ? queue.held.Peek().Batch : null;
-                    return isRead;
+                    if (queue.unread.TryDequeue(out var next))
+                    {
+                        queue.BeginReading(next);
+                        queue.UpdateSignal();
+                    }
+
+                    item = queue.reading?.Batch;
+                    return item is not null;
                 }
             }
 
             public override ValueTask<bool> WaitToReadAsync(CancellationToken cancellationToken = default)
             {
                 FinishReading();
-                return queue.unread.Reader.WaitToReadAsync(cancellationToken);
+                return queue.signal.Reader.WaitToReadAsync(cancellationToken);
             }
 
-            public void Listen(Action onChanged) => queue.onChanged = onChanged;
+            public void Listen(Action onChanged)
+            {
+                lock (queue.backlog.gate)
+                {
+                    queue.onChanged = onChanged;
+                }
+            }
 
             public void FinishReading()
             {

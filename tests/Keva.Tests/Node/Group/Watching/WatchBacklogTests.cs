@@ -95,6 +95,21 @@ public sealed class WatchBacklogTests
         Assert.Equal([(1, false), (0, true)], heard);
     }
 
+    [Fact]
+    public async Task A_full_queue_takes_no_batch_and_ends_only_after_the_last_one_is_read()
+    {
+        using var queue = backlog.Open(maxBatches: 2);
+        var waiting = queue.Reader.WaitToReadAsync();
+
+        Assert.Equal([true, true, false], Enumerable.Range(0, 3).Select(_ => queue.Writer.TryWrite(Change(valueBytes: 10))).ToList());
+        queue.Writer.TryComplete();
+
+        Assert.True(await waiting);
+        Assert.False(queue.Reader.Completion.IsCompleted);
+        Assert.Equal([1, 2], await queue.Reader.ReadAllAsync().Select(batch => batch.Revision).ToListAsync());
+        Assert.Equal(0, backlog.Bytes);
+    }
+
     private static byte[]? Encode(IWatchQueue reader, KeyChanges batch, EventFormat format) =>
         reader.EncodeOnce(batch, format, 1000, static (_, length) => new byte[length]);
 

@@ -75,8 +75,9 @@ internal sealed class KevaHttpApplication(
         }
     }
 
+    // Kestrel fails a pending read of the body before it cancels the request's token.
     private static bool IsClientGone(HttpExchange exchange, Exception exception) =>
-        exception is ConnectionResetException or ConnectionAbortedException
+        exception is ConnectionResetException or ConnectionAbortedException or { InnerException: ConnectionAbortedException }
         || (exception is OperationCanceledException or IOException && exchange.Aborted.IsCancellationRequested);
 
     private ValueTask AnswerFailureAsync(HttpExchange exchange, KevaError error, string message)

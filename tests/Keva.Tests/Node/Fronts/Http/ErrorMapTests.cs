@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Keva.Node.Gateway;
+using Microsoft.AspNetCore.Connections;
 
 namespace Keva.Tests.Node.Fronts.Http;
 
@@ -96,6 +97,20 @@ public sealed class ErrorMapTests
 
         Assert.Equal((503, "1"), (head.Status, head.Headers["retry-after"]));
         Assert.Equal(204, next.Status);
+    }
+
+    [Fact]
+    public async Task An_aborted_request_logs_no_error_even_before_its_token_is_cancelled()
+    {
+        await using var gateway = await TestGateway.StartAsync();
+        var aborted = new ConnectionAbortedException();
+        foreach (var exception in new Exception[] { aborted, new TaskCanceledException("", aborted), new IOException("", aborted) })
+        {
+            gateway.Service.Before = () => throw exception;
+            await gateway.SendAsync("GET", "/v1/storage/key/a");
+        }
+
+        Assert.Empty(gateway.Log.Lines);
     }
 
     [Fact]

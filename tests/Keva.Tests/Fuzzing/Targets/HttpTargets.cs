@@ -43,6 +43,11 @@ internal static class HttpTargets
             Limits = new FuzzLimits { BytesPerByte = 256 },
             Tries = 15_000,
         },
+        new FuzzTarget("HTTP idempotency key of a batch", MatchBatch, () => Texts("0123456789abcdef0123456789abcdef.1234567890", "sale-1"))
+        {
+            Covers = ["UnmarkedBatch.Matches"],
+            Tokens = Tokens("0", "9", "a", "."),
+        },
         new FuzzTarget("HTTP key", ReadKey, () => Texts("hello", "%D0%BA%D0%BB%D1%8E%D1%87", "a%2Fb/../c+d", "%252F", "%00", "a%", "#"))
         {
             Covers = ["KeyDecoder.TryDecode"],
@@ -374,6 +379,21 @@ internal static class HttpTargets
         FuzzCheck.That(CommandCodec.IsWellFormed(transaction!.Encode(default)), "what is taken can be put into the log");
         FuzzCheck.That(transaction.ContentBytes <= MaxKeyBytes + MaxValueBytes, "a transaction is no longer than the log takes");
         return FuzzOutcome.AcceptedAs(transaction.If.IsEmpty ? "" : "with conditions");
+    }
+
+    private static FuzzOutcome MatchBatch(byte[] input, FuzzMeter meter)
+    {
+        bool matches;
+        using (meter.Measure())
+        {
+            matches = UnmarkedBatch.Matches("""{"then":[{"cmd":"set"}]}"""u8, input);
+        }
+
+        var isOfClient = Encoding.Latin1.GetString(input).Split('.') is [{ Length: 32 } client, { Length: > 0 } number]
+            && client.All(char.IsAsciiHexDigitLower)
+            && number.All(char.IsAsciiDigit);
+        FuzzCheck.That(matches == isOfClient, "only the keys of the .NET client match");
+        return matches ? FuzzOutcome.Accepted : FuzzOutcome.Refused("another client");
     }
 
     private static IEnumerable<byte[]> HeaderCorpus() => Texts(

@@ -23,6 +23,9 @@ internal sealed class BatchedReads
     private readonly KeyRequests keys;
     private readonly KeyGroup? group;
     private readonly CallBatcher<WaitingRead> batcher;
+
+    // Requests that end together would otherwise split the waiting calls among them.
+    private readonly Lock taking = new();
     private int averageBytes = 1;
 
     public BatchedReads(Requester requester, KeyRequests keys, KeyGroup? group)
@@ -67,14 +70,17 @@ internal sealed class BatchedReads
     {
         var max = Math.Clamp(MaxBytes / Math.Max(1, Volatile.Read(ref averageBytes)), 2, WaitingRead.MaxBatchSize);
         var reads = new List<WaitingRead>(Math.Min(max, waiting.Count));
-        while (reads.Count < max
-            && waiting.TryPeek(out var next)
-            && (reads.Count == 0 || next.CanBatchWith(reads[0], requester.Clock))
-            && waiting.TryDequeue(out var read))
+        lock (taking)
         {
-            if (!read.Cancellation.IsCancellationRequested)
+            while (reads.Count < max
+                && waiting.TryPeek(out var next)
+                && (reads.Count == 0 || next.CanBatchWith(reads[0], requester.Clock))
+                && waiting.TryDequeue(out var read))
             {
-                reads.Add(read);
+                if (!read.Cancellation.IsCancellationRequested)
+                {
+                    reads.Add(read);
+                }
             }
         }
 

@@ -33,6 +33,9 @@ internal sealed class BatchedWrites
     private readonly KeyRequests keys;
     private readonly KeyGroup? group;
     private readonly CallBatcher<WaitingWrite> batcher;
+
+    // Requests that end together would otherwise split the waiting calls among them.
+    private readonly Lock taking = new();
     private long refused;
 
     public BatchedWrites(Requester requester, KeyRequests keys, KeyGroup? group)
@@ -85,27 +88,30 @@ internal sealed class BatchedWrites
         var taken = new HashSet<string>(StringComparer.Ordinal);
         List<WaitingWrite>? repeated = null;
         var bytes = 0;
-        while (writes.Count < WaitingWrite.MaxBatchSize
-            && bytes < MaxBytes
-            && waiting.TryPeek(out var next)
-            && (writes.Count == 0 || next.CanBatchWith(writes[0], requester.Clock))
-            && waiting.TryDequeue(out var write))
+        lock (taking)
         {
-            if (write.Cancellation.IsCancellationRequested)
+            while (writes.Count < WaitingWrite.MaxBatchSize
+                && bytes < MaxBytes
+                && waiting.TryPeek(out var next)
+                && (writes.Count == 0 || next.CanBatchWith(writes[0], requester.Clock))
+                && waiting.TryDequeue(out var write))
             {
-                continue;
-            }
+                if (write.Cancellation.IsCancellationRequested)
+                {
+                    continue;
+                }
 
-            // Put each key into a transaction only once. If a transaction set a key twice, both of the application's writes would get the
-            // same revision, but only the last value would be stored at that revision.
-            if (taken.Add(write.Key))
-            {
-                writes.Add(write);
-                bytes += write.Value.Length;
-            }
-            else
-            {
-                (repeated ??= []).Add(write);
+                // Put each key into a transaction only once. Otherwise two writes of a key would get the same revision, but only the last
+                // value would be stored at that revision.
+                if (taken.Add(write.Key))
+                {
+                    writes.Add(write);
+                    bytes += write.Value.Length;
+                }
+                else
+                {
+                    (repeated ??= []).Add(write);
+                }
             }
         }
 

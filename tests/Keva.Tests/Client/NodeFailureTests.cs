@@ -236,7 +236,7 @@ public sealed class NodeFailureTests
             await gate.Task;
             return request.Method == HttpMethod.Get ? FakeNodeHandler.Node(new StringContent("1")) : FakeNodeHandler.Json(answer);
         });
-        await using var keva = nodes.CreateClient();
+        await using var keva = nodes.CreateClient(clock: new ManualTime());
         var reads = Enumerable.Range(0, 30).Select(_ => keva.GetAsync("a")).ToArray();
 
         gate.SetResult();

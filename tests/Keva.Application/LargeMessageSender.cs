@@ -6,7 +6,7 @@ namespace Keva.Application;
 
 /// <summary>
 /// If PARCEL_BYTES is set, sends that many bytes to its counterpart on each other member in turn. Prints <c>parcel</c> for each parcel
-/// received.
+/// received. It begins when the file PARCEL_SIGNAL exists, because parcels delay the gossip that forms the Akka cluster.
 /// </summary>
 public sealed class LargeMessageSender : ReceiveActor, IWithTimers
 {
@@ -24,7 +24,7 @@ public sealed class LargeMessageSender : ReceiveActor, IWithTimers
         Receive<string>(_ =>
         {
             var others = cluster.State.Members.Where(member => member.Address != cluster.SelfAddress).ToArray();
-            if (size > 0 && others.Length > 1)
+            if (size > 0 && others.Length > 1 && File.Exists(Environment.GetEnvironmentVariable("PARCEL_SIGNAL")))
             {
                 Context.ActorSelection(new RootActorPath(others[sent++ % others.Length].Address) / "user" / "parcels").Tell(new byte[size]);
             }

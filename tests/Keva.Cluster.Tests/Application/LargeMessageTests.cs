@@ -12,9 +12,12 @@ public sealed class LargeMessageTests(ITestOutputHelper output)
     public async Task Application_messages_of_20_MB_cause_no_election()
     {
         const int Parcels = 3;
+        using var directory = new TemporaryDirectory();
+        var signal = directory.Sub("send");
         await using var cluster = await ApplicationCluster.StartAsync(
-            output, settings: [], environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000" });
+            output, settings: [], environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000", ["PARCEL_SIGNAL"] = signal });
         var term = (await cluster.Nodes[0].Client.ClusterAsync()).Term;
+        await File.WriteAllTextAsync(signal, "");
         await Eventually.BecomesTrueAsync(
             () => cluster.Nodes.All(node => node.Output.Split("parcel").Length > Parcels),
             $"each application has {Parcels} parcels",

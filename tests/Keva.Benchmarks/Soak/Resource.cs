@@ -4,7 +4,7 @@ using Keva.LoadGenerator.Measuring;
 
 namespace Keva.Benchmarks.Soak;
 
-/// <summary>The medians of a resource in the middle and the last third of a soak.</summary>
+/// <summary>The levels of a resource in the middle and the last third of a soak.</summary>
 internal readonly record struct Trend(double Middle, double Last, bool LevelsOff);
 
 /// <summary>Something that a node could leak.</summary>
@@ -15,7 +15,11 @@ internal sealed record Resource(Metric Metric, double Share, double Slack, bool 
     public static readonly Resource Memory =
         new(Metric.Memory, Share: 0.1, Slack: 0, OutlivesKill: false, node => ProcessUsage.Of(node.ProcessId).ResidentBytes / 1e6);
 
-    public static readonly Resource OpenFiles = new(Metric.OpenFiles, Share: 0, Slack: 8, OutlivesKill: false, node => Count(node, "fd"));
+    // After each kill, the clients' connections gather at another node for a minute or two. Only a leak raises the minimum.
+    public static readonly Resource OpenFiles = new(Metric.OpenFiles, Share: 0, Slack: 8, OutlivesKill: false, node => Count(node, "fd"))
+    {
+        LevelOf = samples => samples.DefaultIfEmpty(double.NaN).Min(),
+    };
 
     public static readonly Resource[] All =
     [
@@ -26,6 +30,8 @@ internal sealed record Resource(Metric Metric, double Share, double Slack, bool 
         new(Metric.DiskSpace, Share: 0.2, Slack: 16, OutlivesKill: true, node => FileSizes(node).Sum() / 1e6),
     ];
 
+    private Func<IEnumerable<double>, double> LevelOf { get; init; } = Figure.MedianOf;
+
     /// <summary>
     /// Judges evenly spaced samples. The first third does not count, because histories and logs fill then. Medians hide the peaks of
     /// restarts and the sawtooth of garbage collections. Fewer than three samples never level off.
@@ -33,8 +39,8 @@ internal sealed record Resource(Metric Metric, double Share, double Slack, bool 
     public Trend Judge(IReadOnlyList<double> samples)
     {
         var third = samples.Count / 3;
-        var middle = Figure.MedianOf(samples.SkipLast(third).TakeLast(third));
-        var last = Figure.MedianOf(samples.TakeLast(third));
+        var middle = LevelOf(samples.SkipLast(third).TakeLast(third));
+        var last = LevelOf(samples.TakeLast(third));
         return new Trend(middle, last, LevelsOff: last - middle <= Math.Max(Slack, Share * middle));
     }
 

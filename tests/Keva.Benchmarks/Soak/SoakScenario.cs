@@ -82,7 +82,7 @@ internal sealed class SoakScenario : IScenario
     {
         var (node, metric, trend) = (series.Node.Name, series.Resource.Metric, series.Trend);
         var table = $"{Name}-{node}";
-        figures.Describe(table, "the medians of this node");
+        figures.Describe(table, "the medians of this node; for open files, the minimum");
         figures.Add(table, "middle third", metric, trend.Middle);
         figures.Add(table, "last third", metric, trend.Last);
         if (!trend.LevelsOff)

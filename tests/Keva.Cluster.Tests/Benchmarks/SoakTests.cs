@@ -28,6 +28,10 @@ public sealed class SoakTests
     public void A_few_more_connections_are_noise() => Assert.True(Judge(Resource.OpenFiles, minute => minute < 20 ? 50 : 55).LevelsOff);
 
     [Fact]
+    public void Connections_that_always_close_again_are_no_leak() =>
+        Assert.True(Judge(Resource.OpenFiles, minute => minute % 3 < 1 ? 78 : 80 + minute).LevelsOff);
+
+    [Fact]
     public void Two_samples_prove_nothing() => Assert.False(Resource.Memory.Judge([100, 100]).LevelsOff);
 
     [Theory]

@@ -17,7 +17,7 @@ internal static class Budgets
     // A budget against etcd allows a tenth less than the measured ratio.
     private const double Margin = 0.9;
 
-    /// <summary>The ratios are from the run that docs/PERFORMANCE.md describes.</summary>
+    /// <summary>The ratios were measured on two cores of an AMD EPYC, against etcd 3.4.23.</summary>
     private static readonly Budget[] AgainstEtcd =
     [
         OverEtcd("writes, 64 connections: throughput", "write-64", Metric.Throughput, measured: 1.50),

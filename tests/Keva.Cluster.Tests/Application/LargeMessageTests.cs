@@ -15,7 +15,9 @@ public sealed class LargeMessageTests(ITestOutputHelper output)
         using var directory = new TemporaryDirectory();
         var signal = directory.Sub("send");
         await using var cluster = await ApplicationCluster.StartAsync(
-            output, settings: [], environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000", ["PARCEL_SIGNAL"] = signal });
+            output,
+            settings: [],
+            environment: new Dictionary<string, string> { ["PARCEL_BYTES"] = "20000000", ["PARCEL_SIGNAL"] = signal });
         var term = (await cluster.Nodes[0].Client.ClusterAsync()).Term;
         await File.WriteAllTextAsync(signal, "");
         await Eventually.BecomesTrueAsync(

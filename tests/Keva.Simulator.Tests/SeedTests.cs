@@ -80,6 +80,11 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void A_stuck_node_attracts_no_forwarded_writes() => AssertNoRuleIsBroken([810045]);
 
+    // In this seed, the parts that the full node leads hold few keys, so their shares are smaller than a key.
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void Small_parts_of_a_cache_do_not_evict_too_much() => AssertNoRuleIsBroken([900315]);
+
     private static void AssertNoRuleIsBroken(int[] seeds)
     {
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });

@@ -25,6 +25,9 @@ internal static class EvictionFloor
     // descend in steps of this share of the limit, and the groups evict at most one step too much.
     private const double MaxStep = 0.03;
 
+    // A group evicts at least one whole key, however small its share is. So it waits while another group has this many times its bytes.
+    private const int MinorShareFactor = 8;
+
     /// <param name="own">The replica whose floor is wanted.</param>
     /// <param name="others">The node's other replicas that are able to evict.</param>
     /// <param name="node">The use and the limit of the node.</param>
@@ -55,7 +58,10 @@ internal static class EvictionFloor
         {
             var bytes = Math.Min(nodeBytes[lifetime], wanted - taken);
             taken += bytes;
-            takenFromOwn += bytes == 0 ? 0 : (double)bytes * ownBytes[lifetime] / nodeBytes[lifetime];
+            if (bytes > 0 && (bytes == nodeBytes[lifetime] || MinorShareFactor * ownBytes[lifetime] >= LargestOf(others, lifetime)))
+            {
+                takenFromOwn += (double)bytes * ownBytes[lifetime] / nodeBytes[lifetime];
+            }
         }
 
         if (taken == 0)
@@ -72,6 +78,9 @@ internal static class EvictionFloor
 
         return Math.Clamp(own.UsedBytes - (long)Math.Ceiling(excess * takenFromOwn / taken), 0, NoEviction);
     }
+
+    private static long LargestOf(IEnumerable<ReplicaUsage> replicas, int lifetime) => replicas.Max(replica =>
+        replica.Evictable?.EstimateAt(replica.UsedBytes).Where(one => one.Lifetime == lifetime).Sum(one => one.Bytes) ?? 0);
 
     private static long[] SumByLifetime(IEnumerable<ReplicaUsage> replicas)
     {

@@ -71,6 +71,16 @@ public sealed class EvictionFloorTests
         Assert.Equal([0, 0], Floors(lasting, lasting));
     }
 
+    [Theory]
+    [InlineData(2_000)]
+    [InlineData(20_000)]
+    [InlineData(90_000)]
+    public void A_group_with_a_minor_share_evicts_only_if_its_keys_are_first_in_line(long minor)
+    {
+        Assert.Equal([minor, Goal - minor], SizesAfterEviction(Replica(minor, TenMinutes), Replica(900_000, TenMinutes)));
+        Assert.Equal([0, Goal], SizesAfterEviction(Replica(minor, TenMinutes), Replica(900_000, OneDay)));
+    }
+
     private static ReplicaUsage Replica(long bytes, int lifetime) => new(bytes, new EvictableBytes(bytes, [(lifetime, bytes)]));
 
     private static long[] SizesAfterEviction(params ReplicaUsage[] replicas)

@@ -29,7 +29,14 @@ internal sealed record HealthModel(
 internal sealed record ProbeModel(string Status);
 
 /// <summary>The answer to <c>GET /v1/warnings</c>.</summary>
-internal sealed record WarningsModel(string Node, IReadOnlyList<WarningModel> Warnings);
+/// <param name="Backup">Null if the node writes no backups by itself.</param>
+internal sealed record WarningsModel(string Node, IReadOnlyList<WarningModel> Warnings, BackupStatusModel? Backup = null);
+
+/// <summary>The state of a node's scheduled backups.</summary>
+/// <param name="File">The name of the node's newest complete backup; null if the node knows none.</param>
+/// <param name="AgeSeconds">The age of that backup.</param>
+/// <param name="Problem">Why backups fail or are late; null if all is well.</param>
+internal sealed record BackupStatusModel(string Directory, long IntervalSeconds, string? File, long? AgeSeconds, string? Problem);
 
 /// <summary>A problem that a node has noticed.</summary>
 /// <param name="Since">In UTC.</param>

@@ -13,7 +13,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     /// </summary>
     private const int MaxNodes = 1000;
 
-    private static readonly string[] TopLevelKeys = ["node", "cluster", "http", "security"];
+    private static readonly string[] TopLevelKeys = ["node", "cluster", "http", "security", "backup"];
     private static readonly string[] ClusterKeys = ["name"];
 
     /// <summary>
@@ -21,7 +21,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     /// </summary>
     private const string GossipKey = "security.gossip_key";
 
-    private static readonly string[] PathSettings = ["security.certificate", "security.key", "security.ca"];
+    private static readonly string[] PathSettings = ["security.certificate", "security.key", "security.ca", "backup.directory"];
 
     private readonly List<ConfiguredNode> nodes = [];
     private readonly List<SettingValue> settings = [];
@@ -50,7 +50,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
 
     /// <summary>Returns the known settings that keva.toml may contain, spelled as in keva.toml.</summary>
     public static IEnumerable<string> SettingSpellings(IEnumerable<string> known) => known
-        .Where(path => path.StartsWith("http.", StringComparison.Ordinal) || path.StartsWith("security.", StringComparison.Ordinal))
+        .Where(path => path.Split('.')[0] is "http" or "security" or "backup")
         .Select(path => path.Replace('-', '_'))
         .Append(GossipKey);
 
@@ -67,10 +67,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
                 case "cluster":
                     ReadCluster(member);
                     break;
-                case "http":
-                    ReadSettings(member);
-                    break;
-                case "security":
+                case "http" or "security" or "backup":
                     ReadSettings(member);
                     break;
                 default:

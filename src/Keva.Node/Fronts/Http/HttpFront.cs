@@ -46,7 +46,7 @@ internal static class HttpFront
             new BackupEndpoint(operations.Backups.OpenAsync, services.Keys, clock, logger).Route,
             .. GossipRoutes.Of(operations.Gossip),
             new MetricsEndpoint(telemetry.Metrics, logger).Route,
-            new WarningsEndpoint(telemetry.NodeName, telemetry.WarningRegistry).Route,
+            new WarningsEndpoint(telemetry.NodeName, telemetry.WarningRegistry, () => telemetry.Backup).Route,
             .. DashboardRoutes.Create(
                 dashboard, operations.Events, range => services.Keys.ListAsync(range, ReadConsistency.Stale), services.Keys),
         ];

@@ -7,6 +7,7 @@ using Keva.Node.Gossip;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;
+using Keva.Node.Placement.Backups.Scheduled;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Node.State;
@@ -95,4 +96,7 @@ public sealed record NodeSettings
     public required TelemetrySettings Telemetry { get; init; }
 
     public required WarningSettings Warnings { get; init; }
+
+    /// <summary>Null if an application has built these settings by hand.</summary>
+    internal BackupSettings? Backup { get; init; }
 }

@@ -10,6 +10,7 @@ using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;
+using Keva.Node.Placement.Backups.Scheduled;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Node.State;
@@ -113,6 +114,7 @@ public static class SettingsLoader
         var logging = LoggingSettings.Bind(binder.Section("logging"));
         var telemetry = TelemetrySettings.Bind(binder.Section("telemetry"));
         var warnings = WarningSettings.Bind(binder.Section("warnings"));
+        var backup = BackupSettings.Bind(binder.Section("backup"));
         return resolved is null ? null : new NodeSettings
         {
             Identity = resolved.Self.Name,
@@ -139,6 +141,7 @@ public static class SettingsLoader
             Logging = logging,
             Telemetry = telemetry,
             Warnings = warnings,
+            Backup = backup,
         };
     }
 }

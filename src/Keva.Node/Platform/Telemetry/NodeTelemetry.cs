@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
+using Keva.Api;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
@@ -62,6 +63,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     private volatile Func<AnonymousMeasurements>? anonymous;
     private volatile Func<IReadOnlyList<SpaceMeasurements>> spaces = static () => [];
     private volatile Func<Layout?> layout = static () => null;
+    private volatile Func<BackupStatusModel>? backup;
     private volatile NodeMemory? memory;
     private volatile LogQueue? log;
     private long largestWrite;
@@ -138,6 +140,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>The node's warnings for operators.</summary>
     public IReadOnlyList<Warning> Warnings => registry.Current;
 
+    /// <summary>The state of the node's scheduled backups; null if the node writes none.</summary>
+    public BackupStatusModel? Backup => backup?.Invoke();
+
     public string NodeName => name;
 
     public MetricAggregator Metrics => aggregator;
@@ -168,6 +173,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
 
     /// <summary>Adds warnings and metrics about requests without a token.</summary>
     public void Observe(Func<AnonymousMeasurements> source) => anonymous = source;
+
+    /// <summary>Adds a warning and metrics about scheduled backups.</summary>
+    public void Observe(Func<BackupStatusModel> source) => backup = source;
 
     /// <summary>Measures the journal's transactions.</summary>
     public IJournalEvents Instrument(IJournalEvents events) => new MeasuredJournalEvents(events, disk.Journal, journalSpans);

@@ -11,6 +11,7 @@ using Keva.Node.Gossip;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;
+using Keva.Node.Placement.Backups.Scheduled;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Node.State;
@@ -38,6 +39,7 @@ public sealed class ReferenceTests
         ["logging"] = typeof(LoggingSettings),
         ["telemetry"] = typeof(TelemetrySettings),
         ["warnings"] = typeof(WarningSettings),
+        ["backup"] = typeof(BackupSettings),
     };
 
     [Fact]
@@ -141,8 +143,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 21 settings without a range: seven switches, three choices, three names, a key, two addresses, three files and two lists.
-        Assert.Equal(Defaults().Count - 21, checkedRanges);
+        // The 22 settings without a range: seven switches, three choices, three names, a key, two addresses, four paths and two lists.
+        Assert.Equal(Defaults().Count - 22, checkedRanges);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ namespace Keva.Node.Fronts.Http.Routes.Cluster;
 /// <summary>
 /// Serves <c>GET /v1/warnings</c>: this node's warnings for operators. The node answers even if the cluster has no leader.
 /// </summary>
-internal sealed class WarningsEndpoint(string node, WarningRegistry registry)
+internal sealed class WarningsEndpoint(string node, WarningRegistry registry, Func<BackupStatusModel?> backup)
 {
     public HttpRoute Route => new("/v1/warnings", RouteAccess.Operators, ("GET", HandleAsync));
 
@@ -24,6 +24,7 @@ internal sealed class WarningsEndpoint(string node, WarningRegistry registry)
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        return exchange.SendJsonAsync(new WarningsModel(node, [.. registry.Current.Select(ToModel)]), ApiJson.Default.WarningsModel);
+        var answer = new WarningsModel(node, [.. registry.Current.Select(ToModel)], backup());
+        return exchange.SendJsonAsync(answer, ApiJson.Default.WarningsModel);
     }
 }

@@ -58,7 +58,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: ElectionTimeouts.Quick);
         var client = cluster.Nodes[0].Client;
-        var backup = Path.Combine(cluster.DirectoryPath, "backup", "keva-5.backup");
+        var backup = Path.Combine(cluster.DirectoryPath, "backup", "newest.backup");
         situations["keva cluster repair --working-directory"] = async () =>
         {
             await cluster.Nodes[0].DoAsync("backup", backup);

@@ -8,6 +8,10 @@ internal static class TestProcess
 {
     private const nint Ignore = 1;
 
+    // Synchronous tests occupy threads of the pool for seconds, and a busy machine gets further threads only slowly. With xunit's minimum
+    // of one thread for each test, the sockets and timers of the other tests would wait so long that connections time out.
+    private const int MinPoolThreads = 16;
+
     // A developer's settings for a real cluster. The tests must never reach that cluster.
     private static readonly string[] ClientVariables = ["KEVA_ADDRESS", "KEVA_CA", "KEVA_TOKEN"];
 
@@ -17,6 +21,8 @@ internal static class TestProcess
     [ModuleInitializer]
     internal static void Prepare()
     {
+        ThreadPool.GetMinThreads(out var workers, out var completions);
+        ThreadPool.SetMinThreads(Math.Max(workers, MinPoolThreads), completions);
         foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>()
             .Where(name => ClientVariables.Contains(name) || name.StartsWith("KEVA__", StringComparison.Ordinal)))
         {

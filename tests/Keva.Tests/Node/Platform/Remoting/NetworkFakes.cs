@@ -48,14 +48,18 @@ internal sealed class RecordingEvents : IPeerConnectionEvents
 
     public Task<string> Closed => closed.Task.WaitAsync(RecordingPeers.Deadline);
 
-    public bool HasConnected => connected.Task.IsCompleted;
+    public bool HasConnected => connected.Task.IsCompletedSuccessfully;
 
     public bool HasClosed => closed.Task.IsCompleted;
 
     // SetResult throws at a second call, so each test also checks "at most once".
     public void OnConnected(PeerHello remote) => connected.SetResult(remote);
 
-    public void OnClosed(string reason) => closed.SetResult(reason);
+    public void OnClosed(string reason)
+    {
+        connected.TrySetException(new IOException($"the connection never opened: {reason}"));
+        closed.SetResult(reason);
+    }
 }
 
 /// <summary>A client or a server that speaks whatever bytes a test wants.</summary>

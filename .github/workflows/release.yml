@@ -1,4 +1,5 @@
-# Builds the files of a release, and attaches them to a draft. docs/development/RELEASING.md says how a release is made.
+# Builds the files of a release, starts each archive on its own system, and attaches the files to a draft.
+# docs/development/RELEASING.md says how a release is made.
 name: Release
 
 on:
@@ -31,9 +32,36 @@ jobs:
           compression-level: 0
           if-no-files-found: error
 
+  start:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { archive: linux-x64.tar.gz, runner: ubuntu-latest }
+          - { archive: linux-arm64.tar.gz, runner: ubuntu-24.04-arm }
+          - { archive: linux-musl-x64.tar.gz, runner: ubuntu-latest, container: 'alpine:3' }
+          - { archive: osx-arm64.tar.gz, runner: macos-latest }
+          - { archive: win-x64.zip, runner: windows-latest }
+    runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
+    timeout-minutes: 15
+    steps:
+      - if: matrix.container
+        run: apk add bash libstdc++
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+          path: downloads
+      - run: bash scripts/try-archive downloads/keva-*-${{ matrix.archive }}
+        shell: bash
+
   # Only this job may write to the repository, and it runs no code of the build.
   draft:
-    needs: build
+    needs: start
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:

@@ -1,6 +1,6 @@
 namespace Keva.Cluster.Tests.Promises;
 
-/// <summary>The table of differences in the manual.</summary>
+/// <summary>The table of differences in the README.md of this folder.</summary>
 internal sealed class DifferenceTable
 {
     private const string Any = "all";
@@ -9,9 +9,8 @@ internal sealed class DifferenceTable
 
     private DifferenceTable(Row[] rows) => this.rows = rows;
 
-    /// <summary>The section with the table.</summary>
-    public static string Page => File.ReadAllText(Repository.PathOf("docs", "GROWING.md")).Split("\n## ")
-        .Single(section => section.StartsWith("What differs", StringComparison.Ordinal));
+    /// <summary>The page with the table.</summary>
+    public static string Page => File.ReadAllText(Repository.PathOf("tests", "Keva.Cluster.Tests", "Promises", "README.md"));
 
     public IEnumerable<string> Promises => rows.SelectMany(row => row.Promises).Except([Any]);
 

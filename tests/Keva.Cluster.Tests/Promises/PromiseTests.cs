@@ -48,7 +48,7 @@ public sealed class PromiseTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_manual_lists_exactly_the_promises_and_layouts_and_fronts_that_this_suite_tests()
+    public void The_table_lists_exactly_the_promises_and_layouts_and_fronts_that_this_suite_tests()
     {
         var promises = KeyPromises.All.Concat(NodePromises.All).Select(promise => promise.Name).ToArray();
         var layouts = Enum.GetValues<Layout>().Select(DifferenceTable.NameOf).ToArray();
@@ -66,7 +66,7 @@ public sealed class PromiseTests(ITestOutputHelper output)
         await site.MoveAsync();
     }
 
-    /// <summary>Returns null if the result is the one that the manual says.</summary>
+    /// <summary>Returns null if the result is the one that the table names.</summary>
     private async Task<string?> TryAsync(PromiseCluster site, Layout layout, Promise promise, FrontKind kind, Func<Task> moveAsync)
     {
         var named = table.ResultsOf(promise.Name, layout, kind.Name);

@@ -1,0 +1,33 @@
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Keva.Cluster.Tests.Http;
+
+/// <summary>Runs the Python and JavaScript programs of docs/HTTP.md. Each must print what its "prints" comments say.</summary>
+public sealed class LanguageExampleTests(ITestOutputHelper output)
+{
+    // -S hides installed packages, so that the example can use only the standard library.
+    [FactIfProgram("python3")]
+    public Task The_Python_example_prints_its_documented_output() => CheckAsync("python", "python3 -S", "example.py");
+
+    [FactIfProgram("node")]
+    public Task The_JavaScript_example_prints_its_documented_output() => CheckAsync("javascript", "node", "example.mjs");
+
+    private async Task CheckAsync(string language, string interpreter, string file)
+    {
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "HTTP.md"));
+        var code = Assert.Single(page.Split($"```{language}\n").Skip(1)).Split("```")[0];
+        var expected = code.Split(" prints ").Skip(1).Select(rest => rest.Split('\n')[0]).ToArray();
+        Assert.NotEmpty(expected);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, RequestTimeouts.Patient);
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.DirectoryPath, file),
+            code.Replace("http://127.0.0.1:3800", cluster.Nodes[0].Url, StringComparison.Ordinal));
+
+        var result = await BashCommand.RunAsync(
+            $"{interpreter} {file}", cluster.DirectoryPath, new Dictionary<string, string>(StringComparer.Ordinal) { ["no_proxy"] = "*" });
+
+        Assert.True(result.ExitCode == 0, string.Join('\n', result.ErrorLines));
+        Assert.Equal(string.Join('\n', expected), result.Output.Trim());
+    }
+}

@@ -85,6 +85,11 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void Small_parts_of_a_cache_do_not_evict_too_much() => AssertNoRuleIsBroken([900315]);
 
+    // In this seed, a survivor restarts without a leader, and its checkpoint does not know the newest parts.
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void A_repair_names_the_replicas_that_a_running_survivor_has_not_started() => AssertNoRuleIsBroken([900752]);
+
     private static void AssertNoRuleIsBroken(int[] seeds)
     {
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });

@@ -24,6 +24,12 @@ public sealed record TrimJournal(GroupId Group, EntryId Through, ClusterConfigur
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoverJournal(GroupId Group);
 
+/// <summary>Read the log of a group, and keep it for a later <see cref="RecoverJournal"/>. The answer is <see cref="LogPeeked"/>.</summary>
+internal sealed record PeekLog(GroupId Group);
+
+/// <param name="Log">Null if an actor has already recovered the log.</param>
+internal sealed record LogPeeked(RecoveredLog? Log);
+
 /// <summary>
 /// Delete the log of a group in which this node no longer has a replica. The journal remembers only the term and the position at which the
 /// log ended (<see cref="RecoveredLog.IsForgotten"/>). The answer is a <see cref="WritesPersisted"/> with this <see cref="Sequence"/>.

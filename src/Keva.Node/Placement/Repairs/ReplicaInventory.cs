@@ -1,6 +1,7 @@
 using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
+using Keva.Node.Offline;
 using Keva.Node.Routing;
 using Keva.Node.Security.Tls;
 using Keva.Node.State;
@@ -20,10 +21,22 @@ internal sealed class ReplicaInventory(
     ClusterViewHolder views,
     SpaceDirectory directory,
     ReplicaSurvey survey,
+    DormantReplicas dormant,
     StoreStatistics store,
     Func<DateTimeOffset?> newestAt)
 {
+    private int isReadingDisk;
+
     public static LogEntryModel ModelOf(EntryId entry) => new(entry.Term.Value, entry.Index.Value);
+
+    public static ReplicaModel ModelOf(Space space, StoredGroup stored, DateTimeOffset? lastWrite) => new(
+        ModelOf(stored.Server.Log.LastEntry),
+        VoterSetsOf(stored.Configuration.Voters, stored.Configuration.OutgoingVoters),
+        Leader: null,
+        stored.State.Count,
+        Revision: null,
+        lastWrite,
+        Encode(stored.State.Spaces.OwnLayout(space)));
 
     public static byte[]? Encode(Layout? layout) => layout is null ? null : LayoutCodec.Encode("", layout);
 
@@ -45,24 +58,44 @@ internal sealed class ReplicaInventory(
             return (null, new KevaFailure(KevaError.NotReady, "This node is still loading its data; try again."));
         }
 
-        var view = views.Current;
-        var table = directory.Table;
-        List<StoredGroupModel> groups = [new("", 0, Refill: null, DescribeMain(view, table))];
-        foreach (var space in table.All.Where(space => !space.IsEnding))
+        // A node that has a leader, and has caught up with it, runs all replicas that a repair can use.
+        var readsDisk = views.Statistics is not null && (views.Current.Leader.IsNone || !views.WasReady);
+
+        // Reading a replica takes as much memory as running it, so only one request reads at a time.
+        if (readsDisk && Interlocked.Exchange(ref isReadingDisk, 1) == 1)
         {
-            var status = await survey.AskSelfAsync(space);
-            if (!directory.Table.HasSameGroups(table))
-            {
-                // A node that catches up with group 0 may learn that the space was deleted or replaced.
-                return await DescribeAsync();
-            }
+            return (null, new KevaFailure(KevaError.NotReady, "This node is reading its replicas for another request; try again."));
+        }
 
-            if (status.Error is not null)
+        try
+        {
+            return (await DescribeAllAsync(readsDisk), null);
+        }
+        catch (ClusterRecoveryException exception)
+        {
+            return (null, new KevaFailure(KevaError.NotReady, $"This node cannot describe its replicas now: {exception.Message}"));
+        }
+        finally
+        {
+            if (readsDisk)
             {
-                return (null, new KevaFailure(KevaError.NotReady, $"This node is still reading its replica of '{space.Name}'; try again."));
+                Volatile.Write(ref isReadingDisk, 0);
             }
+        }
+    }
 
-            groups.Add(new StoredGroupModel(space.Name, space.Group, RefillOf(space, table, view.IsMember), Describe(status)));
+    private async Task<ReplicasModel> DescribeAllAsync(bool readsDisk)
+    {
+        var view = views.Current;
+        var applied = store.AppliedIndex;
+        var hosted = directory.Table;
+        var table = (readsDisk ? await dormant.FindLaterTableAsync(applied) : null) ?? hosted;
+        List<StoredGroupModel> groups = [new("", 0, Refill: null, DescribeMain(view, table))];
+        foreach (var space in table.All.Where(space => !space.IsEnding).TakeWhile(_ => directory.Table.HasSameGroups(hosted)))
+        {
+            var replica = await StoredGroup.FindAsync(space, table, async one =>
+                await DescribeHostedAsync(one, hosted) ?? (readsDisk ? await dormant.DescribeAsync(view.Self, one, newestAt()) : null));
+            groups.Add(new StoredGroupModel(space.Name, space.Group, RefillOf(space, table, view.IsMember), replica));
         }
 
         var origin = RecoveryOrigin.Decode((await cluster.GetAsync(SystemKeys.RecoveredFrom, ReadConsistency.Stale)).Value.Span);
@@ -77,7 +110,25 @@ internal sealed class ReplicaInventory(
         var recoveredFrom = origin is { } entry ? ModelOf(entry) : null;
         var former = FormerMembersOf(table, view);
         var formerIds = await FormerClusters.ReadAsync(cluster);
-        return (new(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former, formerIds), null);
+
+        // A node that catches up with group 0 may have learned that a space was created, deleted or replaced.
+        return directory.Table.HasSameGroups(hosted)
+            ? new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former, formerIds)
+            : await DescribeAllAsync(readsDisk);
+    }
+
+    /// <summary>Returns null if this node runs no replica of the space.</summary>
+    private async Task<ReplicaModel?> DescribeHostedAsync(Space space, SpaceTable hosted)
+    {
+        if (hosted.All.All(one => one.Group != space.Group))
+        {
+            return null;
+        }
+
+        var status = await survey.AskSelfAsync(space);
+        return status.Error is not null && directory.Table.HasSameGroups(hosted)
+            ? throw new ClusterRecoveryException($"its replica of '{space.Name}' is still being read")
+            : Describe(status);
     }
 
     private static KnownMemberModel[] FormerMembersOf(SpaceTable table, ClusterView view) =>
@@ -98,7 +149,7 @@ internal sealed class ReplicaInventory(
         ? new(ModelOf(last), VotersOf(status.Health), status.Leader, content.Keys, Revision: null, status.NewestAt, Encode(content.Layout))
         : null;
 
-    // Without a leader, a restarted node has applied only its checkpoint. So its table may be older than its log.
+    // Without a leader, a restarted node has applied only its checkpoint. So it cannot count its keys.
     private ReplicaModel? DescribeMain(ClusterView view, SpaceTable table)
     {
         if (views.Statistics is not { } log || view.Health.Voters == 0)

@@ -18,6 +18,8 @@ namespace Keva.Node.Placement.Repairs;
 /// </param>
 internal sealed record StoredGroup(RecoveredServer Server, EntryId Checkpoint, long CheckpointKeys, StateMachine State)
 {
+    private static readonly RecoveredLog NoLog = new(HardState.Initial, EntryId.Zero, StartConfiguration: null, []);
+
     /// <summary>The latest configuration in the log, committed or not.</summary>
     public ClusterConfiguration Configuration
     {
@@ -57,6 +59,31 @@ internal sealed record StoredGroup(RecoveredServer Server, EntryId Checkpoint, l
         {
             throw new ClusterRecoveryException(exception.Message, exception);
         }
+    }
+
+    /// <summary>A node's replica of a space; null if the node has none.</summary>
+    /// <param name="log">Null if the log is not available.</param>
+    /// <exception cref="ClusterRecoveryException">Log and checkpoint do not match, or an entry cannot be read.</exception>
+    public static StoredGroup? OfReplica(NodeId node, Space space, RecoveredLog? log, CheckpointLoaded checkpoint)
+    {
+        if (log is not null && StoredReplica.Of(node, space, log, checkpoint) is { IsComplete: true } stored)
+        {
+            return Recover(log, stored.Checkpoint, stored.First);
+        }
+
+        // If the node crashed while the replica was being created or deleted, the log may be missing. A running replica would then fetch
+        // the data from other members. After a loss, the checkpoint may be the only copy that is left, so use it even without a log.
+        return checkpoint.Configuration is { Members.IsEmpty: false } ? Recover(NoLog, checkpoint, ClusterConfiguration.Empty) : null;
+    }
+
+    /// <summary>Finds a node's copy of a space. In a rebuild, the former replica has the data until the new checkpoint has it.</summary>
+    /// <param name="read">Reads the replica of one Raft group, and returns null if there is none.</param>
+    public static async Task<T?> FindAsync<T>(Space space, SpaceTable table, Func<Space, Task<T?>> read)
+        where T : class
+    {
+        var refill = table.RefillOf(space);
+        return await read(refill is null ? space : space with { HasMoved = true })
+            ?? (refill?.Origin is { } origin ? await read(origin) : null);
     }
 
     private static void Apply(RaftLog log, StateMachine state)

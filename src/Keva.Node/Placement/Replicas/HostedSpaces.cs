@@ -6,6 +6,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.State;
 using Keva.Raft;
 using Keva.Store;
 
@@ -118,6 +119,18 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         else
         {
             sender.Tell(Describe(message));
+        }
+    }
+
+    public void OnPeekCheckpoint(PeekCheckpoint message, IActorRef sender)
+    {
+        if (setup.HasCheckpoint(new GroupId(message.Group)))
+        {
+            CheckpointsOf(message.Group).Load(new CheckpointLoader(result => sender.Tell(result, ActorRefs.NoSender)));
+        }
+        else
+        {
+            sender.Tell(NoCheckpoint.Instance);
         }
     }
 

@@ -53,6 +53,18 @@ internal sealed record InspectReplica
 /// <param name="Content">What the replica has after this last entry; null if it could not be read.</param>
 internal sealed record ReplicaInspected(uint Group, EntryId LastEntry, ReplicaContent? Content);
 
+/// <summary>
+/// Asks for a copy of a group's checkpoint, even if the table lacks that group. The answer is the result of the load, or
+/// <see cref="NoCheckpoint"/>.
+/// </summary>
+internal sealed record PeekCheckpoint(uint Group);
+
+/// <summary>This node has no checkpoint file of the group. A replica creates that file when it first starts.</summary>
+internal sealed record NoCheckpoint
+{
+    public static readonly NoCheckpoint Instance = new();
+}
+
 /// <summary>The replica has deleted its data, because the space no longer needs this replica.</summary>
 internal sealed record ReplicaGone
 {

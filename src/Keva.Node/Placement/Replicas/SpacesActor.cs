@@ -74,6 +74,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     {
         Receive<StatusReported>(hosted.OnStatus);
         Receive<FindReplica>(message => hosted.OnFindReplica(message, Sender));
+        Receive<PeekCheckpoint>(message => hosted.OnPeekCheckpoint(message, Sender));
         Receive<ReplicaInspected>(hosted.OnInspected);
         Receive<ReplicaLoaded>(message => hosted.OnReplicaLoaded(message, Sender));
         Receive<ReplicaCloses>(message => hosted.OnReplicaCloses(message, Sender));

@@ -4,6 +4,7 @@ using Keva.Journal.Events;
 using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Raft;
+using Keva.Raft.Driver;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Journaling;
@@ -47,6 +48,7 @@ public sealed class JournalActor : UntypedActor
             case WriteMessageSuccess message: OnPersisted(message); break;
             case TrimJournal message: OnTrim(message); break;
             case RecoverJournal message: OnRecover(message); break;
+            case PeekLog message: OnPeek(message); break;
             case ForgetLog message: OnForget(message); break;
             case ReplayedMessage message: logs[recovering.Peek()].Ledger.Replay((LogEvent)message.Persistent.Payload); break;
             case RecoverySuccess: OnRecovered(); break;
@@ -111,27 +113,52 @@ public sealed class JournalActor : UntypedActor
 
     private void OnRecover(RecoverJournal message)
     {
-        if (logs.TryGetValue(message.Group, out var known))
+        var log = logs.GetValueOrDefault(message.Group) ?? BeginReplay(message.Group);
+        log.Owner = Sender;
+        if (!recovering.Contains(log.Group))
         {
-            known.Owner = Sender;
-            known.Owner.Tell(new JournalRecovered(message.Group, known.Ledger.RecoverForgotten()));
-            return;
+            log.Owner.Tell(new JournalRecovered(log.Group, log.Unclaimed ?? log.Ledger.RecoverForgotten()));
+            log.Unclaimed = null;
         }
+    }
 
-        var log = new Log(message.Group, JournalPlugin.PersistenceIdOf(node, message.Group), new GroupLedger(message.Group, plugin.Name))
+    private void OnPeek(PeekLog message)
+    {
+        var log = logs.GetValueOrDefault(message.Group) ?? BeginReplay(message.Group);
+        if (recovering.Contains(log.Group))
         {
-            Owner = Sender,
-        };
-        logs.Add(message.Group, log);
-        recovering.Enqueue(message.Group);
+            log.Peekers.Add(Sender);
+        }
+        else
+        {
+            Sender.Tell(new LogPeeked(log.Unclaimed));
+        }
+    }
+
+    private Log BeginReplay(GroupId group)
+    {
+        var log = new Log(group, JournalPlugin.PersistenceIdOf(node, group), new GroupLedger(group, plugin.Name));
+        logs.Add(group, log);
+        recovering.Enqueue(group);
         journal.Tell(new ReplayMessages(1, long.MaxValue, long.MaxValue, log.PersistenceId, Self));
+        return log;
     }
 
     private void OnRecovered()
     {
-        var group = recovering.Dequeue();
-        var log = logs[group];
-        log.Owner.Tell(new JournalRecovered(group, log.Ledger.FinishReplay()));
+        var log = logs[recovering.Dequeue()];
+        var content = log.Ledger.FinishReplay();
+        log.Peekers.ForEach(peeker => peeker.Tell(new LogPeeked(content)));
+        log.Peekers.Clear();
+        if (log.Owner.IsNobody())
+        {
+            log.Unclaimed = content;
+        }
+        else
+        {
+            log.Owner.Tell(new JournalRecovered(log.Group, content));
+        }
+
         DeleteObsolete(log);
     }
 
@@ -181,8 +208,14 @@ public sealed class JournalActor : UntypedActor
 
     private sealed record Log(GroupId Group, string PersistenceId, GroupLedger Ledger)
     {
-        /// <summary>The actor that most recently read or wrote this log.</summary>
-        public required IActorRef Owner { get; set; }
+        /// <summary>The actor that most recently recovered or wrote this log.</summary>
+        public IActorRef Owner { get; set; } = ActorRefs.Nobody;
+
+        /// <summary>The senders of <see cref="PeekLog"/> that wait for the end of the replay.</summary>
+        public List<IActorRef> Peekers { get; } = [];
+
+        /// <summary>The replayed log, until it has an owner. A log can be replayed only once.</summary>
+        public RecoveredLog? Unclaimed { get; set; }
 
         /// <summary>Whether <see cref="Owner"/> is the group's consensus actor. Another actor loads the log, and deletes it.</summary>
         public bool IsOwnedByConsensus { get; set; }

@@ -46,7 +46,8 @@ internal sealed class OperatorServices
             Uses = uses,
             Upgrade = upgrade,
         };
-        Replicas = new ReplicaInventory(groups.Main, Views, Directory, replicas, setup.Statistics.Store, NewestWriteAt);
+        var dormant = new DormantReplicas(actors, setup.Checkpoints, clock);
+        Replicas = new ReplicaInventory(groups.Main, Views, Directory, replicas, dormant, setup.Statistics.Store, NewestWriteAt);
         Recovery = new SpaceRecovery(groups.Main, Spaces, Directory, actors, clock) { Replicas = replicas };
         Backups = new BackupSource(
             groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)

@@ -12,7 +12,6 @@ using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.State;
 using Keva.Raft;
-using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Layouts;
@@ -28,8 +27,6 @@ namespace Keva.Node.Offline;
 public sealed class StoppedNode : IDisposable
 {
     private const int RecordsPerBatch = 1000;
-
-    private static readonly RecoveredLog NoLog = new(HardState.Initial, EntryId.Zero, StartConfiguration: null, []);
 
     private readonly IStoppedDirectory directory;
     private readonly StoppedJournal journal;
@@ -93,10 +90,7 @@ public sealed class StoppedNode : IDisposable
             var replicas = new List<(Space Space, StoredGroup? Replica)>();
             foreach (var space in plan.State.Spaces.All)
             {
-                // A space that is being rebuilt has its data in the former replica, until the new checkpoint is complete.
-                var refill = plan.State.Spaces.RefillOf(space);
-                var replica = await ReadReplicaAsync(held, opened, refill is null ? space : space with { HasMoved = true });
-                replicas.Add((space, replica ?? (refill?.Origin is { } origin ? await ReadReplicaAsync(held, opened, origin) : null)));
+                replicas.Add((space, await StoredGroup.FindAsync(space, plan.State.Spaces, one => ReadReplicaAsync(held, opened, one))));
             }
 
             return new StoppedNode(held, opened, plan, replicas) { StepDone = stepDone };
@@ -201,13 +195,18 @@ public sealed class StoppedNode : IDisposable
     {
         var state = recovery.State;
         var cluster = Survivor.Configuration;
-        var mainLayout = GroupsWithoutLayout.LayoutToCopy(state.Spaces);
-        var main = ModelOf(Survivor.LastEntry, cluster, state.Count, mainLayout) with { Revision = state.Revision };
+        var main = new ReplicaModel(
+            ReplicaInventory.ModelOf(Survivor.LastEntry),
+            ReplicaInventory.VoterSetsOf(cluster.Voters, cluster.OutgoingVoters),
+            Leader: null,
+            state.Count,
+            state.Revision,
+            directory.LastWrite,
+            ReplicaInventory.Encode(GroupsWithoutLayout.LayoutToCopy(state.Spaces)));
         List<StoredGroupModel> groups = [new("", 0, Refill: null, main)];
         foreach (var (space, stored) in spaces.Where(one => !one.Space.IsEnding))
         {
-            var content = stored is null ? null : ReplicaContent.Of(space, stored.State.Count, stored.State.Spaces);
-            var replica = stored is null ? null : ModelOf(stored.Server.Log.LastEntry, stored.Configuration, content!.Keys, content.Layout);
+            var replica = stored is null ? null : ReplicaInventory.ModelOf(space, stored, directory.LastWrite);
             var refill = ReplicaInventory.RefillOf(space, state.Spaces, node => node == Survivor.Node);
             groups.Add(new StoredGroupModel(space.Name, space.Group, refill, replica));
         }
@@ -219,15 +218,6 @@ public sealed class StoppedNode : IDisposable
         {
             FormerClusterIds = FormerClusters.Of(state, directory.Identity),
         };
-
-        ReplicaModel ModelOf(EntryId last, ClusterConfiguration voters, long keys, Layout? layout) => new(
-            ReplicaInventory.ModelOf(last),
-            ReplicaInventory.VoterSetsOf(voters.Voters, voters.OutgoingVoters),
-            Leader: null,
-            keys,
-            Revision: null,
-            directory.LastWrite,
-            ReplicaInventory.Encode(layout));
     }
 
     public void Dispose()
@@ -257,20 +247,7 @@ public sealed class StoppedNode : IDisposable
     private static async Task<StoredGroup?> ReadReplicaAsync(IStoppedDirectory held, StoppedJournal journal, Space space)
     {
         var group = new GroupId(space.Group);
-        var log = await journal.ReadAsync(group);
-        var checkpoint = await LoadCheckpointAsync(held, group);
-        var stored = StoredReplica.Of(held.Identity.Node, space, log, checkpoint);
-
-        // If the node crashed while the replica was being created or deleted, the log may be missing. A running node would then fetch the
-        // data from other members. Here, the checkpoint may be the only copy that is left, so use it even without a log.
-        if (stored.IsComplete)
-        {
-            return StoredGroup.Recover(log, stored.Checkpoint, stored.First);
-        }
-
-        return checkpoint.Configuration is { Members.IsEmpty: false }
-            ? StoredGroup.Recover(NoLog, checkpoint, ClusterConfiguration.Empty)
-            : null;
+        return StoredGroup.OfReplica(held.Identity.Node, space, await journal.ReadAsync(group), await LoadCheckpointAsync(held, group));
     }
 
     private static SurvivingSpace Describe(Space space, StoredGroup? replica) => new(

@@ -6,6 +6,7 @@ using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Rounds;
+using Keva.Node.Service.Access;
 using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;
 using Keva.Node.Service.Operations;
@@ -21,6 +22,7 @@ internal sealed class ServiceLayer
     private readonly ServiceSetup setup;
     private readonly IActorRef gateway;
     private readonly ClusterUpgrade upgrade;
+    private readonly DeletionLog deletions;
 
     public ServiceLayer(ServiceSetup setup)
     {
@@ -28,11 +30,12 @@ internal sealed class ServiceLayer
         gateway = setup.Actors.Get<HttpGatewayActor>();
         var groups = OpenGroups(requests: null);
         upgrade = new ClusterUpgrade(groups.Main, setup.Clock);
+        deletions = new DeletionLog(setup.AccessLogger);
         var keys = OpenKeys(groups);
         Services = new Services
         {
             Keys = keys,
-            Ranges = new RangeStore(Open(gateway), setup.Rules, upgrade, () => setup.Spaces.Table),
+            Ranges = new RangeStore(Open(gateway), setup.Rules, upgrade, () => setup.Spaces.Table) { Deletions = deletions },
             Operations = new OperatorServices(setup, keys, groups, upgrade),
             Order = new WriteOrder(groups, setup.Spaces, setup.Views, setup.Clock),
             Rules = setup.Rules,
@@ -78,6 +81,6 @@ internal sealed class ServiceLayer
             Statistics = setup.Statistics.Gateway,
             Coordinator = new CoordinatorClient(FindSpaces, setup.Views, setup.AnswerTimeout, setup.Statistics.Gateway.Rounds),
         };
-        return new CheckedStore(router, setup.Rules) { Upgrade = upgrade };
+        return new CheckedStore(router, setup.Rules) { Upgrade = upgrade, Deletions = deletions };
     }
 }

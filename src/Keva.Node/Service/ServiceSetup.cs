@@ -7,6 +7,8 @@ using Keva.Node.Placement.Moves;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Routing;
 using Keva.Node.Service.Keys;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Node.Service;
 
@@ -46,6 +48,9 @@ internal sealed record ServiceSetup
     public required TimeSpan AnswerTimeout { get; init; }
 
     public required TimeProvider Clock { get; init; }
+
+    /// <summary>Gets a line for each deletion of a prefix or a range.</summary>
+    public ILogger AccessLogger { get; init; } = NullLogger.Instance;
 
     /// <summary>Whether this node has an etcd port.</summary>
     public bool ServesEtcd { get; init; }

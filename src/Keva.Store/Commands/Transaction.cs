@@ -67,6 +67,9 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     /// <summary>Whether the client wants a refusal if the keys are not together. Only the routing node knows this.</summary>
     internal bool TakesNoRound { get; init; }
 
+    /// <summary>For the log line of a deletion: the name of the token. Only the routing node knows this.</summary>
+    internal string? Caller { get; init; }
+
     /// <summary>For a transaction that <see cref="OnlyReads"/>: the revision at which it reads; 0 for now.</summary>
     internal long ReadsAt { get; init; }
 

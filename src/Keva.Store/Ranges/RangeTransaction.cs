@@ -22,6 +22,9 @@ internal sealed record RangeTransaction(ImmutableArray<Condition> If, ImmutableA
     /// </summary>
     public long MaxAnswerBytes { get; init; } = long.MaxValue;
 
+    /// <inheritdoc cref="Transaction.Caller"/>
+    internal string? Caller { get; init; }
+
     public long ContentBytes => RangeTransactionCodec.SizeOf(this);
 
     /// <summary>Whether no branch writes. The transaction then need not go through the log.</summary>

@@ -20,6 +20,12 @@ internal static partial class AccessLog
     [LoggerMessage(3105, LogLevel.Information, "The holder of the lock '{Name}' with the fence {Fence} was revoked by {Revoker}")]
     public static partial void HolderRevoked(ILogger logger, string name, long fence, string revoker);
 
+    [LoggerMessage(3120, LogLevel.Information, "{Count} keys {Range} were deleted by {Token}, at revision {Revision}")]
+    public static partial void KeysDeleted(ILogger logger, long count, string range, string token, long revision);
+
+    [LoggerMessage(3121, LogLevel.Information, "Keys {Range} may have been deleted by {Token}: the outcome is unknown")]
+    public static partial void KeysPerhapsDeleted(ILogger logger, string range, string token);
+
     [LoggerMessage(3103, LogLevel.Warning, "The first token cannot be created on this node until the node restarts: {Problem}")]
     public static partial void NoBootstrap(ILogger logger, string problem);
 

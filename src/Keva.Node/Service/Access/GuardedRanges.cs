@@ -21,7 +21,8 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
             .Concat(transaction.AllSteps.Select(step => Authorize(step, transaction)))
             .FirstOrDefault(failure => failure is not null);
         refusal ??= await AuthorizeAttachAsync(transaction);
-        var outcome = refusal is null ? await store.RunAsync(transaction, consistency) : new RangeOutcome(refusal);
+        var named = DeletionLog.Covers(transaction) ? transaction with { Caller = token.Name } : transaction;
+        var outcome = refusal is null ? await store.RunAsync(named, consistency) : new RangeOutcome(refusal);
         return outcome.Error is null && OnlyAsksForLease(transaction)
             && Authorize(outcome.Result!.Steps[0].Records, isWrite: false) is { } hidden
             ? new RangeOutcome(hidden)

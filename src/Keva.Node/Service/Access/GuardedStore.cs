@@ -60,7 +60,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
             }
         }
 
-        return store.TransactAsync(transaction, routing);
+        return store.TransactAsync(DeletionLog.Covers(transaction) ? transaction with { Caller = token.Name } : transaction, routing);
     }
 
     private static Task<WriteOutcome> Refuse(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));

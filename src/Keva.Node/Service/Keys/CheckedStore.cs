@@ -2,6 +2,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
+using Keva.Node.Service.Access;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -13,6 +14,8 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
 {
     /// <summary>Raises the command version for opt-in commands; null if the store below has no command version.</summary>
     public ClusterUpgrade? Upgrade { get; init; }
+
+    public DeletionLog? Deletions { get; init; }
 
     public ClusterView View => store.View;
 
@@ -29,6 +32,12 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             return RefuseAsync(failure);
         }
 
+        var write = TransactCheckedAsync(transaction, routing);
+        return Deletions?.ObserveAsync(transaction, write) ?? write;
+    }
+
+    private Task<WriteOutcome> TransactCheckedAsync(Transaction transaction, WriteRouting routing)
+    {
         if (Upgrade is not null && transaction.Then is [{ Kind: StepKind.Set } only] && SystemKeys.IsSession(only.Key.Span, out _))
         {
             return CreateSessionAsync(transaction, routing);

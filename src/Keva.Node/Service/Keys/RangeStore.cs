@@ -3,6 +3,7 @@ using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
+using Keva.Node.Service.Access;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -17,6 +18,8 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
     private static readonly RangeResult PlainPutResult = new(true, [new RangeStepResult([])]);
 
     private static readonly KevaFailure Compacted = new(KevaError.Compacted, "A client has compacted this revision.");
+
+    public required DeletionLog Deletions { get; init; }
 
     public async Task<KevaFailure?> OpenAsync()
     {
@@ -36,7 +39,9 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
             return Task.FromResult(new RangeOutcome(failure));
         }
 
-        return transaction.OnlyReads ? cluster.ReadAsync(transaction, consistency) : WriteAsync(transaction);
+        return transaction.OnlyReads
+            ? cluster.ReadAsync(transaction, consistency)
+            : Deletions.ObserveAsync(transaction, WriteAsync(transaction));
     }
 
     public async Task<KeyWatch> WatchAsync(KeyInterval keys, long? since, CancellationToken cancellation)

@@ -33,8 +33,9 @@ internal static class RestoreCommand
         With --spread, the command fills a running cluster that has no keys, and spreads the keys over its nodes (see 'keva spread'). So
         the backup may be larger than one node. The cluster serves no key until it has all keys.
 
-        With --missing, the command only writes the keys that a running cluster lacks: all of them, or those of the --space. Keys that
-        clients have deleted since the backup return, too.
+        With --missing, the command only writes the keys that a running cluster lacks: all of them, those with the --prefix, or those of the
+        --space. Keys that clients have deleted since the backup return, too. With --prefix, the token needs only the right to write
+        these keys.
 
         Example:
           keva restore nightly.backup --working-directory ./restored1 --node-identity host1
@@ -61,11 +62,7 @@ internal static class RestoreCommand
             Description = "the name of the new node",
             DefaultValueFactory = _ => DefaultIdentity,
         };
-        var space = new Option<string?>("--space")
-        {
-            HelpName = "prefix",
-            Description = "restore only the keys of this space, into a running cluster",
-        };
+        var space = PrefixOption("--space", "restore only the keys of this space, into a running cluster");
         var without = new Option<string[]>("--without")
         {
             HelpName = "prefix",
@@ -78,9 +75,13 @@ internal static class RestoreCommand
             Description = "accept a backup that lacks parts; with --space: give up a surviving replica that may be newer than the backup",
         };
         var missing = new Option<bool>("--missing") { Description = "write only the keys that the running cluster lacks" };
+        var only = KeysOption(missing, space);
         var version = CommandVersionOption(directory);
         var node = new NodeOptions(printsNothing: true);
-        var restore = new Command("restore", Description) { file, directory, identity, without, version, space, spread, missing, yes };
+        var restore = new Command("restore", Description)
+        {
+            file, directory, identity, without, version, space, spread, missing, only, yes,
+        };
         node.AddTo(restore);
         restore.SetAction((parsed, cancellation) =>
         {
@@ -95,6 +96,8 @@ internal static class RestoreCommand
             var force = parsed.GetValue(yes);
             return (parsed.GetValue(directory), parsed.GetValue(space), parsed.GetValue(spread)) switch
             {
+                (null, null, false) when parsed.GetValue(only) is { } keys && leftOut is [] => node.RunAsync(
+                    parsed, (connection, _) => new PrefixRestore(connection, path, keys).RunAsync(cancellation)),
                 (null, var group, false) when parsed.GetValue(missing) && leftOut is [] => node.RunAsync(
                     parsed, (connection, _) => MissingKeysRestore.RunAsync(connection, path, group, cancellation)),
                 _ when parsed.GetValue(missing) => Task.FromResult(RefuseTarget()),
@@ -108,6 +111,26 @@ internal static class RestoreCommand
             };
         });
         return restore;
+    }
+
+    private static Option<string?> PrefixOption(string name, string description) =>
+        new(name) { HelpName = "prefix", Description = description };
+
+    private static Option<string?> KeysOption(Option<bool> missing, Option space)
+    {
+        var prefix = PrefixOption("--prefix", "with --missing: restore only the keys that have this prefix");
+        prefix.Validators.Add(given =>
+        {
+            if (!given.GetValue(missing) || given.GetResult(space) is not null)
+            {
+                given.AddError("--prefix needs --missing, and cannot be combined with --space");
+            }
+            else if (given.Tokens is [{ Value: "" }])
+            {
+                given.AddError("--prefix is empty. To restore all missing keys, leave the option out");
+            }
+        });
+        return prefix;
     }
 
     private static Option<int?> CommandVersionOption(Option directory)

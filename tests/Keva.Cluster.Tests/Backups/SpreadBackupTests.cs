@@ -51,6 +51,23 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    public async Task An_emptied_space_does_not_block_the_restore_of_an_overlapping_space()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["store.empty-group-lifetime=1h"]);
+        var (node, file) = (cluster.Nodes[0], directory.Sub("shop.backup"));
+        await cluster.CreateSpacesAsync("shop/");
+        await node.WriteToAllAsync(["shop/"]);
+        await node.DoAsync("backup", file);
+        await node.DoAsync("space", "delete", "shop/", "--yes");
+        await node.DoAsync("space", "create", "shop/carts/");
+        await node.DoAsync("unspread", "shop/carts/", "--yes");
+
+        await node.DoAsync("restore", file, "--spread");
+
+        Assert.Equal("x", (await node.Client.GetAsync("shop/probe")).Text);
+    }
+
+    [Fact]
     public async Task A_lost_part_can_be_restored_from_a_backup_or_rebuilt_empty()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);

@@ -1,3 +1,4 @@
+using System.Text;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Moves;
@@ -77,9 +78,18 @@ internal sealed class SpreadRestore(
 
     private async Task<KevaFailure?> ApplyRulesAsync(BackupDescription backup)
     {
-        var table = directory.Table;
         var replicas = backup.Groups.Any(group => group.Replicas == Space.ManyReplicas) ? Space.ManyReplicas : Space.DefaultReplicas;
         var rules = RulesOf(backup, PartCount.For(groups.Main.View.Health.Members.Count, replicas));
+        var emptied = new EmptiedSpaces(groups.Main, store, directory, clock);
+        foreach (var name in rules.Map.Groups.Where(name => name.EndsWith('/')))
+        {
+            if (await emptied.RemoveBlockingAsync(Encoding.UTF8.GetBytes(name), mayHaveKeys: false) is { } failure)
+            {
+                return failure;
+            }
+        }
+
+        var table = directory.Table;
         var spaces = rules.Map.Groups.Union(table.All.Select(space => space.Name), StringComparer.Ordinal)
             .Where(name => name.EndsWith('/'))
             .ToArray();

@@ -44,6 +44,7 @@ internal static class SpaceTargets
         {
             Covers = ["GroupCounter.Decode", "RecoveryOrigin.Decode"],
         },
+        new FuzzTarget("record of a space", ReadSpace, SpaceRecords) { Covers = ["Space.FromRecord"] },
         new FuzzTarget("watch cursor", ReadCursor, () => ["12"u8.ToArray(), "12,3:40,5:41"u8.ToArray()])
         {
             Covers = ["WatchCursor.Parse"],
@@ -94,6 +95,34 @@ internal static class SpaceTargets
             _ = GroupCounter.Decode(input);
             return RecoveryOrigin.Decode(input) is null ? FuzzOutcome.Refused("") : FuzzOutcome.Accepted;
         }
+    }
+
+    private static List<byte[]> SpaceRecords()
+    {
+        var space = new Space("a/"u8.ToArray(), Group: 3, new SpaceStart(7, 2, 5), "known"u8.ToArray(), "wanted"u8.ToArray());
+        return [space.Encode(), (space with { HasMoved = true, HasManyReplicas = true, EarlierTargets = [1, 2, 3] }).Encode()];
+    }
+
+    private static FuzzOutcome ReadSpace(byte[] input, FuzzMeter meter)
+    {
+        Space space;
+        try
+        {
+            using (meter.Measure())
+            {
+                space = Space.FromRecord("a/"u8, input, recordRevision: 1);
+            }
+        }
+        catch (StoreInvariantException)
+        {
+            return FuzzOutcome.Refused("");
+        }
+
+        var written = space.Encode();
+        FuzzCheck.That(
+            written.Length == input.Length && written.Zip(input).Count(pair => pair.First != pair.Second) <= 1,
+            "a record is written as it was read, except for unknown bits in its byte of flags");
+        return FuzzOutcome.Accepted;
     }
 
     private static FuzzOutcome ReadCursor(byte[] input, FuzzMeter meter)

@@ -27,6 +27,28 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task An_import_skips_existing_keys_whose_values_are_too_large_for_one_forwarded_answer()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
+        await cluster.CreateSpacesAsync("big/");
+        var node = cluster.AllBut(await cluster.ReplicasOfAsync("big/")).Single();
+        var keys = Enumerable.Range(0, 25).Select(number => $"big/{number}").ToArray();
+        foreach (var key in keys[1..])
+        {
+            Assert.True((await node.Client.SetAsync(key, new byte[1_000_000])).IsSuccess);
+        }
+
+        var file = directory.Sub("small.jsonl");
+        await File.WriteAllLinesAsync(file, keys.Select(key => $$"""{"key":"{{key}}","val":"small"}"""));
+
+        await node.DoAsync("import", file, "--create");
+
+        Assert.Equal("small", (await node.Client.GetAsync(keys[0])).Text);
+        Assert.Equal(1_000_000, (await node.Client.GetAsync(keys[1])).Body.Length);
+    }
+
+    [Fact]
     public async Task Importing_an_export_is_idempotent()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);

@@ -185,7 +185,8 @@ internal sealed class ImportRun(Requester cluster, bool isCreateOnly) : IDisposa
 
     /// <summary>
     /// Sets all keys in one transaction, except for existing keys that must not be overwritten. If the cluster refuses the transaction,
-    /// sets each key in a request of its own. That happens if a key is invalid, or if some of the keys are moving to another group.
+    /// sets each key in a request of its own. That happens if a key is invalid, if some of the keys are moving to another group, or if the
+    /// values of the existing keys do not fit in one answer.
     /// </summary>
     /// <returns>The keys that the cluster has refused, in the order of the file.</returns>
     private async Task<Refusal[]> WriteAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
@@ -207,7 +208,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreateOnly) : IDisposa
 
             return [];
         }
-        catch (KevaException exception) when (exception.Code is "bad_request" or "key_too_large" or "value_too_large")
+        catch (KevaException exception) when (exception.Code is "bad_request" or "key_too_large" or "value_too_large" or "answer_too_large")
         {
             if (entries.Count == 1)
             {

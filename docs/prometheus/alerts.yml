@@ -202,6 +202,24 @@ groups:
           summary: "One in a hundred reads of {{ $labels.instance }} waits {{ $value | humanizeDuration }} for the leader"
           action: "Check the round trips between the nodes, and the load of the leader. Reads with ?consistency=stale do not wait."
 
+      # A node retries within five minutes, so two retries have failed. This alert also covers a node that has no backup yet.
+      - alert: KevaBackupFailing
+        expr: keva_warning_active{code="backup_failing"} == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The scheduled backups of {{ $labels.instance }} fail"
+          action: "keva cluster status says why. Most often, the backup directory is full or missing."
+
+      # Each backup has the whole cluster, so one recent backup on any node is enough.
+      - alert: KevaBackupOld
+        expr: min(keva_backup_age_seconds) > 2 * max(keva_backup_interval_seconds)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster's last good backup is {{ $value | humanizeDuration }} old"
+          action: "Take a backup with keva backup. Then read the warnings of keva cluster status."
+
       # A node never waits for the reader of its log.
       - alert: KevaLogLinesDropped
         expr: increase(keva_log_dropped_lines_total[10m]) > 0

@@ -16,8 +16,8 @@ internal static class TokenCommand
     private const string CreateDescription = """
         Creates a token and shows it. The token cannot be shown again later. Once the cluster has a token, requests without a token have
         only the rights given with --anonymous or 'keva token anonymous'. The possible rights are read:KEY, write:KEY (includes reading),
-        metrics, operate (for members, gossip, events and warnings) and admin (for everything). If KEY ends with a star, it stands for
-        all keys that begin with the text before the star.
+        metrics, backup (reveals all keys), operate (for members, gossip, events and warnings) and admin (for everything). If KEY ends
+        with a star, it stands for all keys that begin with the text before the star.
 
         Example:
           keva token create ci --allow 'read:app/*' --allow 'write:app/ci/*' --ttl 90d

@@ -77,6 +77,33 @@ public sealed class AlertTests(ITestOutputHelper output)
         Assert.True(result.ExitCode == 0, result.Output + result.Errors);
     }
 
+    [FactIfProgram("promtool")]
+    public async Task The_backup_alert_is_critical_only_if_no_node_has_a_recent_backup()
+    {
+        using var directory = new TemporaryDirectory();
+        var file = directory.Sub("backup-test.yml");
+        await File.WriteAllTextAsync(file, $$"""
+            rule_files: ['{{Repository.PathOf("docs", "prometheus", "alerts.yml")}}']
+            tests:
+              - interval: 1m
+                input_series:
+                  - { series: 'keva_backup_interval_seconds{instance="a"}', values: 600+0x40 }
+                  - { series: 'keva_warning_active{instance="a",code="backup_failing"}', values: 1+0x40 }
+                  - { series: 'keva_backup_age_seconds{instance="a"}', values: 9000+60x40 }
+                  - { series: 'keva_backup_age_seconds{instance="b"}', values: 0+60x40 }
+                promql_expr_test:
+                  - expr: group by (alertname) (ALERTS{alertname=~"KevaBackup.*",alertstate="firing"})
+                    eval_time: 20m
+                    exp_samples: [{ labels: '{alertname="KevaBackupFailing"}', value: 1 }]
+                  - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
+                    eval_time: 40m
+                    exp_samples: [{ labels: '{alertname="KevaBackupOld"}', value: 1 }]
+            """);
+        var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+    }
+
     private static string? LeaderOf(JsonElement space) => space.TryGetProperty("leader", out var leader) ? leader.GetString() : null;
 
     private static bool IsLaggingPeer(KeyValuePair<string, double> series) =>

@@ -63,7 +63,7 @@ internal sealed class ClusterClient(NodeConnection node)
         bool Is(string other) => string.Equals(other, address, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>Returns the problems that the node has noticed.</summary>
-    public async Task<IReadOnlyList<WarningModel>> GetWarningsAsync(CancellationToken cancellation) =>
-        (await node.GetAsync("/v1/warnings", ApiJson.Default.WarningsModel, cancellation)).Warnings ?? [];
+    /// <summary>Returns the problems that the node has noticed, and the state of its backups.</summary>
+    public Task<WarningsModel> GetWarningsAsync(CancellationToken cancellation) =>
+        node.GetAsync("/v1/warnings", ApiJson.Default.WarningsModel, cancellation);
 }

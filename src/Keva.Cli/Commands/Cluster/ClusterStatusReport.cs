@@ -33,6 +33,8 @@ internal sealed record MemberStatusLine(
     long? MaxBytes)
 {
     public string? Quarantine { get; init; }
+
+    public BackupStatusModel? Backup { get; init; }
 }
 
 /// <summary>A warning, together with the name of the node that reported it.</summary>
@@ -153,6 +155,16 @@ internal sealed class ClusterStatusReport
                 $"{SizeText.Format(used)} of {SizeText.Format(max)} ({100 * used / max} %) on the fullest member, {fullest.Name}")
             : null;
 
+    /// <summary>The newest scheduled backup of the members that answer; null if none of them writes backups.</summary>
+    public string? BackupSentence =>
+        Members.Where(member => member.Backup is not null).MinBy(member => member.Backup!.AgeSeconds ?? long.MaxValue) switch
+        {
+            null => null,
+            { Name: var name, Backup: { AgeSeconds: { } age } newest } =>
+                $"{AgeText.Format(age)} ago, on {name}: {Path.Join(newest.Directory, newest.File)}",
+            _ => "none yet",
+        };
+
     /// <summary>What the operator should do and should not do, with the most urgent advice first.</summary>
     public IEnumerable<string> Advice
     {
@@ -234,6 +246,7 @@ internal sealed class ClusterStatusReport
             own?.MaxBytes ?? member.MaxBytes)
         {
             Quarantine = own?.Quarantine ?? member.Quarantine,
+            Backup = answer?.Backup,
         };
     }
 }

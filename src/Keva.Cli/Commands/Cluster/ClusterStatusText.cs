@@ -73,6 +73,12 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             yield return ("data", data, Style.Plain);
         }
 
+        if (report.BackupSentence is { } backup)
+        {
+            var isFailing = report.Members.Any(member => member.Backup?.Problem is not null);
+            yield return ("backup", backup, isFailing ? TerminalTable.Warning : Style.Plain);
+        }
+
         if (report.Spread?.Move is { } move)
         {
             yield return ("moving", SpreadText.Describe(move), move.Obstacle is null ? Style.Plain : TerminalTable.Warning);

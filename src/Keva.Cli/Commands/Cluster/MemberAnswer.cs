@@ -8,7 +8,10 @@ namespace Keva.Cli.Commands.Cluster;
 /// <param name="View">The cluster as the member sees it; null if the member does not answer.</param>
 /// <param name="Problem">Why the member has not answered.</param>
 /// <param name="Warnings">The problems that the member has noticed.</param>
-internal sealed record MemberAnswer(string Name, ClusterModel? View, string? Problem, IReadOnlyList<WarningModel> Warnings);
+internal sealed record MemberAnswer(string Name, ClusterModel? View, string? Problem, IReadOnlyList<WarningModel> Warnings)
+{
+    public BackupStatusModel? Backup { get; init; }
+}
 
 /// <summary>Asks every member how it sees the cluster. If the answers differ, something is wrong.</summary>
 internal static class MemberSurvey
@@ -30,7 +33,7 @@ internal static class MemberSurvey
             {
                 // This node has answered already. Keep using the same connection, because the address that the node advertises may be
                 // unreachable from this machine.
-                return new MemberAnswer(member.Name, seen, null, await new ClusterClient(asked).GetWarningsAsync(cancellation));
+                return Answer(seen, await new ClusterClient(asked).GetWarningsAsync(cancellation));
             }
 
             if (address is null)
@@ -48,12 +51,15 @@ internal static class MemberSurvey
 
             return view.ClusterId is { } id && seen.ClusterId is { } own && id != own
                 ? NoAnswer($"the node at {address.Url} belongs to another cluster ({view.Cluster}, {id})")
-                : new MemberAnswer(member.Name, view, null, await client.GetWarningsAsync(cancellation));
+                : Answer(view, await client.GetWarningsAsync(cancellation));
         }
         catch (KevaException exception)
         {
             return NoAnswer(RequestFailure.Explain(exception, address ?? asked.Node));
         }
+
+        MemberAnswer Answer(ClusterModel cluster, WarningsModel noticed) =>
+            new(member.Name, cluster, null, noticed.Warnings ?? []) { Backup = noticed.Backup };
 
         MemberAnswer NoAnswer(string problem) => new(member.Name, null, problem, []);
     }

@@ -43,7 +43,7 @@ internal static class HttpFront
             new ActorsEndpoint(operations.NodeActor).Route,
             .. new RestoreEndpoint(operations.Recovery, operations.Restore, operations.MissingKeys).Routes,
             new ClusterEventsEndpoint(operations.Events).Route,
-            new BackupEndpoint(operations.Backups.OpenAsync, services.Keys, clock, logger).Route,
+            new BackupEndpoint(operations.Backups.OpenAsync, operations.BackupSlot, services.Keys, clock, logger).Route,
             .. GossipRoutes.Of(operations.Gossip),
             new MetricsEndpoint(telemetry.Metrics, logger).Route,
             new WarningsEndpoint(telemetry.NodeName, telemetry.WarningRegistry, () => telemetry.Backup).Route,

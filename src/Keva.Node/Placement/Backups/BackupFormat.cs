@@ -2,8 +2,8 @@ namespace Keva.Node.Placement.Backups;
 
 /// <summary>
 /// A backup is a stream of frames, so the writer need not know the total length in advance. docs/development/STORAGE.md describes
-/// the format for people who read backups with programs of their own. Released versions of Keva write this format, so it must never change. Readers ignore
-/// unknown properties of the description. Any other addition needs a new format version number.
+/// the format for people who read backups with programs of their own. Released versions of Keva write this format, so it must never
+/// change. Readers ignore unknown properties of the description. Any other addition needs a new format version number.
 /// </summary>
 internal static class BackupFormat
 {

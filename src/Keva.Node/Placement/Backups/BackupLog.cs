@@ -24,4 +24,7 @@ internal static partial class BackupLog
     [LoggerMessage(
         3204, LogLevel.Warning, "The replaced replica of '{Space}' cannot be saved. The node keeps it, and will try again: {Problem}")]
     public static partial void ReplicaNotSetAside(ILogger logger, string space, string problem);
+
+    [LoggerMessage(3220, LogLevel.Information, "Wrote the backup {File} at revision {Revision}")]
+    public static partial void Written(ILogger logger, string file, long revision);
 }

@@ -5,7 +5,7 @@ namespace Keva.Node.Platform.Security;
 
 /// <summary>
 /// The rights of a token. Each right is a string: <c>read:app/*</c>, <c>write:app/ci/*</c> (which includes reading), <c>metrics</c>,
-/// <c>operate</c> for requests that change the cluster, or <c>admin</c> for everything.
+/// <c>backup</c>, <c>operate</c> for requests that change the cluster, or <c>admin</c> for everything.
 /// </summary>
 internal sealed class AccessRights
 {
@@ -17,6 +17,7 @@ internal sealed class AccessRights
     private const string Read = "read:";
     private const string Write = "write:";
     private const string Metrics = "metrics";
+    private const string Backup = "backup";
     private const string Operate = "operate";
     private const string Admin = "admin";
 
@@ -36,11 +37,14 @@ internal sealed class AccessRights
                 case Metrics:
                     MayReadMetrics = true;
                     break;
+                case Backup:
+                    MayBackUp = true;
+                    break;
                 case Operate:
                     MayReadMetrics = MayOperate = true;
                     break;
                 case Admin:
-                    MayReadMetrics = MayOperate = IsAdmin = true;
+                    MayReadMetrics = MayBackUp = MayOperate = IsAdmin = true;
                     writable.Add(KeyPattern.All);
                     break;
                 case var _ when PatternOf(right, Read) is { } pattern:
@@ -66,6 +70,8 @@ internal sealed class AccessRights
 
     public bool MayReadMetrics { get; }
 
+    public bool MayBackUp { get; }
+
     public bool MayOperate { get; }
 
     public bool IsAdmin { get; }
@@ -73,8 +79,8 @@ internal sealed class AccessRights
     /// <summary>Whether the token may write at least one key.</summary>
     public bool IsWriter => writable.Count > 0;
 
-    /// <summary>Whether the token allows more than reading metrics.</summary>
-    public bool IsClient => MayOperate || readable.Count > 0;
+    /// <summary>Whether the token allows more than reading metrics. A backup job needs the list of members, to fail over.</summary>
+    public bool IsClient => MayBackUp || MayOperate || readable.Count > 0;
 
     /// <summary>Why a new token cannot have this right; null if it can.</summary>
     public static string? Validate(string right)
@@ -84,19 +90,22 @@ internal sealed class AccessRights
             return $"a right has {MaxBytes} bytes at most";
         }
 
-        if (right is Metrics or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null)
+        if (right is Metrics or Backup or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null)
         {
             return null;
         }
 
-        return "a right is 'read:KEY', 'write:KEY', 'metrics', 'operate' or 'admin'; "
+        return "a right is 'read:KEY', 'write:KEY', 'metrics', 'backup', 'operate' or 'admin'; "
             + "with a star at the end, KEY stands for all keys with this beginning, as in 'read:app/*'";
     }
 
     /// <summary>Why requests without a token cannot have this right; null if they can.</summary>
-    public static string? ValidateAnonymous(string right) => right == Admin
-        ? "requests without a token cannot have the right 'admin': anybody who reaches a node could create tokens"
-        : Validate(right);
+    public static string? ValidateAnonymous(string right) => right switch
+    {
+        Admin => "requests without a token cannot have the right 'admin': anybody who reaches a node could create tokens",
+        Backup => "requests without a token cannot have the right 'backup': a backup has all keys, and the list of tokens",
+        _ => Validate(right),
+    };
 
     /// <summary>Whether these rights contain every right of <paramref name="others"/>, compared by their exact text.</summary>
     public bool ContainsAll(AccessRights others) => others.Texts.All(Texts.Contains);

@@ -117,6 +117,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         var startedAt = clock.GetTimestamp();
         ProcessInstruments.Add(meter, () => actors, () => deadLetters?.Value ?? 0, () => clock.GetElapsedTime(startedAt));
         SecurityInstruments.Add(meter, () => security?.Measurements, () => anonymous?.Invoke());
+        BackupInstruments.Add(meter, () => Backup);
         WarningInstruments.Add(meter, registry, clockRule, pauseRule);
         OutputInstruments.Add(meter, () => log?.Dropped ?? 0, () => export?.Errors ?? 0);
         export = OtlpExport.Start(setup, logger);
@@ -254,6 +255,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new LowDiskRule(settings.LowDiskBytes),
         new CheckpointRule(),
         new DamagedCheckpointRule(),
+        new FailingBackupRule(),
         new MailboxRule(settings.MailboxDepth),
         new LaggingPeerRule(settings.PeerLagEntries),
         new QuarantineRule(),
@@ -316,6 +318,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
             EvictPrefixes = memory?.Budgets.EvictPrefixes ?? [],
             Victims = memory?.Victims ?? default,
             LargestWrite = largestWrite,
+            Backup = Backup,
         };
     }
 }

@@ -83,6 +83,8 @@ internal sealed class OperatorServices
 
     public BackupSource Backups { get; }
 
+    public BackupSlot BackupSlot { get; } = new();
+
     public SpreadRestore Restore { get; }
 
     public MissingKeysRestorer MissingKeys { get; }

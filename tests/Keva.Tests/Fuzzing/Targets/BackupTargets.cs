@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
+using System.Text;
 using Keva.Node.Copies;
 using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Backups.Scheduled;
 using Keva.Store.Backups;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Node.Placement.Backups;
@@ -29,7 +31,18 @@ internal static class BackupTargets
             // The buffer for the first part, whatever that part's length.
             Limits = new FuzzLimits { FixedBytes = 2 << 20 },
         },
+        new FuzzTarget("backup-name", ReadName, () => ["a-00aa-000017-20261122T031500Z.backup"u8.ToArray()])
+        {
+            Covers = ["BackupName.Parse"],
+        },
     ];
+
+    private static FuzzOutcome ReadName(byte[] input, FuzzMeter meter)
+    {
+        var file = Encoding.UTF8.GetString(input);
+        using var measured = meter.Measure();
+        return BackupName.Parse(file, "a-00aa") is null ? FuzzOutcome.Refused("another file") : FuzzOutcome.Accepted;
+    }
 
     private static FuzzOutcome ReadBackup(byte[] input, FuzzMeter meter)
     {

@@ -214,6 +214,7 @@ internal sealed class AccessGuard(
         {
             RouteAccess.Clients or RouteAccess.Keys => MissingRight.ForClient(token),
             RouteAccess.Metrics => rights.MayReadMetrics ? null : MissingRight.Named(token, "metrics"),
+            RouteAccess.Backups => rights.MayBackUp ? null : MissingRight.Named(token, "backup"),
             RouteAccess.Operators => rights.MayOperate ? null : MissingRight.Named(token, "operate"),
             _ => rights.IsAdmin ? null : MissingRight.Named(token, "admin"),
         };

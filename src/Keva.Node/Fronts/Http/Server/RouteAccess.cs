@@ -31,4 +31,7 @@ public enum RouteAccess
     /// file on the node. The route checks access even if the cluster does not use tokens yet.
     /// </summary>
     Founders,
+
+    /// <summary>Tokens that may download backups.</summary>
+    Backups,
 }

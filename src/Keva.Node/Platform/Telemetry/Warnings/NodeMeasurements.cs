@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Journal;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts.Statistics;
@@ -61,6 +62,9 @@ internal sealed record NodeMeasurements(
 
     /// <inheritdoc cref="RoundStatistics.SilentGroups"/>
     public IReadOnlyList<string> SilentGroups { get; init; } = [];
+
+    /// <summary>Null if the node writes no scheduled backups.</summary>
+    public BackupStatusModel? Backup { get; init; }
 
     public long DroppedLogLines { get; init; }
 

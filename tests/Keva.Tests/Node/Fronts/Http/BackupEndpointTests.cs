@@ -72,7 +72,7 @@ public sealed class BackupEndpointTests
 
     private Task<TestGateway> StartAsync(Func<CancellationToken, Task<BackupOpening>> open) =>
         TestGateway.StartAsync(
-            moreRoutes: [new BackupEndpoint((_, stop) => open(stop), service, TimeProvider.System, NullLogger.Instance).Route]);
+            moreRoutes: [new BackupEndpoint((_, stop) => open(stop), new(), service, TimeProvider.System, NullLogger.Instance).Route]);
 
     /// <summary>The sample, a record at a time.</summary>
     private sealed class ScriptedSnapshot : ICheckpointSnapshot

@@ -80,7 +80,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     [InlineData("POST", "/v1/locks/other", "write:other")]
     [InlineData("GET", "/v1/members", "operate")]
     [InlineData("GET", "/metrics", "metrics")]
-    [InlineData("GET", "/v1/backup", "admin")]
+    [InlineData("GET", "/v1/backup", "backup")]
     [InlineData("GET", "/v1/tokens", "admin")]
     public async Task A_refused_anonymous_request_gets_401_with_the_name_of_the_missing_right(string method, string target, string right)
     {
@@ -137,6 +137,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
 
     [Theory]
     [InlineData("""{"anonymous":["admin"]}""", "cannot have the right 'admin'")]
+    [InlineData("""{"anonymous":["backup"]}""", "cannot have the right 'backup'")]
     [InlineData("""{"anonymous":["read:"]}""", "a right is")]
     [InlineData("""{"anonymous":[null]}""", "'anonymous' must contain only strings")]
     [InlineData("""{"anonymous":null}""", "The body is")]

@@ -14,6 +14,7 @@ public sealed class GuardedNode : IAsyncLifetime
     [
         ("operator", ["operate"]),
         ("scraper", ["metrics"]),
+        ("archiver", ["backup"]),
         ("reader", ["read:app/*"]),
         ("writer", ["write:app/*", "read:shared"]),
     ];

@@ -5,8 +5,8 @@ namespace Keva.Tests.Node.Service.Access;
 /// <summary>Which tokens may use which routes. A route that is missing from the table fails the first test.</summary>
 public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNode>
 {
-    private static readonly string[] Everybody = ["", "admin", "operator", "scraper", "reader", "writer"];
-    private static readonly string[] Clients = ["admin", "operator", "reader", "writer"];
+    private static readonly string[] Everybody = ["", "admin", "operator", "scraper", "archiver", "reader", "writer"];
+    private static readonly string[] Clients = ["admin", "operator", "archiver", "reader", "writer"];
     private static readonly string[] Operators = ["admin", "operator"];
     private static readonly string[] Admins = ["admin"];
 
@@ -19,7 +19,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/metrics"] = ["admin", "operator", "scraper"],
         ["/openapi.json"] = Everybody,
         ["/v1/actors"] = Operators,
-        ["/v1/backup"] = Admins,
+        ["/v1/backup"] = ["admin", "archiver"],
         ["/v1/cluster"] = Clients,
         ["/v1/cluster/down"] = Operators,
         ["/v1/cluster/events"] = Operators,
@@ -123,7 +123,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     [InlineData("DELETE", "/v1/locks/other?session=00000000000000000000000000000001", "")]
     public async Task Every_route_to_a_key_requires_the_right_to_that_key(string method, string target, string allowed, string? body = null)
     {
-        foreach (var name in (string[])["reader", "writer", "operator"])
+        foreach (var name in (string[])["reader", "writer", "operator", "archiver"])
         {
             using var response = await node.SendAsync(name, method, target, body ?? (method == "PUT" ? "value" : null));
 

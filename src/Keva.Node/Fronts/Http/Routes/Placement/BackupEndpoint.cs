@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Access;
+using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Placement.Backups;
@@ -19,16 +20,14 @@ namespace Keva.Node.Fronts.Http.Routes.Placement;
 /// <param name="clock">Gives the time of day, and measures how long the work takes.</param>
 /// <param name="logger">Logs how each backup ended.</param>
 internal sealed class BackupEndpoint(
-    Func<bool, CancellationToken, Task<BackupOpening>> open, IKeyValueService service, TimeProvider clock, ILogger logger)
+    Func<bool, CancellationToken, Task<BackupOpening>> open, BackupSlot slot, IKeyValueService service, TimeProvider clock, ILogger logger)
 {
     public const string Path = "/v1/backup";
 
     private static readonly KevaFailure AlreadyInProgress = new(
         KevaError.Busy, "This node is already sending a backup. Ask another node, or wait until that backup has ended.");
 
-    private int isInProgress;
-
-    public HttpRoute Route => new(Path, RouteAccess.Admins, ("GET", HandleAsync));
+    public HttpRoute Route => new(Path, RouteAccess.Backups, ("GET", HandleAsync));
 
     private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
@@ -38,8 +37,7 @@ internal sealed class BackupEndpoint(
             return null;
         }
 
-        // Allow only one backup at a time, because two would put twice the load on the node.
-        if (Interlocked.Exchange(ref isInProgress, 1) == 1)
+        if (!slot.TryBeginRequested())
         {
             return AlreadyInProgress;
         }
@@ -59,7 +57,7 @@ internal sealed class BackupEndpoint(
         }
         finally
         {
-            Volatile.Write(ref isInProgress, 0);
+            slot.EndRequested();
         }
 
         return null;
@@ -70,67 +68,39 @@ internal sealed class BackupEndpoint(
         var revision = snapshot.Metadata.Revision;
         exchange.SetRevision(revision);
         var body = exchange.StartStream(KevaHeaders.OctetStream, isEndless: false);
-        var throttle = new BackupThrottle();
-        using var writer = new BackupWriter();
-        await SendAsync(exchange, body, writer.Begin(opening.Describe(service.View, clock.GetUtcNow())), throttle);
-        for (var (number, isLast) = (0L, false); !isLast; number++)
-        {
-            var begin = clock.GetTimestamp();
-            var reading = await ReadAsync(snapshot, number).WaitAsync(exchange.Aborted);
-            if (reading.Chunk is not { } chunk)
-            {
-                BackupLog.NotRead(logger, revision, reading.Problem!.Message);
-                exchange.Abort();
-                return;
-            }
-
-            isLast = chunk.IsLast;
-            var bytes = writer.Add(chunk.Records);
-            var rest = throttle.DelayAfter(clock.GetElapsedTime(begin));
-            if (!await SendAsync(exchange, body, bytes, throttle))
-            {
-                return;
-            }
-
-            if (rest > TimeSpan.Zero && !isLast)
-            {
-                await Task.Delay(rest, clock, exchange.Aborted);
-            }
-        }
-
-        if (await SendAsync(exchange, body, writer.End(), throttle))
-        {
-            BackupLog.Given(logger, revision, writer.Count);
-        }
-    }
-
-    private static Task<ChunkReading> ReadAsync(ICheckpointSnapshot snapshot, long number)
-    {
-        var reading = new TaskCompletionSource<ChunkReading>(TaskCreationOptions.RunContinuationsAsynchronously);
-        snapshot.Read(number, reading.SetResult);
-        return reading.Task;
-    }
-
-    /// <summary>Returns false if the client was too slow and the node has closed the connection.</summary>
-    private async Task<bool> SendAsync(HttpExchange exchange, PipeWriter body, ReadOnlyMemory<byte> bytes, BackupThrottle throttle)
-    {
-        var begin = clock.GetTimestamp();
-        var sending = exchange.WriteChunkAsync(body, bytes).AsTask();
+        var description = opening.Describe(service.View, clock.GetUtcNow());
         try
         {
-            await sending.WaitAsync(throttle.TimeLeft, clock);
+            var records = await BackupTransfer.RunAsync(
+                snapshot, description, (bytes, timeLeft) => SendAsync(exchange, body, bytes, timeLeft), clock, exchange.Aborted);
+            BackupLog.Given(logger, revision, records);
+        }
+        catch (BackupException unreadable)
+        {
+            BackupLog.NotRead(logger, revision, unreadable.Message);
+            exchange.Abort();
         }
         catch (TimeoutException)
         {
             BackupLog.ClientTooSlow(logger);
+        }
+    }
+
+    /// <exception cref="TimeoutException">The client was too slow, and the node has closed the connection.</exception>
+    private async Task SendAsync(HttpExchange exchange, PipeWriter body, ReadOnlyMemory<byte> bytes, TimeSpan timeLeft)
+    {
+        var sending = exchange.WriteChunkAsync(body, bytes).AsTask();
+        try
+        {
+            await sending.WaitAsync(timeLeft, clock);
+        }
+        catch (TimeoutException)
+        {
             exchange.Abort();
 
             // Wait for the pending send to end, because the BackupWriter must not reuse its buffer before then.
             await sending.ContinueWith(static _ => { }, TaskScheduler.Default);
-            return false;
+            throw;
         }
-
-        throttle.OnSent(bytes.Length, clock.GetElapsedTime(begin));
-        return true;
     }
 }

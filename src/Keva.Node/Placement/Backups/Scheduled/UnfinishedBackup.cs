@@ -1,0 +1,124 @@
+using Keva.Journal.Storage;
+using Keva.Node.Base;
+using Keva.Node.Copies;
+
+namespace Keva.Node.Placement.Backups.Scheduled;
+
+/// <summary>A file that gets a backup's name only when it is durable and checked. Until then, disposing deletes the file.</summary>
+/// <param name="refuseSpace">Returns why the file must not grow by this many bytes; null if it may. Runs on the directory's thread.</param>
+internal sealed class UnfinishedBackup(BackupDirectory directory, BackupName name, Func<long, string?> refuseSpace, TimeProvider clock)
+    : IDisposable
+{
+    // The file is synced in steps, because one large sync would delay the journal's syncs on the same disk.
+    private const int StepBytes = 4 << 20;
+
+    private readonly string path = directory.PathOf(name with { Extension = BackupName.Unfinished });
+    private bool isPublished;
+
+    // Only the directory's thread uses these fields.
+    private FileStream? file;
+    private long allowedBytes;
+
+    /// <inheritdoc cref="SendBackupBytes"/>
+    public Task AppendAsync(ReadOnlyMemory<byte> bytes, TimeSpan timeLeft, CancellationToken cancellation) => timeLeft > TimeSpan.Zero
+        ? directory.CallAsync(() => Append(bytes.Span), cancellation)
+        : Task.FromException(new IOException("the directory takes less than 1 MiB a second"));
+
+    /// <summary>Reads the whole file back, as a restore would, and then renames it.</summary>
+    public async Task PublishAsync(CancellationToken cancellation)
+    {
+        await directory.CallAsync(Reopen, cancellation);
+        await using var content = new Content(directory, file!);
+        using var reader = new BackupReader(content, "the new file");
+        var throttle = new BackupThrottle();
+        await reader.BeginAsync(cancellation);
+        for (var begin = clock.GetTimestamp(); await reader.ReadAsync(cancellation) is not null; begin = clock.GetTimestamp())
+        {
+            await Task.Delay(throttle.DelayAfter(clock.GetElapsedTime(begin)), clock, cancellation);
+        }
+
+        await directory.CallAsync(Rename, cancellation);
+        isPublished = true;
+    }
+
+    public void Dispose()
+    {
+        if (!isPublished)
+        {
+            // If this fails, the next backup deletes the unfinished file.
+            _ = directory.EnqueueAsync(Discard);
+        }
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        file ??= Create();
+        if (bytes.Length > allowedBytes)
+        {
+            FileSync.FlushIfSupported(file.SafeFileHandle, path);
+            allowedBytes = Math.Max(bytes.Length, StepBytes);
+            if (refuseSpace(allowedBytes) is { } refusal)
+            {
+                throw new IOException(refusal);
+            }
+        }
+
+        allowedBytes -= bytes.Length;
+        file.Write(bytes);
+    }
+
+    private FileStream Create()
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        return new FileStream(path, options);
+    }
+
+    private void Reopen()
+    {
+        FileSync.FlushIfSupported(file!.SafeFileHandle, path);
+        file.Dispose();
+        file = File.OpenRead(path);
+    }
+
+    private void Rename()
+    {
+        file!.Dispose();
+        File.Move(path, directory.PathOf(name), overwrite: true);
+        DirectorySync.FlushNameIfSupported(path);
+    }
+
+    private void Discard()
+    {
+        file?.Dispose();
+        File.Delete(path);
+
+        // The rename may have been late, or not durable. If each retry left such a file, these files would displace the older backups.
+        File.Delete(directory.PathOf(name));
+    }
+
+    /// <summary>Reads the file on the directory's thread.</summary>
+    private sealed class Content(BackupDirectory directory, FileStream file) : UnseekableStream
+    {
+        public override bool CanRead => true;
+
+        public override bool CanWrite => false;
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var count = 0;
+            await directory.CallAsync(() => count = file.Read(buffer.Span), cancellationToken);
+            return count;
+        }
+
+        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override void Flush() => throw new NotSupportedException();
+    }
+}

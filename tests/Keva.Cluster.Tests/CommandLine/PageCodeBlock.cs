@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Keva.Cluster.Tests.CommandLine;
 
-/// <summary>Commands that a reader of a page copies into a shell, or into cron's table, and what they print if the page says so.</summary>
+/// <summary>Commands that a reader of a page copies into a shell, and what they print if the page says so.</summary>
 /// <param name="Section">The heading above them.</param>
 /// <param name="Commands">Each command in its order.</param>
 internal sealed partial record PageCodeBlock(string Section, IReadOnlyList<(string Line, string? Printed)> Commands)
@@ -29,7 +29,6 @@ internal sealed partial record PageCodeBlock(string Section, IReadOnlyList<(stri
                     "console" => [.. CommandAndOutput()
                         .Matches(match.Groups["text"].Value)
                         .Select(said => (said.Groups["line"].Value, (string?)said.Groups["printed"].Value.Trim()))],
-                    "cron" => [.. lines.Select(line => (FromCron(line), (string?)""))],
                     _ => [.. lines.Where(line => line[0] != '#').Select(line => (line, (string?)null))],
                 }));
             }
@@ -37,11 +36,6 @@ internal sealed partial record PageCodeBlock(string Section, IReadOnlyList<(stri
 
         return blocks;
     }
-
-    /// <summary>Converts a crontab line to a shell command: drops the five schedule fields and unescapes % (crontab(5)).</summary>
-    private static string FromCron(string line) => char.IsAsciiLetter(line[0])
-        ? $"export {line}"
-        : string.Join(' ', line.Split(' ').Skip(5)).Replace("\\%", "%", StringComparison.Ordinal);
 
     [GeneratedRegex(
         @"^(#+ (?<heading>[^\n]*)|(?<indent> *)```(?<language>\w*)\n(?<text>.*?)^\k<indent>```)$",

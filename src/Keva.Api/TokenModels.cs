@@ -3,7 +3,9 @@ namespace Keva.Api;
 /// <summary>The body of <c>POST /v1/tokens</c>.</summary>
 /// <param name="Ttl">A duration such as <c>90d</c>; null if the token never expires.</param>
 /// <param name="Anonymous">What requests without a token may do from now on. Only the request for the first token may contain this.</param>
-internal sealed record TokenRequest(string Name, IReadOnlyCollection<string> Allow, string? Ttl, string[]? Anonymous = null);
+/// <param name="Token">The new token's secret. Only a request with the operator's secret may choose it.</param>
+internal sealed record TokenRequest(
+    string Name, IReadOnlyCollection<string> Allow, string? Ttl, string[]? Anonymous = null, string? Token = null);
 
 /// <summary>The answer to a <see cref="TokenRequest"/>. No other answer contains the secret.</summary>
 internal sealed record NewTokenModel(string Name, string Token);

@@ -233,6 +233,20 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
         return ReadOnlyMemory<byte>.Empty;
     }
 
+    /// <summary>Reads a SHA-256 in base64; empty if there is none. The value stays hidden: it may be the secret, by mistake.</summary>
+    public string Sha256(string key)
+    {
+        var value = binder.TakeSecret($"{name}.{key}");
+        var bytes = new byte[32];
+        if (value.NotSimple is null && Convert.TryFromBase64String(value.Text, bytes, out var length) && length is 0 or 32)
+        {
+            return Convert.ToBase64String(bytes, 0, length);
+        }
+
+        binder.Report(value, $"{value.WrittenAs} must be a SHA-256 in base 64, or empty");
+        return "";
+    }
+
     private SettingValue Take(string key) => binder.Take($"{name}.{key}");
 
     private static IReadOnlyList<string>? ItemsOf(SettingValue value) => value switch

@@ -33,6 +33,9 @@ public sealed record SecuritySettings
     /// </summary>
     public required bool Tokens { get; init; }
 
+    /// <summary>The hash of the operator's secret, which creates the first token; empty for none. Implies <see cref="Tokens"/>.</summary>
+    public string BootstrapHash { get; init; } = "";
+
     /// <summary>Whether the node accepts and opens plain connections, TLS connections, or both.</summary>
     internal TlsMode Mode => Certificate.Length == 0 ? TlsMode.Off : Transition;
 
@@ -42,6 +45,7 @@ public sealed record SecuritySettings
         Key = section.Text("key"),
         Ca = section.Text("ca"),
         Tokens = section.Switch("tokens"),
+        BootstrapHash = section.Sha256("bootstrap-hash"),
         Transition = section.Choice("transition", ("none", TlsMode.Required), ("accept", TlsMode.Accept), ("send", TlsMode.Send)),
     };
 

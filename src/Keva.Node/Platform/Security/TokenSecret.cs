@@ -21,6 +21,12 @@ internal static class TokenSecret
 
     public static string Create() => Prefix + Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(Size));
 
+    /// <summary>Whether the text has the form that <see cref="Create"/> gives.</summary>
+    public static bool IsWellFormed(string text) =>
+        text.Length == Prefix.Length + Base64Url.GetEncodedLength(Size)
+        && text.StartsWith(Prefix, StringComparison.Ordinal)
+        && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
+
     public static string HashOf(string secret) => Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(secret)));
 
     /// <summary>Compares two secrets in constant time, so that the duration does not tell where they differ.</summary>

@@ -1,5 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Security;
+using Keva.Node.Security.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Service.Access;
@@ -10,14 +11,17 @@ internal sealed class AccessControl : IAsyncDisposable
     private readonly DateTimeOffset startedAt = TimeProvider.System.GetUtcNow();
 
     /// <param name="directory">The node's working directory.</param>
-    /// <param name="isClosed">Whether the node requires a token even before the first token exists.</param>
+    /// <param name="settings">Say whether the node requires a token even before the first token exists.</param>
     /// <param name="store">The store, without any check of rights.</param>
     /// <param name="logger">Receives the log lines that say which token used which right.</param>
-    public AccessControl(string directory, bool isClosed, IKeyValueStore store, ILogger logger)
+    public AccessControl(string directory, SecuritySettings settings, IKeyValueStore store, ILogger logger)
     {
         Logger = logger;
         State = new AccessFiles(directory, logger);
-        Registry = new TokenRegistry(store, State, TimeProvider.System, isClosed);
+        Registry = new TokenRegistry(store, State, TimeProvider.System, isClosed: settings.Tokens || settings.BootstrapHash.Length > 0)
+        {
+            BootstrapHash = settings.BootstrapHash,
+        };
         Service = new TokenService(store, Registry, State, TimeProvider.System, logger);
     }
 

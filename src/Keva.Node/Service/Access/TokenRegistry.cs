@@ -20,6 +20,9 @@ internal sealed record Tokens(bool AreRequired, FrozenDictionary<string, AccessT
     /// </summary>
     public bool AreConfirmed { get; init; }
 
+    /// <summary>Whether the cluster has never had a token. The marker record outlives all tokens, and is part of every backup.</summary>
+    public bool AwaitFirstToken => AreConfirmed && MarkRevision == 0 && ByHash.Count == 0;
+
     public bool HasAdmin => ByHash.Values.Any(token => token.Rights.IsAdmin);
 
     public AccessToken? WithSecret(string secret) => ByHash.GetValueOrDefault(TokenSecret.HashOf(secret));
@@ -73,6 +76,12 @@ internal sealed class TokenRegistry : IAsyncDisposable
 
     /// <summary>Whether the node has read the tokens on its own disk.</summary>
     public bool IsLoaded => isLoaded;
+
+    /// <summary>The hash of the operator's secret; empty if there is none.</summary>
+    public string BootstrapHash { get; init; } = "";
+
+    /// <summary>Whether this is the operator's secret. It counts only while <see cref="Tokens.AwaitFirstToken"/> is true.</summary>
+    public bool IsOperatorSecret(string? secret) => secret is not null && TokenSecret.AreEqual(TokenSecret.HashOf(secret), BootstrapHash);
 
     /// <summary>
     /// Waits until the cluster has confirmed its tokens. Returns false if that takes longer than <paramref name="timeout"/>.

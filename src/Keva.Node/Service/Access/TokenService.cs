@@ -42,22 +42,30 @@ internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry,
 
     /// <param name="timeToLive">Null if the token never expires.</param>
     /// <param name="creator">Null for somebody who has shown the bootstrap secret.</param>
-    public async Task<(string? Secret, KevaFailure? Failure)> CreateAsync(TokenRequest wanted, TimeSpan? timeToLive, AccessToken? creator)
+    /// <param name="shown">The secret with which the request was admitted.</param>
+    public async Task<(string? Secret, KevaFailure? Failure)> CreateAsync(
+        TokenRequest wanted, TimeSpan? timeToLive, AccessToken? creator, string? shown)
     {
-        if ((ValidateRequest(wanted) ?? ValidateCreator(creator, wanted)) is { } refusal)
+        var isOperator = registry.IsOperatorSecret(shown);
+        if ((ValidateRequest(wanted) ?? ValidateCreator(creator, wanted) ?? ValidateSecret(wanted.Token, isOperator)) is { } refusal)
         {
             return (null, refusal);
         }
 
         // Use one list for this check and for the transaction's condition, so that each permission yields only one token.
         var tokens = registry.Current;
+        if (isOperator && !tokens.AwaitFirstToken)
+        {
+            return (null, new KevaFailure(KevaError.PreconditionFailed, "Somebody created the first token at the same moment."));
+        }
+
         var replacesLostAdmin = creator is null && tokens.HasAdmin;
         if (replacesLostAdmin && !state.TryTakeBootstrapRequest())
         {
             return (null, AnotherIsAdmin);
         }
 
-        var secret = TokenSecret.Create();
+        var secret = wanted.Token ?? TokenSecret.Create();
         var token = new AccessToken(
             wanted.Name, TokenSecret.HashOf(secret), new AccessRights(wanted.Allow), clock.GetUtcNow(), creator?.Name, ExpiresAt: null);
         var key = SystemKeys.Token(Encoding.UTF8.GetBytes(token.Name));
@@ -86,8 +94,8 @@ internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry,
         }
 
         await registry.RefreshAsync();
-        AccessLog.Created(
-            logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? "somebody who can read this node's data");
+        var founder = isOperator ? "somebody with the operator's secret" : "somebody who can read this node's data";
+        AccessLog.Created(logger, token.Name, string.Join(", ", token.Rights.Texts), token.CreatedBy ?? founder);
         return (secret, null);
     }
 
@@ -161,6 +169,12 @@ internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry,
     }
 
     private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
+
+    // The operator's secret works once. So its owner saves a token first, and then a lost answer locks nobody out.
+    private KevaFailure? ValidateSecret(string? chosen, bool isOperator) =>
+        chosen is null || (isOperator && TokenSecret.IsWellFormed(chosen) && !registry.IsOperatorSecret(chosen))
+            ? null
+            : Invalid("'token' is allowed only with the operator's secret. It is 'keva_' and 32 new random bytes in base64url.");
 
     private KevaFailure? ValidateRequest(TokenRequest wanted)
     {

@@ -143,8 +143,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 22 settings without a range: seven switches, three choices, three names, a key, two addresses, four paths and two lists.
-        Assert.Equal(Defaults().Count - 22, checkedRanges);
+        // The 23 settings without a range: seven switches, three choices, three names, a key, a hash, two addresses, four paths, two lists.
+        Assert.Equal(Defaults().Count - 23, checkedRanges);
     }
 
     [Fact]

@@ -39,6 +39,9 @@ internal sealed class AccessGuard(
     private static readonly KevaFailure WrongToken = new(
         KevaError.Unauthenticated, "There is no such token: it is misspelt, was revoked, or has expired.");
 
+    private static readonly KevaFailure NoTokenYet = new(
+        KevaError.Unauthenticated, "There is no such token: this cluster has none yet. It is new, or all its nodes have lost their data.");
+
     private static readonly KevaFailure TokensUnknown = new(
         KevaError.NotReady, "This node does not know yet which tokens the cluster has; nothing was done, try again.");
 
@@ -129,7 +132,8 @@ internal sealed class AccessGuard(
 
         if (tokens.WithSecret(secret) is not { } token)
         {
-            if (access != RouteAccess.Founders || !memory.IsBootstrapSecret(secret))
+            var isOperator = tokens.AwaitFirstToken && exchange.Method == "POST" && registry.IsOperatorSecret(secret);
+            if (access != RouteAccess.Founders || !(isOperator || memory.IsBootstrapSecret(secret)))
             {
                 // A client that is told that its token is wrong may discard the token. So report a wrong token only if the cluster has
                 // confirmed this node's list of tokens.
@@ -138,10 +142,11 @@ internal sealed class AccessGuard(
                     return TokensUnknown;
                 }
 
-                return tokens.AreRequired ? WrongToken : NoFounder;
+                var refusal = tokens.AwaitFirstToken ? NoTokenYet : WrongToken;
+                return tokens.AreRequired ? refusal : NoFounder;
             }
 
-            exchange.SetCaller(token: null, noRights);
+            exchange.SetCaller(token: null, noRights, secret);
 
             return tokens.HasAdmin && !(exchange.Method == "POST" && memory.IsBootstrapRequested) ? TokenService.AnotherIsAdmin : null;
         }

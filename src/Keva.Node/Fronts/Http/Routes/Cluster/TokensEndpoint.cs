@@ -58,7 +58,8 @@ internal sealed class TokensEndpoint(TokenService tokens)
     private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {
         var body = await JsonRequest.ReadAsync(exchange, BodyRules);
-        var wanted = new TokenRequest(body.RequiredText("name"), body.Texts("allow") ?? [], body.Text("ttl"), body.Texts("anonymous"));
+        var wanted = new TokenRequest(
+            body.RequiredText("name"), body.Texts("allow") ?? [], body.Text("ttl"), body.Texts("anonymous"), body.Text("token"));
         TimeSpan? timeToLive = null;
         if ((body.Failure ?? (wanted.Ttl is { } ttl ? DurationParser.Read("ttl", ttl, DurationParser.MaxTimeToLive, out timeToLive) : null))
             is { } unread)
@@ -66,7 +67,7 @@ internal sealed class TokensEndpoint(TokenService tokens)
             return unread;
         }
 
-        var (secret, failure) = await tokens.CreateAsync(wanted, timeToLive, exchange.Token);
+        var (secret, failure) = await tokens.CreateAsync(wanted, timeToLive, exchange.Token, exchange.Secret);
         if (secret is not null)
         {
             exchange.ResponseHeaders.CacheControl = KevaHeaders.NoStore;

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Net;
+using Keva.Cli.Files;
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.KevaToml;
 
 namespace Keva.Cli.Hosting;
 
@@ -25,8 +27,9 @@ internal interface ILocalNetwork
 /// </summary>
 internal static class SeedList
 {
-    private const int PeerPort = 3700;
-    private const int UserPortOffset = 100;
+    public const int PeerPort = 3700;
+    public const int UserPortOffset = 100;
+
     private const int MaxNameLength = 64;
 
     /// <summary>Fills in what the options leave out. Invalid values stay as they are, because the settings loader reports them.</summary>
@@ -39,7 +42,7 @@ internal static class SeedList
         string[] seeds = [.. options.Join.SelectMany(list => list.Split(',')).Select(WithPort)];
         options = options with { Join = seeds, Set = [.. SettingOf(expected, seeds), .. options.Set] };
         HostAndPort[] valid = [.. seeds.Select(Parse).OfType<HostAndPort>().Distinct()];
-        if (seeds.Length == 0 || options.ConfigFile is not null || seeds.Any(seed => Parse(seed) is null))
+        if (seeds.Length == 0 || MayListNodes(options.ConfigFile) || seeds.Any(seed => Parse(seed) is null))
         {
             return options;
         }
@@ -62,6 +65,12 @@ internal static class SeedList
             NodeIdentity = options.NodeIdentity ?? NameOf(own),
         };
     }
+
+    // A pipe can be read only once, and the settings loader needs it. The loader refuses an empty file, which may have
+    // lost its [security].
+    private static bool MayListNodes(string? file) =>
+        file is not null
+        && (UnixFile.Find(file) is { IsRegular: false } || KevaTomlReader.Read(file, []) is not { Nodes: [], Settings: not [] });
 
     private static HostAndPort? Parse(string address) => HostAndPort.TryParse(address, out var parsed, out _) ? parsed : null;
 
@@ -111,7 +120,7 @@ internal static class SeedList
         seeds.Select(seed => network.AddressTowards(seed.Host)).FirstOrDefault(own => own is not null)?.ToString();
 
     // Addresses are unique in a cluster, but the names of machines often are not.
-    private static string NameOf(HostAndPort address)
+    public static string NameOf(HostAndPort address)
     {
         var port = address.Port == PeerPort ? "" : string.Create(CultureInfo.InvariantCulture, $"-{address.Port}");
         var host = address.Host.Contains(':', StringComparison.Ordinal) ? "ip-" + address.Host.Replace(':', '-') : address.Host;

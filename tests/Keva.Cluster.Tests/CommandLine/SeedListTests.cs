@@ -1,6 +1,7 @@
 using System.Net;
 using Keva.Cli;
 using Keva.Cli.Hosting;
+using Keva.Cluster.Tests.Harness;
 using Keva.Node.Configuration;
 
 namespace Keva.Cluster.Tests.CommandLine;
@@ -20,6 +21,29 @@ public sealed class SeedListTests
 
         Assert.Equal(node, $"{settings.Identity} {settings.PeerEndpoint} {settings.HttpEndpoint}");
         Assert.Equal((3, 3), (settings.JoinAddresses.Length, settings.Membership.BootstrapExpect));
+    }
+
+    [Theory]
+    [InlineData("", "b:3700")]
+    [InlineData("[[node]]\nidentity = 'b'\naddress = 'listed'\nkeva_port = 1\nuser_port = 2", "listed:1")]
+    public void A_seed_list_gives_the_addresses_unless_the_file_lists_nodes(string nodes, string address)
+    {
+        using var directory = new TemporaryDirectory();
+        var file = directory.WriteFile("keva.toml", $"[security]\ntokens = true\n{nodes}");
+        var given = new StartOptions { Join = ["a,b,c"], ConfigFile = file, NodeIdentity = nodes.Length > 0 ? "b" : null };
+
+        var settings = SettingsLoader.Load(SeedList.Complete(given, 3, new Machine("b"))).Settings!;
+
+        Assert.Equal(("b", address, true), (settings.Identity, settings.PeerEndpoint.ToString(), settings.Security.Tokens));
+    }
+
+    [Fact]
+    public void A_seed_list_does_not_start_a_node_whose_file_is_empty()
+    {
+        using var directory = new TemporaryDirectory();
+        var given = new StartOptions { Join = ["a,b,c"], ConfigFile = directory.WriteFile("keva.toml", ""), NodeIdentity = "b" };
+
+        Assert.False(SettingsLoader.Load(SeedList.Complete(given, 3, new Machine("b"))).IsValid);
     }
 
     [Fact]

@@ -8,10 +8,10 @@ internal static class CommandGroups
     private static readonly (string Heading, string[] Names)[] Groups =
     [
         ("Keys and locks", ["kv", "lock", "locks", "queue", "shell"]),
-        ("Running nodes", ["dev", "start", "config"]),
+        ("Running nodes", ["dev", "init", "start", "config"]),
         ("The cluster", ["cluster", "space", "spread", "unspread", "health", "verify", "actor"]),
         ("Copies of the data", ["backup", "restore", "export", "import"]),
-        ("Security", ["cert", "token"]),
+        ("Security", ["login", "cert", "token"]),
         ("Gossip, as in Serf", ["members", "event", "query", "monitor", "reachability", "rtt", "force-leave", "info", "keys", "keygen"]),
     ];
 

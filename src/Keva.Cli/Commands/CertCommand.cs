@@ -10,8 +10,9 @@ namespace Keva.Cli.Commands;
 /// <summary><c>keva cert create</c>: creates a certificate authority for a cluster, and certificates for its nodes.</summary>
 internal static class CertCommand
 {
+    public const int DefaultDays = 365;
+
     private const int MaxDays = 3650;
-    private const int DefaultDays = 365;
 
     private const string Description = """
         Creates certificates for the nodes, a gossip key, and the matching settings for keva.toml. If the directory has no certificate
@@ -140,7 +141,7 @@ internal static class CertCommand
         return nodes;
     }
 
-    private static string? ValidateNode(string identity, string[] addresses)
+    public static string? ValidateNode(string identity, string[] addresses)
     {
         if (NodeName.Validate(identity) is { } problem)
         {

@@ -65,6 +65,23 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         return made;
     }
 
+    /// <summary>Issues a node's certificate, and leaves it to the caller to store it. Creates the authority if there is none.</summary>
+    public IssuedCertificate IssueUnsaved(string identity, IReadOnlyList<string> addresses, TimeSpan validity)
+    {
+        using var authority = OpenAuthority();
+        return authority.Issue([identity, .. addresses, .. LoopbackNames], clock.GetUtcNow(), validity);
+    }
+
+    public string GetOrCreateGossipKey()
+    {
+        if (!File.Exists(GossipKeyFile))
+        {
+            WriteSecret(GossipKeyFile, Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes)) + "\n");
+        }
+
+        return File.ReadAllText(GossipKeyFile).Trim();
+    }
+
     private CertificateAuthority OpenAuthority()
     {
         var hasCertificate = File.Exists(AuthorityFile);
@@ -108,11 +125,6 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 
     private void WriteSettings(string settingsFolder)
     {
-        if (!File.Exists(GossipKeyFile))
-        {
-            WriteSecret(GossipKeyFile, Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes)) + "\n");
-        }
-
         var folder = Path.IsPathRooted(path) ? path : Path.GetRelativePath(settingsFolder, path);
         var settings = $"""
 
@@ -120,7 +132,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
             certificate = {Quoted(Path.Combine(folder, "{identity}.pem"))}
             key = {Quoted(Path.Combine(folder, "{identity}.key"))}
             ca = {Quoted(Path.Combine(folder, AuthorityName + ".pem"))}
-            gossip_key = {Quoted(File.ReadAllText(GossipKeyFile).Trim())}
+            gossip_key = {Quoted(GetOrCreateGossipKey())}
 
             """;
         WriteSecret(SettingsFile, settings);

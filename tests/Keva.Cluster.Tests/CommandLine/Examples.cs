@@ -29,6 +29,9 @@ internal static class Examples
     /// <summary>After the first of these commands, the cluster requires a token.</summary>
     public static readonly string[] Locking = ["keva token create", "keva token list", "keva token revoke", "keva token anonymous"];
 
+    /// <summary>These need a cluster that <c>keva init</c> has prepared. The tutorial has the same line, and its test runs it.</summary>
+    public static readonly string[] InTutorial = ["keva login"];
+
     /// <summary>All examples. <c>kv set</c> comes first and <c>kv delete</c> last, because other examples read the key.</summary>
     public static IEnumerable<(Command Command, string Line)> All => HelpTests.All()
         .SelectMany(command => HelpText.ExamplesOf(command).Select(line => (command, line)))
@@ -37,9 +40,9 @@ internal static class Examples
     public static string[]? Kind((Command Command, string Line) example)
     {
         var path = HelpText.PathOf(example.Command);
-        if (ForHeldLocks.Contains(path, StringComparer.Ordinal))
+        if (Array.Find([ForHeldLocks, InTutorial], paths => paths.Contains(path, StringComparer.Ordinal)) is { } kind)
         {
-            return ForHeldLocks;
+            return kind;
         }
 
         return example.Line.Contains("--watch", StringComparison.Ordinal)

@@ -37,13 +37,13 @@ public sealed class UnreachableNodeTests
     }
 
     /// <summary>
-    /// One command line for each command that contacts a node, using this address. Restore is left out, because it reads its file first.
+    /// One command line for each command that contacts a node, using this address. Restore and login are left out: they read files first.
     /// </summary>
     internal static IEnumerable<IEnumerable<string>> CommandsThatAskNodes(string url) => HelpTests.All()
         .Where(command =>
             command.Action is not null
             && HelpText.OptionsOf(command).Any(option => option.Name == "--address")
-            && command.Name is not ("shell" or "restore"))
+            && command.Name is not ("shell" or "restore" or "login"))
 
         // The first example supplies the required arguments.
         .Select(command => ShellWords.Split(HelpText.ExamplesOf(command)[0]).Words.Skip(1)

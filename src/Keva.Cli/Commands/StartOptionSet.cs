@@ -21,7 +21,7 @@ internal sealed class StartOptionSet
     private readonly Option<string?> directory = new("--working-directory")
     {
         HelpName = "directory",
-        Description = "where the node keeps its data (default ./keva-data)",
+        Description = "where the node keeps its data (default ./keva-data, or ./keva-data/NAME for a named node)",
     };
     private readonly Option<string?> kevaAddress = new("--keva-address")
     {

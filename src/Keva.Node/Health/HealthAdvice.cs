@@ -44,7 +44,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     /// <summary>
     /// Advice for the operator, the most urgent first. If there is a leader, the last item says which nodes, or how many, can safely be
-    /// stopped.
+    /// stopped. The dashboard's advice.js tells warnings from steps by their first words.
     /// </summary>
     public IEnumerable<string> Steps
     {

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Text;
+using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.Browser;
 using Microsoft.Playwright;
@@ -38,7 +40,9 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await page.WaitForTextAsync("#figure-leader", successor.Name, FailoverLimit);
         await page.WaitForTextAsync("#source-text", "live from host");
         Assert.DoesNotContain(leader.Name, await page.TextAsync("#source-text"), StringComparison.Ordinal);
-        await page.WaitForTextAsync("#advice", $"Start {leader.Name} again");
+        await page.WaitForTextAsync("#advice > :first-child", "do not stop");
+        await page.WaitForTextAsync("#steps > :first-child", $"Start {leader.Name} again");
+        await page.WaitForTextAsync("#steps > :nth-child(3) code", $"keva cluster down {leader.Name}");
         await page.WaitForTextAsync("#events", $"{successor.Name} leads");
         await page.SaveScreenshotAsync(Path.Combine(Screenshots, "failover.png"));
 
@@ -72,7 +76,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
-    public async Task The_page_shows_each_nodes_share_of_the_spread_keys()
+    public async Task The_page_shows_each_nodes_share_of_the_spread_keys_and_pages_through_their_folders()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
         var node = await cluster.LeaderAsync();
@@ -86,6 +90,52 @@ public sealed class DashboardTests(ITestOutputHelper output)
             "each of the three nodes holds all keys");
         await page.WaitForAsync("document.querySelector('#move').hidden", "the move is over");
         await page.SaveScreenshotAsync(Path.Combine(Screenshots, "spread.png"));
+
+        await page.ClickAsync("#to-keys");
+        await SeesRowsAsync(page, "bulk/");
+        await page.ClickAsync("#key-list .folder");
+        var names = Enumerable.Range(0, 123).Select(number => BulkLoad.KeyOf(number)["bulk/".Length..] + "probe").ToArray();
+        await SeesRowsAsync(page, names[..100]);
+        await page.WaitForTextAsync("#page-text", "123 keys");
+        await page.ClickAsync("#next");
+        await SeesRowsAsync(page, names[100..]);
+        await page.ClickAsync("#previous");
+        await SeesRowsAsync(page, names[..100]);
+    }
+
+    [FactIfProgram(BrowserPage.Program)]
+    public async Task Folders_lead_to_keys_with_odd_names()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = await cluster.LeaderAsync();
+        foreach (var key in new[] { "%2Froot", "a%2F%2Fx", "a%2F%23%20%2B%25%3F%2Fy", "a%2Fb%0A", "a%2F%FD", "a%2F%FE" })
+        {
+            Assert.True((await node.Client.SendAsync(HttpMethod.Put, $"/v1/storage/key/{key}", Encoding.UTF8.GetBytes(key))).IsSuccess);
+        }
+
+        string[] rows = ["# +%?/", "/", @"b\u{a}", @"\xfd", @"\xfe"];
+        await using var page = await OpenAsync(node, "#keys/a/");
+        await SeesRowsAsync(page, rows);
+        await page.ClickAsync("#key-list > :last-child");
+        await page.WaitForTextAsync("#value-text", "a%2F%FE");
+        await page.ClickAsync("#delete-value");
+        await page.ClickAsync("#confirm-delete");
+        await page.WaitForTextAsync("#value-note", "Deleted");
+        await SeesRowsAsync(page, rows[..^1]);
+
+        await page.EvaluateAsync("document.querySelector('#key-list').focus()");
+        await page.PressAsync("Home");
+        await page.PressAsync("Enter");
+        await SeesRowsAsync(page, "y");
+        await page.PressAsync("Backspace");
+        await SeesRowsAsync(page, rows[..^1]);
+        await page.ClickAsync("#crumbs > :first-child");
+        await SeesRowsAsync(page, "/", "a/");
+        await page.EvaluateAsync("history.back()");
+        await SeesRowsAsync(page, rows[..^1]);
+        await page.ClickAsync("#as-folders");
+        await SeesRowsAsync(page, "# +%?/y", "/x", @"b\u{a}", @"\xfd");
+        Assert.Empty(page.Console);
     }
 
     [FactIfProgram(BrowserPage.Program)]
@@ -104,7 +154,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await page.EvaluateAsync("document.querySelector('#prefix').focus()");
         await page.TypeAsync("a/");
         await page.PressAsync("Enter");
-        await page.WaitForAsync("document.querySelectorAll('#key-list [role=option]').length === 2", "two keys begin with a/");
+        await SeesRowsAsync(page, Hostile["a/".Length..], "b");
         await TabToAsync(page, "key-list");
         await page.PressAsync("ArrowDown");
         await page.WaitForTextAsync("#value-key", Hostile);
@@ -145,7 +195,14 @@ public sealed class DashboardTests(ITestOutputHelper output)
             await page.ResizeAsync(width, 860);
             await page.SaveScreenshotAsync(Path.Combine(Screenshots, FormattableString.Invariant($"troubled-{width}.png")));
             Assert.Equal((width, ""), (width, (await page.EvaluateAsync(Overflowing)).GetString()));
+            await page.WaitForAsync(
+                "document.querySelector('#members').getBoundingClientRect().bottom "
+                + "< document.querySelector('#disks').getBoundingClientRect().top",
+                "the members are above the storage");
         }
+
+        await cluster["host2"].KillAsync();
+        await page.WaitForTextAsync("#warning", "stop no node");
     }
 
     [FactIfProgram(BrowserPage.Program)]
@@ -161,7 +218,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
 
         foreach (var (width, height, isPhone) in new[] { (390, 844, true), (820, 1100, true), (1280, 860, false) })
         {
-            await using var page = await OpenAsync(leader, "#keys", isPhone);
+            await using var page = await OpenAsync(leader, "#keys/key/", isPhone);
             await page.ResizeAsync(width, height);
             await page.WaitForAsync($"document.querySelectorAll('#key-list [role=option]').length === {Keys}", "the keys are listed");
 
@@ -284,6 +341,11 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await page.WaitForTextAsync("#source-text", "no token");
         await page.EvaluateAsync("location.hash = '#keys'");
         await SetAsync(page, "app/written", "by the page");
+        await page.WaitForTextAsync("#key-list", "'read:*'");
+        await page.EvaluateAsync("location.hash = '#keys/app/'");
+        await SeesRowsAsync(page, "written");
+        await page.ClickAsync("#crumbs > :first-child");
+        await page.WaitForTextAsync("#key-list", "'read:*'");
 
         await page.ClickAsync("#sign-out");
         await SignInAsync(page, made.Output.Trim());
@@ -328,6 +390,10 @@ public sealed class DashboardTests(ITestOutputHelper output)
                 $"the disk of {node.Name} is shown: the page hears from it");
         }
     }
+
+    private static Task SeesRowsAsync(BrowserPage page, params string[] names) => page.WaitForAsync(
+        $"[...document.querySelectorAll('.key-text')].map(row => row.textContent).join() === {JsonSerializer.Serialize(names)}.join()",
+        $"the list shows {string.Join(", ", names)}");
 
     private static async Task SetAsync(BrowserPage page, string key, string value)
     {

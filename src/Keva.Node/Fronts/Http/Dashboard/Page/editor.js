@@ -1,6 +1,7 @@
 // The dialog that sets a key. It asks for confirmation before replacing a value.
 
 import { byId, setText } from './dom.js';
+import { idOf } from './folders.js';
 import { bytes, count } from './format.js';
 import { readKey, setKey } from './requests.js';
 
@@ -42,10 +43,10 @@ export class Editor {
     const key = byId('editor-key').value;
     byId('editor-save').disabled = true;
     try {
-      const present = await readKey(this.#node(), key);
+      const present = await readKey(this.#node(), idOf(key));
       const isAsExpected = present === null || (this.#agreed === key && present.revision === this.#known?.revision);
       if (isAsExpected) {
-        await setKey(this.#node(), key, byId('editor-value').value, present?.revision ?? null);
+        await setKey(this.#node(), idOf(key), byId('editor-value').value, present?.revision ?? null);
         byId('editor').close();
         this.#onSet(key);
       } else {

@@ -59,7 +59,12 @@ export function span(ms) {
   }
 
   const minutes = Math.round(seconds / 60);
-  return minutes < 100 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
+  if (minutes < 100) {
+    return `${minutes} min`;
+  }
+
+  const hours = Math.round(minutes / 60);
+  return hours < 48 ? `${hours} h` : `${Math.round(hours / 24)} days`;
 }
 
 export function timeOfDay(date, now = new Date()) {
@@ -67,7 +72,7 @@ export function timeOfDay(date, now = new Date()) {
   return date.toDateString() === now.toDateString() ? time : `${day.format(date)} ${time}`;
 }
 
-export const plural = (number, one, many) => `${number} ${number === 1 ? one : many}`;
+export const plural = (number, one, many) => `${count(number)} ${number === 1 ? one : many}`;
 
 /** "a", "a and b", "a, b and c". */
 export function list(words) {

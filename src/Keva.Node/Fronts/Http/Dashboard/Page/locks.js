@@ -15,9 +15,9 @@ const lockColumns = [
   { label: 'Lock', isHeader: true, of: (lock) => lock.name },
   { label: 'Holder', of: (lock) => nameOf(lock.holder) },
   { label: 'State', of: (lock) => (lock.holder.revoked ? 'revoked' : 'held'), level: (lock) => (lock.holder.revoked ? 'look' : null) },
-  { label: 'Fence', isNumber: true, of: (lock) => lock.holder.fence }, // plain digits, as keva locks revoke takes them
+  { label: 'Fencing number', isNumber: true, of: (lock) => lock.holder.fence }, // plain digits, as keva locks revoke takes them
   { label: 'Waiting', isNumber: true, of: (lock) => count(lock.waiting) },
-  { label: 'Next', of: (lock) => lock.waiters.map(nameOf).join(', ') || nothing },
+  { label: 'Next in line', of: (lock) => lock.waiters.map(nameOf).join(', ') || nothing },
 ];
 
 const queueColumns = [

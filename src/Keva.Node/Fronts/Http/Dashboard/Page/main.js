@@ -1,11 +1,13 @@
 // Assembles the page and passes incoming pictures to the parts that display them.
 
 import { hasToken, openAccess, refusal } from './access.js';
+import { splitCommand } from './advice.js';
 import { Chart } from './chart.js';
 import { clusterOf } from './cluster.js';
 import { Connections } from './connections.js';
 import { byId, element, keepChildren, setAttribute, setText } from './dom.js';
 import { Events } from './events.js';
+import { prefixOf } from './folders.js';
 import { bytes, count, milliseconds, nothing, rate, shortMilliseconds, shortRate } from './format.js';
 import { History } from './history.js';
 import { KeyBrowser } from './keys.js';
@@ -129,7 +131,7 @@ function showSilence() {
   setAttribute(byId('source'), 'data-level', 'bad');
   if (refusal() !== null) {
     setText(byId('source-text'), hasToken() ? 'not allowed' : 'no token');
-    showVerdict({ level: 'wait', headline: 'This page may not see the cluster', advice: `${refusal()} The overview needs one with the right 'operate'.`, problems: [] });
+    showVerdict({ level: 'wait', headline: 'This page may not see the cluster', summary: `${refusal()} The overview needs one with the right 'operate'.`, problems: [] });
     return;
   }
 
@@ -137,15 +139,21 @@ function showSilence() {
   showVerdict({
     level: 'bad',
     headline: 'No node answers this page',
-    advice: 'What you see below is old. The page tries every member again and again, and goes on by itself.',
+    summary: 'What you see below is old. The page tries every member again and again, and goes on by itself.',
     problems: [],
   });
 }
 
-function showVerdict({ level, headline, advice, problems }) {
+function showVerdict({ level, headline, summary, warnings = [], steps = [], problems }) {
   setAttribute(byId('verdict'), 'data-level', level);
   setText(byId('headline'), headline);
-  setText(byId('advice'), advice);
+  setText(byId('warning'), warnings.join(' '));
+  setText(byId('summary'), summary);
+  keepChildren(byId('steps'), [...new Set(steps)], (step) => step, () => element('li', {}, element('span'), element('code')), (item, step) => {
+    const { words, command } = splitCommand(step);
+    setText(item.firstElementChild, words);
+    setText(item.lastElementChild, command);
+  });
   byId('problems').hidden = problems.length === 0;
   keepChildren(byId('problems'), problems, ({ text }) => text, () => element('li', {}, element('i', { class: 'dot', 'aria-hidden': 'true' }), element('span'), element('span', { class: 'quiet' })), (item, problem) => {
     setAttribute(item, 'data-level', problem.level);
@@ -164,11 +172,15 @@ function showFigures(cluster) {
 
 /** The sum over all Raft groups. If the size of a space is unknown, the sum is only a lower bound. */
 function totalOf({ store, inSpaces }, what, format) {
-  return store ? `${inSpaces.complete ? '' : '≥ '}${format(store[what] + inSpaces[what])}` : nothing;
+  if (!store || (!inSpaces.complete && store.keys + inSpaces.keys === 0)) {
+    return nothing;
+  }
+
+  return `${inSpaces.complete ? '' : '≥ '}${format(store[what] + inSpaces[what])}`;
 }
 
 function showView() {
-  const shown = views.find((view) => location.hash === `#${view}`) ?? 'overview';
+  const shown = views.find((view) => location.hash.split('/')[0] === `#${view}`) ?? 'overview';
   for (const view of views) {
     byId(view).hidden = view !== shown;
     setAttribute(byId(`to-${view}`), 'aria-current', view === shown ? 'page' : null);
@@ -176,7 +188,7 @@ function showView() {
 
   refreshLocks(currentOrigin());
   if (shown === 'keys' && !document.hidden) {
-    browser.open();
+    browser.open(prefixOf(location.hash));
   } else {
     browser.close();
   }

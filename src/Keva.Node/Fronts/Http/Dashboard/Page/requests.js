@@ -1,4 +1,4 @@
-// The page's requests for keys, locks and spaces.
+// The page's requests for keys, locks and spaces. A key's id is the key as a URL has it: see idOf in folders.js.
 
 import { authorized, noteRefusal } from './access.js';
 import { openStream } from './stream.js';
@@ -6,19 +6,42 @@ import { openStream } from './stream.js';
 const timeout = 6000;
 
 export class RequestFailed extends Error {
-  constructor(sentence, code) {
+  constructor(sentence, code, status) {
     super(sentence);
     this.code = code;
+    this.isAboutRights = status === 401 || status === 403;
+    this.isFinal = status < 500 && status !== 429; // whether a retry would fail in the same way
   }
 }
 
-/** A page of keys from the node's local state. */
-export async function listKeys(origin, prefix, after, limit) {
-  const parameters = new URLSearchParams({ prefix, after, limit });
+/**
+ * A page of keys. The read is stale, so that it needs no leader.
+ * @param after the id after which the page begins
+ */
+export async function listKeys(origin, prefix, after, limit, asFolders) {
+  const range = `prefix=${encodeURIComponent(prefix)}&after=${after}&limit=${limit}`;
+  const url = `${origin}/v1/storage/keys?${range}&consistency=stale&count=true${asFolders ? '&delimiter=/' : ''}`;
+  try {
+    return await readPage(url);
+  } catch (failure) {
+    if (failure.isFinal) {
+      throw failure;
+    }
 
-  // The node does not decode a plus as a space in these URLs.
-  const response = await send(`${origin}/v1/dashboard/keys?${parameters.toString().replaceAll('+', '%20')}`);
-  return response.json();
+    // Skipping comes second, because it also leaves out the groups that have no majority but can answer a stale read.
+    return failure.code === 'unreachable' ? readFlatPage(origin, range) : readPage(`${url}&skip-unavailable=true`);
+  }
+}
+
+async function readPage(url) {
+  const response = await send(url);
+  return { ...await response.json(), node: response.headers.get('Keva-Node') };
+}
+
+// A node of an older release shares only this list with another member's page. To the page, its other list looks unreachable.
+async function readFlatPage(origin, range) {
+  const page = await (await send(`${origin}/v1/dashboard/keys?${range}`)).json();
+  return { ...page, keys: page.keys.map((entry) => ({ ...entry, size: entry.bytes })), next: page.keys.at(-1)?.key };
 }
 
 /** The parts of the key tree that have a Raft group of their own. */
@@ -48,12 +71,12 @@ export async function countKeys(origin, prefix) {
 }
 
 /** The value with its metadata, or null if the key does not exist. Without a leader, reads the node's local state. */
-export async function readKey(origin, key) {
+export async function readKey(origin, id) {
   try {
-    return await read(origin, key, 'linearizable');
+    return await read(origin, id, 'linearizable');
   } catch (failure) {
     if (failure.code === 'no_leader' || failure.code === 'timeout') {
-      return read(origin, key, 'stale');
+      return read(origin, id, 'stale');
     }
 
     throw failure;
@@ -64,13 +87,13 @@ export async function readKey(origin, key) {
  * @param revision the revision that the key must have; null if the key must not exist. On a mismatch, the key stays unchanged and the call
  * fails with precondition_failed.
  */
-export async function setKey(origin, key, value, revision) {
-  await change(urlOf(origin, key), { method: 'PUT', body: new Blob([value]) }, revision);
+export async function setKey(origin, id, value, revision) {
+  await change(urlOf(origin, id), { method: 'PUT', body: new Blob([value]) }, revision);
 }
 
 /** @param revision the revision that the key must have */
-export async function deleteKey(origin, key, revision) {
-  await change(urlOf(origin, key), { method: 'DELETE' }, revision);
+export async function deleteKey(origin, id, revision) {
+  await change(urlOf(origin, id), { method: 'DELETE' }, revision);
 }
 
 /**
@@ -99,8 +122,8 @@ async function change(url, options, revision) {
   }
 }
 
-async function read(origin, key, consistency) {
-  const response = await send(`${urlOf(origin, key)}?consistency=${consistency}`);
+async function read(origin, id, consistency) {
+  const response = await send(`${urlOf(origin, id)}?consistency=${consistency}`);
   return response.status === 204 ? null : {
     bytes: new Uint8Array(await response.arrayBuffer()),
     revision: response.headers.get('ETag')?.replaceAll('"', '') ?? null,
@@ -111,12 +134,12 @@ async function read(origin, key, consistency) {
   };
 }
 
-function urlOf(origin, key) {
-  if (key === '.' || key === '..' || key.includes('\0')) {
+function urlOf(origin, id) {
+  if (id === '.' || id === '..' || id.includes('%00')) {
     throw new RequestFailed('A browser cannot name this key in a URL; use keva kv.', 'bad_request');
   }
 
-  return `${origin}/v1/storage/key/${encodeURIComponent(key)}`;
+  return `${origin}/v1/storage/key/${id}`;
 }
 
 async function send(url, wanted = {}) {
@@ -136,5 +159,5 @@ async function send(url, wanted = {}) {
 
   const answer = await response.json().catch(() => ({}));
   noteRefusal(response, answer, options);
-  throw new RequestFailed(answer.error ?? `The node answered ${response.status}.`, answer.code);
+  throw new RequestFailed(answer.error ?? `The node answered ${response.status}.`, answer.code, response.status);
 }

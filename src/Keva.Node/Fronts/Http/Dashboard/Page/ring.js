@@ -121,14 +121,14 @@ function noteOn(member, { leader }) {
   }
 
   if (member === leader) {
-    return 'leads';
+    return 'leader';
   }
 
   if (leader === null || member.behind === null) {
     return 'up';
   }
 
-  return member.isInStep ? (member.role === 'learner' ? 'learner' : 'in step') : `${count(member.behind)} behind`;
+  return member.isInStep ? (member.role === 'learner' ? 'learner' : 'up to date') : `${count(member.behind)} behind`;
 }
 
 function levelOf(member) {

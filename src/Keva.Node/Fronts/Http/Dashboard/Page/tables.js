@@ -9,24 +9,20 @@ const shownHashDigits = 8;
 const memberColumns = [
   { label: 'Name', of: (member) => member.name, isHeader: true },
   { label: 'Role', of: (member, cluster) => (member === cluster.leader ? 'leader' : member.role === 'leader' ? 'voter' : member.role) },
-  { label: 'Status', of: (member) => member.status, level: (member) => (member.isUp ? (member.status === 'up' ? 'good' : 'look') : member.status === 'joining' ? 'look' : 'bad') },
-  { label: 'Behind', of: (member) => (member.isUp ? count(member.behind) : nothing), isNumber: true },
-  { label: 'Applied', of: (member) => (member.isUp || member.own ? count(member.applied) : nothing), isNumber: true },
-  { label: 'State', of: (member) => shortState(member.state), title: (member) => member.state, isCode: true, level: (member, cluster) => (cluster.differing.includes(member.name) ? 'bad' : null) },
+  { label: 'Status', of: statusOf, title: (member) => (member.akka ? `in Akka.Cluster: ${member.akka}` : null), level: (member) => (member.isUp ? (statusOf(member) === 'up' ? 'good' : 'look') : member.status === 'joining' ? 'look' : 'bad') },
+  { label: 'Writes behind', of: (member) => (member.isUp ? count(member.behind) : nothing), title: (member) => `has applied ${count(member.applied)} log entries`, isNumber: true },
   { label: 'Requests', of: (member) => (member.own ? `${rate(requestsPerSecond(member.own.traffic))} /s` : nothing), isNumber: true },
   { label: 'Version', of: (member) => member.version ?? nothing },
-  { label: 'Akka.Cluster', of: (member) => member.akka ?? nothing, level: (member) => (member.isUp && member.akka === 'unreachable' ? 'look' : null) },
   { label: 'Address', of: (member) => member.address, isCode: true },
 ];
 
 const diskColumns = [
   { label: 'Name', of: (member) => member.name, isHeader: true },
-  { label: 'Data', of: (member) => (member.maxBytes ? `${Math.floor((100 * member.usedBytes) / member.maxBytes)} %` : nothing), title: (member) => (member.maxBytes ? `${bytes(member.usedBytes)} of ${bytes(member.maxBytes)}` : null), isNumber: true, level: levelOfData },
+  { label: 'Data limit used', of: (member) => (member.maxBytes ? `${Math.floor((100 * member.usedBytes) / member.maxBytes)} %` : nothing), title: (member) => (member.maxBytes ? `${bytes(member.usedBytes)} of ${bytes(member.maxBytes)}` : null), isNumber: true, level: levelOfData },
   { label: 'Free disk', of: ({ own }) => (own?.disk ? `${bytes(own.disk.free_bytes)}` : nothing), title: ({ own }) => (own?.disk ? `of ${bytes(own.disk.total_bytes)}` : null), isNumber: true, level: ({ own }) => (own?.journal?.stalled ? 'bad' : null) },
-  { label: 'Journal', of: ({ own }) => bytes(own?.disk?.journal_bytes), isNumber: true },
-  { label: 'Last sync', of: ({ own }) => milliseconds(own?.journal?.last_commit_ms), isNumber: true },
-  { label: 'Checkpoint', of: ({ own }) => bytes(own?.disk?.checkpoint_bytes), isNumber: true },
-  { label: 'To replay', of: ({ own }) => (own?.store ? count(Math.max(0, own.applied_index - own.store.checkpoint_index)) : nothing), isNumber: true },
+  { label: 'Size on disk', of: ({ own }) => (own?.disk ? bytes(own.disk.journal_bytes + own.disk.checkpoint_bytes) : nothing), title: filesOf, isNumber: true },
+  { label: 'Write time', of: ({ own }) => milliseconds(own?.journal?.last_commit_ms), isNumber: true },
+  { label: 'Checksum', of: (member) => shortState(member.state), title: (member) => member.state, isCode: true, level: (member, cluster) => (cluster.differing.includes(member.name) ? 'bad' : null) },
 ];
 
 const spaceColumns = [
@@ -40,8 +36,8 @@ const spaceColumns = [
 
 const shareColumns = [
   { label: 'Node', of: (node) => node.name, isHeader: true },
-  { label: 'Parts', of: (node) => count(node.parts), isNumber: true },
-  { label: 'Leads', of: (node) => count(node.leads), isNumber: true },
+  { label: 'Parts stored', of: (node) => count(node.parts), isNumber: true },
+  { label: 'Parts led', of: (node) => count(node.leads), isNumber: true },
   { label: 'Spread keys', of: (node) => (node.keys === undefined ? nothing : count(node.keys)), isNumber: true },
   { label: 'Data', of: (node) => (node.bytes === undefined ? nothing : bytes(node.bytes)), isNumber: true },
 ];
@@ -61,6 +57,19 @@ export function showDisks(table, cluster) {
 
 export function showSpaces(table, spaces) {
   show(table, spaceColumns, spaces, (space) => space.prefix, null);
+}
+
+function statusOf({ status, akka }) {
+  return status === 'up' && akka === 'unreachable' ? 'up, actors unreachable' : status;
+}
+
+function filesOf({ own }) {
+  if (!own?.disk) {
+    return null;
+  }
+
+  const toReplay = count(Math.max(0, own.applied_index - own.store.checkpoint_index));
+  return `journal ${bytes(own.disk.journal_bytes)}, checkpoint ${bytes(own.disk.checkpoint_bytes)}; a restart replays ${toReplay} log entries`;
 }
 
 function levelOfData({ own }) {

@@ -1,5 +1,6 @@
 // Shows problems and safe actions. Combines the leader's health assessment with problems that only this page can see.
 
+import { adviceOf } from './advice.js';
 import { list, plural, span } from './format.js';
 
 const leaderlessLimitMs = 3000;
@@ -12,7 +13,7 @@ const seriousWarnings = new Set(['disk_full', 'store_full', 'quarantined']);
  * @param cluster the result of clusterOf
  * @param leaderlessMs for how long there has been no leader
  * @param unreached the names of the running members that have not answered this page for a while
- * @returns level (good, look or bad), headline, advice, and problems: each with level, text and hint
+ * @returns level (good, look or bad), headline, summary, warnings, steps, and problems, the worst first: each with level, text and hint
  */
 export function verdictOf(cluster, leaderlessMs, unreached) {
   const problems = [...problemsOfCluster(cluster), ...cluster.members.flatMap((member) => problemsOfMember(member, cluster))];
@@ -24,6 +25,7 @@ export function verdictOf(cluster, leaderlessMs, unreached) {
     });
   }
 
+  problems.sort((one, other) => Number(other.level === 'bad') - Number(one.level === 'bad'));
   const words = wordsFor(cluster, leaderlessMs, problems);
   return { ...words, level: worst([words.level, ...problems.map((problem) => problem.level)]), problems };
 }
@@ -31,33 +33,42 @@ export function verdictOf(cluster, leaderlessMs, unreached) {
 function wordsFor(cluster, leaderlessMs, problems) {
   const { health } = cluster;
   if (cluster.members.length === 0) {
-    return { level: 'look', headline: 'Not yet in a cluster', advice: cluster.notReadyReason ?? 'This node waits for others.' };
+    return { level: 'look', headline: 'Not yet in a cluster', summary: cluster.notReadyReason ?? 'This node waits for others.' };
   }
 
   if (cluster.differing.length > 0) {
-    return { level: 'bad', headline: 'The states of the members differ', advice: 'Stop writing, keep all data directories as they are, and find out which member is wrong.' };
+    return {
+      level: 'bad',
+      headline: 'The members have different data',
+      summary: '',
+      warnings: ['Keep all data directories as they are.'],
+      steps: ['Stop writing.', 'Find out which member is wrong: keva cluster status'],
+    };
   }
 
-  const advice = [health.sentence, health.to_do.join('; ')].filter(Boolean).map((text) => `${capitalised(text)}.`).join(' ');
+  const advice = adviceOf(health);
   if (cluster.leader === null) {
-    return { level: leaderlessMs > leaderlessLimitMs ? 'bad' : 'look', headline: `No leader for ${span(leaderlessMs)}`, advice };
+    // Only a leader says which nodes may stop. The steps for a quarantine ask for a stop themselves.
+    if (advice.warnings.length === 0 && !cluster.members.some((member) => member.status === 'quarantined')) {
+      advice.warnings.push('For now, stop no node, and keep all data directories.');
+    }
+
+    return { level: leaderlessMs > leaderlessLimitMs ? 'bad' : 'look', headline: `No leader for ${span(leaderlessMs)}`, ...advice };
   }
 
   return health.problems.length > 0
-    ? { level: health.has_quorum === false || health.spaces?.without_quorum > 0 ? 'bad' : 'look', headline: health.problems.join('; '), advice }
-    : { level: health.has_quorum ? 'good' : 'look', headline: servingHeadline(problems), advice };
+    ? { level: health.has_quorum === false || health.spaces?.without_quorum > 0 ? 'bad' : 'look', headline: health.problems.join('; '), ...advice }
+    : { level: health.has_quorum ? 'good' : 'look', headline: servingHeadline(problems), ...advice };
 }
 
 function servingHeadline(problems) {
   return problems.length === 0 ? 'All is well' : `Serving, with ${plural(problems.length, 'thing', 'things')} to look at`;
 }
 
-const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-
 function problemsOfCluster(cluster) {
   const problems = [];
   if (cluster.differing.length > 0) {
-    problems.push({ level: 'bad', text: `The states of ${list(cluster.differing)} differ at the same entry`, hint: 'Replicas never differ: this is a defect of the program, or of memory or disk.' });
+    problems.push({ level: 'bad', text: `The data of ${list(cluster.differing)} differs at the same log entry`, hint: 'Replicas never differ: this is a defect of the program, or of memory or disk.' });
   }
 
   const versions = Object.entries(Object.groupBy(cluster.members.filter((member) => member.version), (member) => member.version));

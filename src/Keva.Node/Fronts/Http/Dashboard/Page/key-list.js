@@ -1,0 +1,213 @@
+// One page of a folder, with breadcrumbs. The node folds and counts the keys, so a large folder costs no more than a small one.
+
+import { byId, element, keepChildren, setAttribute, setText } from './dom.js';
+import { crumbsOf, entriesOf, hashOf, idOf, parentOf, printable } from './folders.js';
+import { bytes, count, list, plural } from './format.js';
+import { listKeys, onNextChange } from './requests.js';
+
+const pageSize = 100;
+const refreshInterval = 1000; // the list reloads at most once per interval, however often keys change
+
+export class KeyList {
+  #origin;
+  #onSelect;
+  #onChange;
+  #prefix = null;
+  #pages = ['']; // the id after which each page starts, up to the current page
+  #next = null;
+  #entries = [];
+  #selected = null; // an entry's id
+  #reads = 0;
+  #stopWatching = () => {};
+
+  /**
+   * @param origin returns the node to send requests to
+   * @param onSelect called with the selected key's entry, or null, and whether the user wants to go to the value
+   * @param onChange called when keys may have changed
+   */
+  constructor(origin, onSelect, onChange) {
+    this.#origin = origin;
+    this.#onSelect = onSelect;
+    this.#onChange = onChange;
+    byId('search').addEventListener('submit', (event) => {
+      event.preventDefault();
+      this.#goTo(byId('prefix').value);
+    });
+    byId('as-folders').addEventListener('change', () => this.#turnTo(['']));
+    byId('next').addEventListener('click', () => this.#next !== null && this.#turnTo([...this.#pages, this.#next]));
+    byId('previous').addEventListener('click', () => this.#pages.length > 1 && this.#turnTo(this.#pages.slice(0, -1)));
+    byId('key-list').addEventListener('keydown', (event) => this.#onKeyDown(event));
+    byId('key-list').addEventListener('click', (event) => this.#enter(this.find(event.target.closest('[role=option]')?.dataset.key)));
+  }
+
+  get prefix() {
+    return this.#prefix;
+  }
+
+  find(id) {
+    return this.#entries.find((entry) => entry.id === id);
+  }
+
+  open(prefix) {
+    if (prefix === this.#prefix) {
+      this.#refresh();
+      return;
+    }
+
+    this.#prefix = prefix;
+    byId('prefix').value = prefix;
+    showCrumbs(prefix);
+    this.select(null);
+    this.#showNothing('');
+    this.#turnTo(['']);
+  }
+
+  close() {
+    this.#reads += 1;
+    this.#stopWatching();
+  }
+
+  select(entry, isToBeSeen = false) {
+    this.#selected = entry?.id ?? null;
+    this.#markSelected()?.scrollIntoView({ block: 'nearest' });
+    this.#onSelect(entry?.isFolder ? null : entry, isToBeSeen);
+  }
+
+  async reload() {
+    const read = ++this.#reads;
+    this.#stopWatching();
+    try {
+      const page = await listKeys(this.#origin(), this.#prefix, this.#pages.at(-1), pageSize, byId('as-folders').checked);
+      if (read === this.#reads) {
+        this.#showPage(page);
+        this.#afterPause(() => (page.skipped ? this.#refresh() : this.#watch(page.revision)));
+      }
+    } catch (failure) {
+      if (read === this.#reads) {
+        this.#showNothing(failure.isAboutRights ? `${failure.message} Type a prefix that you may read.` : failure.message);
+        if (!failure.isFinal) {
+          this.#afterPause(() => this.#refresh());
+        }
+      }
+    }
+  }
+
+  #afterPause(action) {
+    const pause = setTimeout(action, refreshInterval);
+    this.#stopWatching = () => clearTimeout(pause);
+  }
+
+  #watch(revision) {
+    this.#stopWatching = onNextChange(this.#origin(), this.#prefix, revision, () => this.#refresh());
+  }
+
+  #refresh() {
+    this.reload();
+    this.#onChange();
+  }
+
+  #goTo(prefix) {
+    if (prefix === this.#prefix) {
+      this.#turnTo(['']);
+    } else {
+      location.hash = hashOf(prefix);
+    }
+  }
+
+  #turnTo(pages) {
+    this.#pages = pages;
+    this.#next = null;
+    byId('key-list').scrollTop = 0;
+    this.reload();
+  }
+
+  #enter(entry) {
+    if (entry?.isFolder) {
+      this.#goTo(entry.key);
+    } else if (entry) {
+      this.select(entry, true);
+    }
+  }
+
+  #onKeyDown(event) {
+    const at = this.#entries.findIndex(({ id }) => id === this.#selected);
+    const last = this.#entries.length - 1;
+    const target = { ArrowDown: Math.min(at + 1, last), ArrowUp: Math.max(at - 1, 0), Home: 0, End: last }[event.key];
+    if (target !== undefined && last >= 0) {
+      event.preventDefault();
+      this.select(this.#entries[target]);
+    } else if (event.key === 'Enter') {
+      this.#enter(this.#entries[at]);
+    } else if (event.key === 'Backspace') {
+      this.#goTo(parentOf(this.#prefix));
+    }
+  }
+
+  #showPage(page) {
+    this.#next = page.more ? idOf(page.next, page.next64) : null;
+    this.#showEntries(entriesOf(page, this.#prefix), page.skipped ? 'No keys are available.' : this.#emptyText());
+    setText(byId('list-source'), `as ${page.node} sees them`);
+    setText(byId('list-note'), page.skipped ? `This list lacks the keys of ${list(page.skipped)}: no answer.` : '');
+    setText(byId('page-text'), `Page ${count(this.#pages.length)}${page.count ? ` · ${plural(page.count, 'key', 'keys')}` : ''}`);
+  }
+
+  #emptyText() {
+    if (this.#pages.length > 1) {
+      return 'No more keys.';
+    }
+
+    if (this.#prefix.includes('\ufffd')) {
+      return 'A folder whose name is not UTF-8 cannot be opened. To see its keys, go back and turn off Folders.';
+    }
+
+    return this.#prefix === '' ? 'No keys yet.' : 'No keys begin with this.';
+  }
+
+  #showNothing(reason) {
+    this.#next = null;
+    this.#showEntries([], reason);
+    ['list-source', 'list-note', 'page-text'].forEach((id) => setText(byId(id), ''));
+  }
+
+  #showEntries(entries, emptyText) {
+    this.#entries = entries;
+    if (entries.length === 0) {
+      byId('key-list').replaceChildren(element('p', { class: 'empty', 'data-key': '' }, emptyText));
+    } else {
+      keepChildren(byId('key-list'), entries, ({ id }) => id, createRow, updateRow);
+    }
+
+    this.#markSelected();
+    byId('previous').disabled = this.#pages.length === 1;
+    byId('next').disabled = this.#next === null;
+  }
+
+  /** Returns the selected row, if it is on this page. */
+  #markSelected() {
+    const rows = [...byId('key-list').querySelectorAll('[role=option]')];
+    const selected = rows.find((row) => row.dataset.key === this.#selected);
+    rows.forEach((row) => setAttribute(row, 'aria-selected', row === selected));
+    setAttribute(byId('key-list'), 'aria-activedescendant', selected?.id ?? null);
+    return selected;
+  }
+}
+
+function showCrumbs(prefix) {
+  const create = (crumb) => element('a', { href: hashOf(crumb.prefix) }, crumb.name);
+  keepChildren(byId('crumbs'), crumbsOf(prefix), (crumb) => crumb.prefix, create, (link, crumb) => {
+    setAttribute(link, 'aria-current', crumb.prefix === prefix ? 'location' : null);
+  });
+}
+
+let rowNumber = 0;
+
+function createRow() {
+  return element('div', { role: 'option', id: `key-${rowNumber++}` }, element('span', { class: 'key-text' }), element('span', { class: 'quiet number' }));
+}
+
+function updateRow(row, { key, name, isFolder, size }) {
+  setAttribute(row, 'class', isFolder ? 'folder' : null);
+  setText(row.firstElementChild, name === '' ? '(this folder\'s own key)' : name);
+  setAttribute(row.firstElementChild, 'title', printable(key));
+  setText(row.lastElementChild, isFolder ? 'folder' : bytes(size));
+}

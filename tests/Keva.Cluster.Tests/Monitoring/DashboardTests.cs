@@ -104,6 +104,18 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
+    public async Task The_page_shows_the_age_of_the_last_backup()
+    {
+        using var backups = new TemporaryDirectory();
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, size: 1, settings: [$"backup.directory={backups.Path}", "backup.interval=1s", "warnings.low-disk-bytes=0B"]);
+        await using var page = await OpenAsync(await cluster.LeaderAsync());
+
+        await page.WaitForTextAsync("#figure-backup", " ago");
+        await page.WaitForTextAsync("#disks [data-label='Last backup']", " ago");
+    }
+
+    [FactIfProgram(BrowserPage.Program)]
     public async Task Folders_lead_to_keys_with_odd_names()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
@@ -250,6 +262,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
         var leader = await cluster.LeaderAsync();
         await using var page = await OpenAsync(leader);
         await SeesAllIsWellAsync(page, cluster, leader);
+        await page.WaitForTextAsync("#figure-backup", "no schedule");
         await using (var load = new WriteLoad("dashboard", cluster.Nodes, writers: 2))
         {
             await load.WaitForMoreAsync(500);

@@ -37,6 +37,12 @@ internal static class DashboardJson
             Write(json, journal);
         }
 
+        if (sample.Backup is { } backup)
+        {
+            json.WritePropertyName("backup"u8);
+            JsonSerializer.Serialize(json, backup, ApiJson.Default.BackupStatusModel);
+        }
+
         json.WritePropertyName("traffic"u8);
         Write(json, sample.Traffic);
         json.WriteStartArray("warnings"u8);

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Journal;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Telemetry.Measuring;
@@ -16,6 +17,7 @@ namespace Keva.Node.Fronts.Http.Dashboard;
 /// <param name="Journal">The journal on that disk.</param>
 /// <param name="Traffic">The requests since the previous sample.</param>
 /// <param name="Warnings">The node's warnings for operators.</param>
+/// <param name="Backup">Null if the node writes no scheduled backups.</param>
 internal sealed record DashboardSample(
     DateTimeOffset At,
     string Version,
@@ -25,7 +27,8 @@ internal sealed record DashboardSample(
     DiskUsage? Disk,
     JournalStatistics? Journal,
     Traffic Traffic,
-    IReadOnlyList<Warning> Warnings);
+    IReadOnlyList<Warning> Warnings,
+    BackupStatusModel? Backup = null);
 
 /// <summary>The store at one moment.</summary>
 /// <param name="Keys">The number of keys.</param>

@@ -25,7 +25,8 @@ internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry
         telemetry.Disk,
         telemetry.Journal,
         traffic.Take(),
-        telemetry.Warnings);
+        telemetry.Warnings,
+        telemetry.Backup);
 
     public void Dispose() => traffic.Dispose();
 }

@@ -2,6 +2,7 @@
 
 import { hasToken, openAccess, refusal } from './access.js';
 import { splitCommand } from './advice.js';
+import { lastBackupOf } from './backups.js';
 import { Chart } from './chart.js';
 import { clusterOf } from './cluster.js';
 import { Connections } from './connections.js';
@@ -168,6 +169,7 @@ function showFigures(cluster) {
   setText(byId('figure-commit'), count(cluster.commitIndex));
   setText(byId('figure-keys'), totalOf(cluster, 'keys', count));
   setText(byId('figure-bytes'), totalOf(cluster, 'bytes', bytes));
+  setText(byId('figure-backup'), lastBackupOf(cluster.members));
 }
 
 /** The sum over all Raft groups. If the size of a space is unknown, the sum is only a lower bound. */

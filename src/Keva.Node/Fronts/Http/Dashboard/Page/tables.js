@@ -1,5 +1,6 @@
 // The tables of members, of their disks, and of spaces.
 
+import { lastBackupOf } from './backups.js';
 import { element, keepChildren, setAttribute, setText } from './dom.js';
 import { bytes, count, milliseconds, nothing, rate } from './format.js';
 import { total } from './latency.js';
@@ -22,6 +23,7 @@ const diskColumns = [
   { label: 'Free disk', of: ({ own }) => (own?.disk ? `${bytes(own.disk.free_bytes)}` : nothing), title: ({ own }) => (own?.disk ? `of ${bytes(own.disk.total_bytes)}` : null), isNumber: true, level: ({ own }) => (own?.journal?.stalled ? 'bad' : null) },
   { label: 'Size on disk', of: ({ own }) => (own?.disk ? bytes(own.disk.journal_bytes + own.disk.checkpoint_bytes) : nothing), title: filesOf, isNumber: true },
   { label: 'Write time', of: ({ own }) => milliseconds(own?.journal?.last_commit_ms), isNumber: true },
+  { label: 'Last backup', of: (member) => lastBackupOf([member]), title: ({ own }) => own?.backup?.problem ?? own?.backup?.file, isNumber: true, level: ({ own }) => (own?.backup?.problem ? 'look' : null) },
   { label: 'Checksum', of: (member) => shortState(member.state), title: (member) => member.state, isCode: true, level: (member, cluster) => (cluster.differing.includes(member.name) ? 'bad' : null) },
 ];
 

@@ -1,0 +1,19 @@
+// The age of scheduled backups. Each node reports only its own, and each backup holds the whole cluster.
+
+import { nothing, span } from './format.js';
+
+/** Describes the newest good backup of these members. */
+export function lastBackupOf(members) {
+  const schedules = members.map(({ own }) => own?.backup).filter(Boolean);
+  const ages = schedules.map((schedule) => schedule.age_seconds).filter(Number.isFinite);
+  if (ages.length > 0) {
+    return `${span(Math.min(...ages) * 1000)} ago`;
+  }
+
+  // A member that the page does not reach may have backups.
+  if (members.length === 0 || members.some(({ own }) => own === null)) {
+    return nothing;
+  }
+
+  return schedules.length > 0 ? 'none known' : 'no schedule';
+}

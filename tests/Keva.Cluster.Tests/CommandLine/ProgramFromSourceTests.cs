@@ -52,6 +52,18 @@ public sealed class ProgramFromSourceTests : IDisposable
     }
 
     [FactOnLinux]
+    public async Task The_script_rebuilds_after_a_change_to_the_embedded_unit()
+    {
+        Directory.CreateDirectory(clone.Sub("deploy"));
+        clone.WriteFile("deploy/keva.service", "");
+        await RunAsync("kv");
+        Assert.Empty((await RunAsync("kv")).Errors);
+
+        File.SetLastWriteTimeUtc(clone.Sub("deploy/keva.service"), DateTime.UtcNow.AddMinutes(1));
+        Assert.Contains("Building Keva", (await RunAsync("kv")).Errors, StringComparison.Ordinal);
+    }
+
+    [FactOnLinux]
     public async Task The_script_shows_progress_during_a_slow_build()
     {
         clone.WriteFile("slow", "");

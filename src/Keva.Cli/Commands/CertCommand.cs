@@ -153,6 +153,11 @@ internal static class CertCommand
             return $"the authority's files are called '{identity}' here: give the node another identity";
         }
 
+        if (identity == CertificateDirectory.GossipKeyName)
+        {
+            return $"the gossip key's file is called '{identity}' here: give the node another identity";
+        }
+
         // The node's name becomes a DNS name in the certificate. Each label of a DNS name has at most 63 characters, but the name of a node
         // may be longer.
         return Uri.CheckHostName(identity) == UriHostNameType.Unknown

@@ -25,6 +25,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 {
     /// <summary>The base name of the certificate authority's files. No node can get a certificate under this name.</summary>
     public const string AuthorityName = "ca";
+    public const string GossipKeyName = "gossip";
 
     private const int GossipKeyBytes = 32;
     private static readonly TimeSpan AuthorityValidity = TimeSpan.FromDays(3650);
@@ -37,7 +38,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 
     public string AuthorityKeyFile => Path.Combine(path, AuthorityName + ".key");
 
-    private string GossipKeyFile => Path.Combine(path, "gossip.key");
+    private string GossipKeyFile => Path.Combine(path, GossipKeyName + ".key");
 
     /// <summary>The nodes that have a certificate.</summary>
     public IReadOnlyList<string> Nodes => Directory.Exists(path)

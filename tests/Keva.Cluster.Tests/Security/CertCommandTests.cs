@@ -113,6 +113,7 @@ public sealed class CertCommandTests : IDisposable
     [Theory]
     [InlineData("'-x' is not a name", "-x")]
     [InlineData("the authority's files are called 'ca' here", "ca")]
+    [InlineData("the gossip key's file is called 'gossip' here", "gossip")]
     [InlineData("there is no such file", "host1", "--config-file", "nowhere.toml")]
     [InlineData("--days is from 1 to 3650", "host1", "--days", "0")]
     [InlineData("name the nodes")]

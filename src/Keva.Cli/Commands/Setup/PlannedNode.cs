@@ -11,7 +11,8 @@ namespace Keva.Cli.Commands.Setup;
 internal sealed record PlannedNode(string Name, HostAndPort Peer, IReadOnlyList<string> Hosts)
 {
     // A node with one of these names would share a file or a folder with the operator.
-    private static readonly string[] Reserved = [OperatorFolder.Name, CertificateDirectory.AuthorityName, CertificateDirectory.GossipKeyName];
+    private static readonly string[] Reserved =
+        [OperatorFolder.Name, CertificateDirectory.AuthorityName, CertificateDirectory.GossipKeyName];
 
     public HostAndPort User => Peer with { Port = Peer.Port + SeedList.UserPortOffset };
 

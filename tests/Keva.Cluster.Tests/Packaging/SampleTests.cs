@@ -45,7 +45,14 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
 
         await reports.WaitForOutputAsync("Report 2 is written");
         await Eventually.BecomesTrueAsync(async () => await http.GetStringAsync(UrlOf(ports[0])) == "Welcome.", "the shop is open");
-        await Eventually.BecomesTrueAsync(async () => await PutIntoWalletAsync(ports[2], 10) == "10", "the wallets are there");
+
+        // A deposit that times out can still arrive, so only a deposit of nothing may be repeated.
+        foreach (var port in ports[1..3])
+        {
+            await Eventually.BecomesTrueAsync(async () => await PutIntoWalletAsync(port, 0) == "0", "the wallets are there");
+        }
+
+        Assert.Equal("10", await PutIntoWalletAsync(ports[2], 10));
 
         await cluster.Nodes[0].KillAsync();
         Assert.True((await cluster.Nodes[1].Client.SetAsync("shop/settings/Greeting", "Good morning.")).IsSuccess);

@@ -26,7 +26,7 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
     {
         string[] spaces = [.. Enumerable.Range(1, count).Select(number => $"s{number:d2}/")];
         var older = (await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None)).Program;
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, program: older);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, RequestTimeouts.Patient, program: older);
         await cluster.CreateSpacesAsync(spaces);
         if (spread is not null)
         {

@@ -38,7 +38,14 @@ internal sealed class Auditor : IAsyncDisposable
         // A backup fails if one of its groups changes its leader at a bad moment.
         var path = Path.Combine(cluster.DirectoryPath, "accounts.backup");
         await Eventually.BecomesTrueAsync(
-            async () => (await node.OperateAsync("backup", path)).ExitCode == 0, "a backup succeeds", SpaceSteps.MaxWait);
+            async () =>
+            {
+                // A backup yields to requests, so it is slow while the transfers saturate the machine.
+                await using var backup = cluster.ClientSide.Start("backup", path, "--address", node.Url);
+                return (await backup.WaitForEndAsync(SpaceSteps.MaxWait)).ExitCode == 0;
+            },
+            "a backup succeeds",
+            SpaceSteps.MaxWait);
         await using var file = new FileStream(path, new FileStreamOptions { Options = FileOptions.DeleteOnClose });
         using var reader = new BackupReader(file, path);
         await reader.BeginAsync(CancellationToken.None);

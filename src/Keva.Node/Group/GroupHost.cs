@@ -137,7 +137,7 @@ internal sealed class GroupHost : IDisposable
         Actors = GroupActors.Start(parent, raft, state, setup.SnapshotChunkBytes, journal, Gateway, members.Listener);
         watched = new WatchedReplica(
             () => views.Current.Leader == identity.Self,
-            [new(Actors.Store, () => statistics.Store.Received), new(Gateway, () => statistics.Gateway.Received)]);
+            [new(Actors.Store, () => statistics.Store.Steps), new(Gateway, () => statistics.Gateway.Received)]);
         setup.Fitness.Add(watched);
         return Actors;
     }

@@ -20,13 +20,13 @@ public sealed class StoreStatistics
     private long watchers;
     private long history;
     private long historyBytes;
-    private long received;
+    private long steps;
     private volatile bool isWatched;
     private volatile RoundState rounds = RoundState.Empty;
     private volatile IReadOnlyList<ReadOnlyMemory<byte>> overdueSessions = [];
 
-    /// <summary>How many messages the store has taken from its mailbox. Only the store sets this.</summary>
-    internal long Received { get => Volatile.Read(ref received); set => Volatile.Write(ref received, value); }
+    /// <summary>Grows with each message that the store takes, and with each entry that it applies. Only the store sets this.</summary>
+    internal long Steps { get => Volatile.Read(ref steps); set => Volatile.Write(ref steps, value); }
 
     /// <summary>The store sets this before it answers the commands that have led to it.</summary>
     internal RoundState Rounds

@@ -117,7 +117,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object received)
     {
-        setup.Statistics.Received++;
+        setup.Statistics.Steps++;
         switch (received)
         {
             case ApplyEntries message: OnApply(message); break;
@@ -167,6 +167,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var terms = (state.AppliedTerm, time.Term);
         foreach (ref readonly var entry in message.Entries.Entries)
         {
+            // After a restart, one batch can take many seconds. The store must not look stuck meanwhile.
+            setup.Statistics.Steps++;
             if (entry.Kind == EntryKind.Command)
             {
                 var before = (Entry: LastApplied, Changes: changes.Count, state.Rounds.Hold);

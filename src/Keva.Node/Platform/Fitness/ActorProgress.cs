@@ -2,23 +2,23 @@ using Akka.Actor;
 
 namespace Keva.Node.Platform.Fitness;
 
-/// <summary>Tells a stuck actor from a busy actor. A busy actor may have a long queue, but keeps taking messages.</summary>
-/// <param name="received">Returns how many messages the actor has taken.</param>
-internal sealed class ActorProgress(IActorRef actor, Func<long> received)
+/// <summary>Tells a stuck actor from a busy actor. A busy actor may have a long queue, but keeps making steps.</summary>
+/// <param name="steps">Returns a count that grows with each message, and during a message that takes long.</param>
+internal sealed class ActorProgress(IActorRef actor, Func<long> steps)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
-    private (long Received, TimeSpan Since)? waiting;
+    private (long Steps, TimeSpan Since)? waiting;
 
     /// <summary>Call this regularly.</summary>
     public bool IsStuck(TimeSpan now)
     {
-        var count = received();
+        var count = steps();
         if (actor is not ActorRefWithCell { Underlying.HasMessages: true })
         {
             waiting = null;
         }
-        else if (waiting?.Received != count)
+        else if (waiting?.Steps != count)
         {
             waiting = (count, now);
         }

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Tests.Node.Group.State;
 
-/// <summary>When the store's actor writes checkpoints, and when it must not.</summary>
+/// <summary>When the store's actor writes checkpoints, when it must not, and how it shows progress.</summary>
 public sealed class StoreActorTests
 {
     private static readonly JournalSettings Settings = SettingsLoader.Load(new StartOptions()).Settings!.Journal with
@@ -27,6 +27,7 @@ public sealed class StoreActorTests
 
     private readonly DeterministicDispatcher world = new(seed: 1);
     private readonly HeldCheckpoints checkpoints = new();
+    private readonly StoreStatistics statistics = new();
     private readonly List<object> received = [];
     private readonly IActorRef other;
     private readonly IActorRef store;
@@ -45,7 +46,7 @@ public sealed class StoreActorTests
             HistoryBytes: 0,
             host.TimeProvider,
             NullLogger.Instance,
-            new StoreStatistics());
+            statistics);
         store = system.ActorOf(ActorProps.Create(() => new StoreActor(setup, other, other)), "store");
         world.RunUntilIdle();
     }
@@ -208,6 +209,20 @@ public sealed class StoreActorTests
 
         Assert.Equal([new CheckpointBrought(full)], received.OfType<CheckpointBrought>());
         Assert.Single(checkpoints.Waiting);
+    }
+
+    [Theory]
+    [InlineData(EntryKind.Command)]
+    [InlineData(EntryKind.NoOperation)]
+    public void Each_entry_of_a_long_batch_counts_as_progress(EntryKind kind)
+    {
+        var payload = kind == EntryKind.Command ? Write(1) : ReadOnlyMemory<byte>.Empty;
+        LogEntry[] entries = [.. Enumerable.Range(1, 100).Select(index => new LogEntry(new LogIndex(index), new Term(1), kind, payload))];
+        var before = statistics.Steps;
+
+        Tell(new ApplyEntries(new EntryBatch(entries)));
+
+        Assert.InRange(statistics.Steps - before, entries.Length, long.MaxValue);
     }
 
     private static ReadOnlyMemory<byte> Write(int valueBytes) =>

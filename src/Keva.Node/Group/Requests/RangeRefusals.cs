@@ -9,7 +9,7 @@ namespace Keva.Node.Group.Requests;
 internal static class RangeRefusals
 {
     public static readonly KevaFailure InSpace = new(
-        KevaError.BadRequest, "These keys overlap a space. A space has its own revisions, so only Keva's HTTP interface serves its keys.");
+        KevaError.BadRequest, "These keys overlap a space or spread keys. Only Keva's HTTP interface serves such keys.");
 
     public static RangeOutcome OutcomeOf(RangeResult result, long revision) => new(FailureOf(result.Refusal), result, revision);
 

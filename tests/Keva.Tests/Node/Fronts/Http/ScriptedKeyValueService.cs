@@ -277,6 +277,6 @@ internal static class Views
             MatchIndex: id == 3 ? null : 17,
             AppliedIndex: id == 3 ? null : 16,
             StateHash: id == 3 ? null : "0123456789abcdef",
-            Version: "0.1.0");
+            Version: "1.0.0");
     }
 }

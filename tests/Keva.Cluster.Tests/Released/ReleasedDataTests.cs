@@ -14,13 +14,7 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
     [MemberData(nameof(All))]
     public async Task A_cluster_opens_the_data_of_each_release_with_all_acknowledged_writes(string release)
     {
-        var directory = Releases.DirectoriesWithWritten.Single(directory => Path.GetFileName(directory) == release);
-        var archive = Path.Combine(directory, ReleasedData.FileName);
-        if (directory == Releases.Written)
-        {
-            await ReleasedData.CreateArchiveAsync(output, archive);
-        }
-
+        var archive = await Releases.ArchiveAsync(release, ReleasedData.FileName, path => ReleasedData.CreateArchiveAsync(output, path));
         using var data = new TemporaryDirectory();
         var groups = await ReleasedData.UnpackAsync(archive, data.Path);
         await using var cluster = await ClusterUnderTest.StartAsync(output, directoryOf: data.Sub, settings: ElectionTimeouts.Quick);

@@ -14,10 +14,7 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
     private readonly TemporaryDirectory data = new();
 
     /// <summary>The releases that could move keys, and the one that is being made.</summary>
-    public static TheoryData<string> All => [.. WithMove.Select(directory => Path.GetFileName(directory)!)];
-
-    private static IEnumerable<string> WithMove => Releases.DirectoriesWithWritten
-        .Where(directory => directory == Releases.Written || File.Exists(Path.Combine(directory, ReleasedMove.FileName)));
+    public static TheoryData<string> All => Releases.NamesWith(ReleasedMove.FileName);
 
     public void Dispose() => data.Dispose();
 
@@ -25,7 +22,8 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
     [MemberData(nameof(All))]
     public async Task A_cluster_finishes_a_move_begun_by_an_older_release_without_losing_data(string release)
     {
-        var acknowledged = await UnpackAsync(release);
+        var archive = await Releases.ArchiveAsync(release, ReleasedMove.FileName, path => ReleasedMove.CreateArchiveAsync(output, path));
+        var acknowledged = await ReleasedMove.UnpackAsync(archive, data.Path);
         await using var cluster = new ClusterUnderTest(output, settings: ElectionTimeouts.Quick, directoryOf: data.Sub);
         var node = cluster.Nodes[0];
         node.EtcdAddress = EtcdConnection.NewAddress();
@@ -75,16 +73,4 @@ public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
         from rule in (await node.Client.SendAsync(HttpMethod.Get, "/v1/spread")).Json.GetProperty("rules").EnumerateArray()
         let together = rule.TryGetProperty("together", out var delimiter) ? $" {delimiter}" : ""
         select $"{rule.GetProperty("prefix")} {rule.GetProperty("home")}{together}";
-
-    private async Task<AcknowledgedInMove> UnpackAsync(string release)
-    {
-        var directory = WithMove.Single(directory => Path.GetFileName(directory) == release);
-        var archive = Path.Combine(directory, ReleasedMove.FileName);
-        if (directory == Releases.Written)
-        {
-            await ReleasedMove.CreateArchiveAsync(output, archive);
-        }
-
-        return await ReleasedMove.UnpackAsync(archive, data.Path);
-    }
 }

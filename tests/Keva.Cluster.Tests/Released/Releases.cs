@@ -7,7 +7,7 @@ namespace Keva.Cluster.Tests.Released;
 /// </summary>
 internal static class Releases
 {
-    /// <summary>The last release. Its nodes run in one cluster with today's.</summary>
+    /// <summary>The previous release. Its nodes run in one cluster with today's.</summary>
     public const string Neighbour = "b57aa71";
 
     /// <summary>A directory to write the lists and the data of today's program to, for a release that is being made.</summary>
@@ -28,6 +28,25 @@ internal static class Releases
 
     /// <summary>The directories of all releases, and of the one that is being made.</summary>
     public static IEnumerable<string> DirectoriesWithWritten => Written is { } written ? Directories.Append(written) : Directories;
+
+    /// <summary>The names of the releases that have the file, and of the one that is being made.</summary>
+    public static TheoryData<string> NamesWith(string file) =>
+        [.. DirectoriesWithWritten
+            .Where(directory => directory == Written || File.Exists(Path.Combine(directory, file)))
+            .Select(directory => Path.GetFileName(directory)!)];
+
+    /// <summary>Returns the path of a release's archive. If that release is being made, first creates the archive.</summary>
+    public static async Task<string> ArchiveAsync(string release, string file, Func<string, Task> create)
+    {
+        var directory = DirectoriesWithWritten.Single(directory => Path.GetFileName(directory) == release);
+        var archive = Path.Combine(directory, file);
+        if (directory == Written)
+        {
+            await create(archive);
+        }
+
+        return archive;
+    }
 
     /// <summary>The lines of a list of every release that has it, with the release's name. Older releases lack some lists.</summary>
     public static IEnumerable<(string Release, string[] Lines)> ListsOf(string file) =>

@@ -13,14 +13,16 @@ internal static class LightAsk
     /// <param name="receiver">A local actor.</param>
     /// <param name="message">The question.</param>
     /// <param name="timeout">Always required, because an actor that has stopped does not answer.</param>
+    /// <param name="clock">Measures the timeout.</param>
     /// <param name="inTurn">
     /// If true, the caller continues on the thread of the answering actor, after that actor has handled its queued messages. No other
     /// thread then has to wake up. Only callers that never block may pass true.
     /// </param>
     /// <param name="onTimeout">Creates the answer for a question that has timed out.</param>
-    public static Task<T> AskLightly<T>(this IActorRef receiver, object message, TimeSpan timeout, bool inTurn, Func<object, T> onTimeout)
+    public static Task<T> AskLightly<T>(
+        this IActorRef receiver, object message, TimeSpan timeout, TimeProvider clock, bool inTurn, Func<object, T> onTimeout)
     {
-        var request = new PendingAsk<T>(((IInternalActorRef)receiver).Provider, message, timeout, inTurn, onTimeout);
+        var request = new PendingAsk<T>(((IInternalActorRef)receiver).Provider, message, timeout, clock, inTurn, onTimeout);
         receiver.Tell(message, request);
         return request.Answer;
     }
@@ -40,7 +42,8 @@ internal static class LightAsk
         private object? answer;
         private int isCompleted;
 
-        public PendingAsk(IActorRefProvider provider, object request, TimeSpan timeout, bool inTurn, Func<object, T> onTimeout)
+        public PendingAsk(
+            IActorRefProvider provider, object request, TimeSpan timeout, TimeProvider clock, bool inTurn, Func<object, T> onTimeout)
         {
             this.provider = provider;
             this.request = request;
@@ -50,8 +53,7 @@ internal static class LightAsk
                 inTurn ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
             // This timer has no finalizer. The finalizer of a System.Threading.Timer would make each request more expensive.
-            timer = TimeProvider.System.CreateTimer(
-                static self => ((PendingAsk<T>)self!).OnTimeout(), this, timeout, Timeout.InfiniteTimeSpan);
+            timer = clock.CreateTimer(static self => ((PendingAsk<T>)self!).OnTimeout(), this, timeout, Timeout.InfiniteTimeSpan);
         }
 
         public Task<T> Answer => completion.Task;

@@ -53,18 +53,22 @@ internal sealed class ServiceLayer
     /// </summary>
     public Services ForNonBlockingFront(RequestsUnderWay requests) => Services with { Keys = OpenKeys(OpenGroups(requests)) };
 
-    private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout) { Backlog = setup.Backlog };
+    private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout, setup.Clock) { Backlog = setup.Backlog };
 
     private IActorRef? FindSpaces() => setup.Actors.TryGet<SpacesActor>(out var spaces) ? spaces : null;
 
     private IActorRef? FindSuccessor() => setup.Spaces.Revisions.IsInUse && !setup.Views.Current.IsStopping ? FindSpaces() : null;
 
     private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
-        new KeyValueService(gateway, setup.Views, setup.AnswerTimeout, requests) { Backlog = setup.Backlog, FindSuccessor = FindSuccessor },
+        new KeyValueService(gateway, setup.Views, setup.AnswerTimeout, setup.Clock, requests)
+        {
+            Backlog = setup.Backlog,
+            FindSuccessor = FindSuccessor,
+        },
         setup.Spaces,
         setup.LeaderWait,
         setup.Clock,
-        route => new KeyValueService(route.Gateway, route.Views, setup.AnswerTimeout, requests)
+        route => new KeyValueService(route.Gateway, route.Views, setup.AnswerTimeout, setup.Clock, requests)
         {
             Backlog = setup.Backlog,
             MaxUnread = route.Replica is null ? RemoteWatchesActor.MaxUnread : KeyValueService.DefaultMaxUnread,
@@ -79,7 +83,7 @@ internal sealed class ServiceLayer
         var router = new KeyRouter(groups, setup.Spaces, setup.Readiness, setup.LeaderWait, setup.Clock)
         {
             Statistics = setup.Statistics.Gateway,
-            Coordinator = new CoordinatorClient(FindSpaces, setup.Views, setup.AnswerTimeout, setup.Statistics.Gateway.Rounds),
+            Coordinator = new CoordinatorClient(FindSpaces, setup.Views, setup.AnswerTimeout, setup.Clock, setup.Statistics.Gateway.Rounds),
         };
         return new CheckedStore(router, setup.Rules) { Upgrade = upgrade, Deletions = deletions };
     }

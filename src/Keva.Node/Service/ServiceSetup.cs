@@ -44,7 +44,7 @@ internal sealed record ServiceSetup
     /// <summary>How long a request waits for a leader, or for the route to its group.</summary>
     public required TimeSpan LeaderWait { get; init; }
 
-    /// <summary>How long a request waits for a gateway. This timeout runs on the real clock.</summary>
+    /// <summary>How long a request waits for a gateway.</summary>
     public required TimeSpan AnswerTimeout { get; init; }
 
     public required TimeProvider Clock { get; init; }

@@ -20,8 +20,8 @@ namespace Keva.Node.Group.Requests;
 /// Says whether only a few requests are in progress. In that case the caller continues on the thread that delivers the answer, so the
 /// caller must never block. Pass null for an application that embeds the node, because the application may block.
 /// </param>
-internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views, TimeSpan timeout, RequestsUnderWay? requests = null)
-    : IKeyValueStore
+internal sealed class KeyValueService(
+    IActorRef gateway, ClusterViewHolder views, TimeSpan timeout, TimeProvider clock, RequestsUnderWay? requests = null) : IKeyValueStore
 {
     public const int DefaultMaxUnread = 1_024;
 
@@ -83,8 +83,8 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
 
         // The caller must not resume inside the message handler of the actor that answers. The caller may turn a page of keys into
         // megabytes of text, and that would delay the actor.
-        var outcome =
-            await gateway.AskLightly(new ClientListing(range, consistency) { Trace = span }, timeout, inTurn: false, ListingTimedOut);
+        var listing = new ClientListing(range, consistency) { Trace = span };
+        var outcome = await gateway.AskLightly(listing, timeout, clock, inTurn: false, ListingTimedOut);
         TraceFailure(span, outcome.Error);
         return outcome;
     }
@@ -119,7 +119,7 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
         try
         {
             var watched = await gateway
-                .AskLightly(request, timeout, inTurn: false, _ => new KeysWatched(null, NoAnswer))
+                .AskLightly(request, timeout, clock, inTurn: false, _ => new KeysWatched(null, NoAnswer))
                 .WaitAsync(cancellation);
             if (watched.Missed is { } missed)
             {
@@ -147,11 +147,12 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     public Task<RangeOutcome> ReadAsync(RangeTransaction transaction, ReadConsistency consistency) => gateway.AskLightly(
         new ClientRangeRead(transaction, consistency, KevaActivity.HasListeners ? Activity.Current : null),
         timeout,
+        clock,
         inTurn: false,
         RangesTimedOut);
 
     public Task<RangeOutcome> AskWatchProgressAsync() =>
-        gateway.AskLightly(GetWatchProgress.Instance, timeout, inTurn: false, RangesTimedOut);
+        gateway.AskLightly(GetWatchProgress.Instance, timeout, clock, inTurn: false, RangesTimedOut);
 
     public Task<WriteOutcome> WriteAsync(ClientWrite write) =>
         KevaActivity.HasListeners ? TracedWriteAsync(write) : AskAsync(write, WriteTimedOut);
@@ -171,7 +172,7 @@ internal sealed class KeyValueService(IActorRef gateway, ClusterViewHolder views
     }
 
     private Task<T> AskAsync<T>(object message, Func<object, T> late) =>
-        gateway.AskLightly(message, timeout, inTurn: requests is { IsLowLoad: true }, late);
+        gateway.AskLightly(message, timeout, clock, inTurn: requests is { IsLowLoad: true }, late);
 
     private async Task<WriteOutcome> TracedWriteAsync(ClientWrite write)
     {

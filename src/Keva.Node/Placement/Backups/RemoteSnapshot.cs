@@ -26,6 +26,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     private readonly IActorRef members;
     private readonly string space;
     private readonly TimeSpan timeout;
+    private readonly TimeProvider clock;
     private readonly NodeId member;
     private readonly long number;
     private readonly ITimer keepAlive;
@@ -36,6 +37,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
         this.members = members;
         this.space = space;
         this.timeout = timeout;
+        this.clock = clock;
         member = opened.Member;
         number = opened.Number;
         Metadata = CheckpointRecords.Describe(content, ClusterConfiguration.Empty);
@@ -52,15 +54,15 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     /// <param name="space">The name of the space.</param>
     /// <param name="revision">The revision at which the snapshot shows the keys; 0 for any.</param>
     /// <param name="timeout">The longest time to wait for the actor's answer.</param>
-    /// <param name="clock">Schedules the keep-alive messages to the member.</param>
+    /// <param name="clock">Measures the timeout, and schedules the keep-alive messages to the member.</param>
     /// <param name="cancellation">Cancels the wait while the member brings its checkpoint up to date.</param>
     public static async Task<BackupOpening> OpenAsync(
         IActorRef members, string space, long revision, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation)
     {
-        var state = await AskAsync(members, new OpenSpaceSnapshot(revision), timeout);
+        var state = await AskAsync(members, new OpenSpaceSnapshot(revision), timeout, clock);
         while (state is { Error: null, Content: null } && !cancellation.IsCancellationRequested)
         {
-            state = await AskAsync(members, new AskMember(state.Member, new KeepSpaceSnapshot(state.Number)), timeout);
+            state = await AskAsync(members, new AskMember(state.Member, new KeepSpaceSnapshot(state.Number)), timeout, clock);
         }
 
         if (state.Content is { } content)
@@ -70,7 +72,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
 
         if (state.Error is null)
         {
-            _ = AskAsync(members, new AskMember(state.Member, new CloseSpaceSnapshot(state.Number)), timeout);
+            _ = AskAsync(members, new AskMember(state.Member, new CloseSpaceSnapshot(state.Number)), timeout, clock);
             throw new OperationCanceledException(cancellation);
         }
 
@@ -85,8 +87,8 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
         Send(new CloseSpaceSnapshot(number));
     }
 
-    private static Task<SpaceSnapshotState> AskAsync(IActorRef members, object request, TimeSpan timeout) =>
-        members.AskLightly(request, timeout, inTurn: false, static _ => SpaceSnapshotState.Failed(NoAnswer));
+    private static Task<SpaceSnapshotState> AskAsync(IActorRef members, object request, TimeSpan timeout, TimeProvider clock) =>
+        members.AskLightly(request, timeout, clock, inTurn: false, static _ => SpaceSnapshotState.Failed(NoAnswer));
 
     private void SendKeepAlive()
     {
@@ -97,7 +99,7 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     private async Task ReadAsync(long chunkNumber, Action<ChunkReading> completed)
     {
         var request = new AskMember(member, new ReadSpaceSnapshot(number, chunkNumber));
-        var read = await members.AskLightly(request, timeout, inTurn: false, static _ => new SpaceSnapshotChunk(NoAnswer, null));
+        var read = await members.AskLightly(request, timeout, clock, inTurn: false, static _ => new SpaceSnapshotChunk(NoAnswer, null));
         var problem = read.Error is { } error
             ? new StorageProblem(StorageProblemKind.Closed, $"the rest of the space '{space}' cannot be read: {error.Message}")
             : null;
@@ -105,5 +107,5 @@ internal sealed class RemoteSnapshot : ICheckpointSnapshot
     }
 
     // The answer does not matter: if the member has lost the snapshot, the next read fails.
-    private void Send(object request) => _ = AskAsync(members, new AskMember(member, request), timeout);
+    private void Send(object request) => _ = AskAsync(members, new AskMember(member, request), timeout, clock);
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.State;
@@ -57,18 +58,17 @@ internal sealed record ReplicaSnapshots(IKeyValueService Group, IActorRef Store,
             return new BackupOpening(null, failure);
         }
 
-        try
-        {
-            if ((await Store.Ask<CheckpointBrought>(BringCheckpoint.Instance, CheckpointTimeout, cancellation)).Problem is { } problem)
-            {
-                return new BackupOpening(null, FailureOf(problem));
-            }
-        }
-        catch (AskTimeoutException)
+        var bringing = Store.AskWithinAsync<CheckpointBrought>(BringCheckpoint.Instance, CheckpointTimeout, Clock);
+        if (await bringing.WaitAsync(cancellation) is not { } brought)
         {
             return new BackupOpening(null, new KevaFailure(
                 KevaError.NotReady,
                 $"{Group.View.SelfName} did not write its checkpoint within {CheckpointTimeout.TotalMinutes} minutes; ask another node."));
+        }
+
+        if (brought.Problem is { } problem)
+        {
+            return new BackupOpening(null, FailureOf(problem));
         }
 
         var opening = new TaskCompletionSource<SnapshotOpening>(TaskCreationOptions.RunContinuationsAsynchronously);

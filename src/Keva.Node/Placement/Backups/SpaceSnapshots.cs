@@ -11,7 +11,7 @@ namespace Keva.Node.Placement.Backups;
 /// </summary>
 /// <param name="directory">The spaces, and the routes to them.</param>
 /// <param name="timeout">The timeout for a request to a space.</param>
-/// <param name="clock">Schedules the keep-alive messages to a member that holds a snapshot open.</param>
+/// <param name="clock">Measures the timeout, and schedules the keep-alive messages to a member that holds a snapshot open.</param>
 internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory directory, TimeSpan timeout, TimeProvider clock)
 {
     /// <summary>All spaces and parts, in the order of their names.</summary>
@@ -37,8 +37,9 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
         var opening = route switch
         {
             null => new BackupOpening(null, new KevaFailure(KevaError.NotReady, "The space has just been created or deleted; try again.")),
-            { Replica: { } replica, Gateway: var gateway, Views: var views } => await new ReplicaSnapshots(
-                new KeyValueService(gateway, views, timeout), replica.Store, replica.Checkpoints, clock).OpenAsync(revision, cancellation),
+            { Replica: { } replica, Gateway: var gateway, Views: var views } =>
+                await new ReplicaSnapshots(new KeyValueService(gateway, views, timeout, clock), replica.Store, replica.Checkpoints, clock)
+                    .OpenAsync(revision, cancellation),
             { Gateway: var members } => await RemoteSnapshot.OpenAsync(members, name, revision, timeout, clock, cancellation),
         };
         return opening.Failure is { } failure

@@ -18,7 +18,7 @@ internal sealed record ClusterKeyUsage(IReadOnlyList<KeptPrefix> Uses, long Seco
 
 /// <summary>Asks the nodes which programs would be hurt if keys left group 0, for a space or to be spread.</summary>
 /// <param name="servesEtcd">Whether this node has an etcd port.</param>
-internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder views, bool servesEtcd)
+internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewHolder views, bool servesEtcd, TimeProvider clock)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly KeyUsageReport NoAnswer = new(null, []);
@@ -65,7 +65,8 @@ internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewH
 
         // If the store does not answer, the mover still stops at such a key.
         var bound = new KeyUsage();
-        var found = await actors.Get<StoreActor>().AskLightly(FindSessionKeys.Instance, Timeout, inTurn: false, _ => new SessionKeys([]));
+        var found = await actors.Get<StoreActor>()
+            .AskLightly(FindSessionKeys.Instance, Timeout, clock, inTurn: false, _ => new SessionKeys([]));
         foreach (var key in found.Keys)
         {
             bound.RecordSessionKey(key.Span);
@@ -79,6 +80,6 @@ internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewH
     }
 
     private Task<T> AskAsync<T>(MemberView member, object request, T noAnswer) => actors.TryGet<SpacesActor>(out var spaces)
-        ? spaces.AskLightly(new AskMember(member.Id, request), Timeout, inTurn: false, _ => noAnswer)
+        ? spaces.AskLightly(new AskMember(member.Id, request), Timeout, clock, inTurn: false, _ => noAnswer)
         : Task.FromResult(noAnswer);
 }

@@ -188,7 +188,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     {
         if (snapshots is null)
         {
-            var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout);
+            var serving = new KeyValueService(host.Gateway, views, setup.Gateway.RequestTimeout, setup.Clock);
             var node = setup.Identity.Self;
             var replica = new ReplicaSnapshots(serving, host.Actors!.Store, checkpoints, setup.Clock);
             var firstNumber = setup.Random.NextInt64(long.MaxValue / 2);

@@ -9,7 +9,8 @@ namespace Keva.Node.Routing.Rounds;
 
 /// <summary>Sends writes to the <see cref="Coordinator"/>, on whichever node leads group 0.</summary>
 /// <param name="findParent">Returns the parent of this node's coordinator and forwarder; null before the node is in a cluster.</param>
-internal sealed class CoordinatorClient(Func<IActorRef?> findParent, ClusterViewHolder views, TimeSpan timeout, RoundStatistics statistics)
+internal sealed class CoordinatorClient(
+    Func<IActorRef?> findParent, ClusterViewHolder views, TimeSpan timeout, TimeProvider clock, RoundStatistics statistics)
 {
     /// <param name="spansGroups">False for a write within one group that has met a held key.</param>
     public async Task<WriteOutcome> WriteAsync(ICommand command, bool spansGroups)
@@ -18,7 +19,7 @@ internal sealed class CoordinatorClient(Func<IActorRef?> findParent, ClusterView
         var write = new ClientWrite(command, WriteRouting.Forward) { OnlyInTerm = view.Term };
         object request = view.Leader == view.Self ? write : new AskMember(view.Leader, write);
         var outcome = !view.Leader.IsNone && findParent() is { } parent
-            ? await parent.AskLightly(request, timeout, inTurn: false, static _ => Failed(RoundErrors.NoAnswer))
+            ? await parent.AskLightly(request, timeout, clock, inTurn: false, static _ => Failed(RoundErrors.NoAnswer))
             : Failed(RoundErrors.NoCoordinator);
 
         // The router repeats the other attempts.

@@ -29,7 +29,7 @@ internal sealed class OperatorServices
         this.groups = groups;
         var actors = setup.Actors;
         var clock = setup.Clock;
-        var uses = new KeyUsageSurvey(actors, Views, setup.ServesEtcd);
+        var uses = new KeyUsageSurvey(actors, Views, setup.ServesEtcd, clock);
         var replicas = new ReplicaSurvey(Views, Directory, actors, clock);
         var barrier = new ReplicaBarrier(Views, Directory, actors, clock);
         snapshots = new SpaceSnapshots(groups, Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);

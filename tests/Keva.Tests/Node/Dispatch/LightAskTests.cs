@@ -5,9 +5,11 @@ namespace Keva.Tests.Node.Dispatch;
 
 public sealed class LightAskTests : IDisposable
 {
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
     private static readonly Func<object, string> Late = question => $"no answer to {question}";
 
     private readonly NodeActors actors = new();
+    private readonly ManualTime time = new();
 
     public void Dispose() => actors.Dispose();
 
@@ -25,16 +27,20 @@ public sealed class LightAskTests : IDisposable
             self.From.Tell(question + " no");
         });
 
-        Assert.Equal("well? yes", NodeActors.Wait(actor.AskLightly("well?", NodeActors.Deadline, inTurn, Late)));
+        Assert.Equal("well? yes", NodeActors.Wait(actor.AskLightly("well?", Hour, time, inTurn, Late)));
         Assert.Equal("well? no", NodeActors.Wait(late.Task));
     }
 
     [Fact]
-    public void An_ask_that_times_out_returns_the_fallback_value()
+    public void An_ask_that_times_out_on_the_callers_clock_returns_the_fallback_value()
     {
         var actor = actors.Spawn((_, _) => { });
+        var answer = actor.AskLightly(7, Hour, time, inTurn: false, Late);
+        Assert.False(answer.IsCompleted);
 
-        Assert.Equal("no answer to 7", NodeActors.Wait(actor.AskLightly(7, TimeSpan.FromMilliseconds(1), inTurn: false, Late)));
+        time.Advance(Hour);
+
+        Assert.Equal("no answer to 7", NodeActors.Wait(answer));
     }
 
     [Fact]
@@ -45,7 +51,7 @@ public sealed class LightAskTests : IDisposable
 
         Assert.Equal(
             "no disk",
-            Assert.Throws<IOException>(() => NodeActors.Wait(actor.AskLightly("fail", NodeActors.Deadline, inTurn: false, Late))).Message);
-        Assert.Throws<ArgumentException>(() => NodeActors.Wait(actor.AskLightly("other", NodeActors.Deadline, inTurn: true, Late)));
+            Assert.Throws<IOException>(() => NodeActors.Wait(actor.AskLightly("fail", Hour, time, inTurn: false, Late))).Message);
+        Assert.Throws<ArgumentException>(() => NodeActors.Wait(actor.AskLightly("other", Hour, time, inTurn: true, Late)));
     }
 }

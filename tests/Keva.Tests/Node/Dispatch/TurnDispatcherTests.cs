@@ -143,7 +143,8 @@ public sealed class TurnDispatcherTests
 
         async Task<bool> AskAsync()
         {
-            await actor.AskLightly("?", TimeSpan.FromMinutes(1), inTurn: true, onTimeout: _ => "").ConfigureAwait(false);
+            await actor.AskLightly("?", TimeSpan.FromMinutes(1), TimeProvider.System, inTurn: true, onTimeout: _ => "")
+                .ConfigureAwait(false);
             return isTurnOver && answeredBy == Environment.CurrentManagedThreadId;
         }
     }

@@ -13,7 +13,7 @@ public sealed class KeyValueServiceTests
     {
         using var actors = new NodeActors();
         var service = new KeyValueService(
-            actors.Spawn((_, _) => { }), new ClusterViewHolder(Views.Leading("host1")), TimeSpan.FromMilliseconds(1));
+            actors.Spawn((_, _) => { }), new ClusterViewHolder(Views.Leading("host1")), TimeSpan.FromMilliseconds(1), TimeProvider.System);
 
         Assert.Equal(KevaError.NotReady, NodeActors.Wait(service.GetAsync("a"u8.ToArray())).Error?.Error);
         Assert.Equal(KevaError.NotReady, NodeActors.Wait(service.ListAsync(new KeyRange())).Error?.Error);

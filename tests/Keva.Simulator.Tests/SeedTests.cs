@@ -90,6 +90,11 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void A_repair_names_the_replicas_that_a_running_survivor_has_not_started() => AssertNoRuleIsBroken([900752]);
 
+    // In these seeds, backups read local replicas and the replicas of other nodes.
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void The_timeouts_of_a_backup_run_on_the_simulated_clock() => AssertNoRuleIsBroken([181, 295]);
+
     private static void AssertNoRuleIsBroken(int[] seeds)
     {
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });

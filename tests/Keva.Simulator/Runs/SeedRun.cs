@@ -28,7 +28,7 @@ internal static class SeedRun
         string? rule = null;
         try
         {
-            Run(cluster);
+            RealTimerRule.Check(() => Run(cluster));
         }
         catch (BrokenRuleException broken)
         {

@@ -75,6 +75,7 @@ internal static class HandshakeCodec
             return false;
         }
 
+        var commandVersion = Math.Max(CommandVersions.First, (int)wire.CommandVersion);
         var checks = new FieldChecks();
         checks.Text(wire.ClusterName, "cluster name", PrintableText.MaxNameBytes);
         checks.Text(wire.Name, "node name", PrintableText.MaxNameBytes);
@@ -86,7 +87,7 @@ internal static class HandshakeCodec
         checks.Require(NodeName.Validate(wire.Name) is null, $"the node name must be {NodeName.Rule}");
         checks.Require(wire.NodeId != 0, "the node id is missing");
         checks.Require(wire.CommandVersion <= ushort.MaxValue, "the version of commands is out of range");
-        checks.Require(wire.WantedCommandVersion <= wire.CommandVersion, "the node wants a command version that it cannot read");
+        checks.Require(wire.WantedCommandVersion <= commandVersion, "the node wants a command version that it cannot read");
         checks.Require(wire.Lane is Wire.Lane.Control or Wire.Lane.Bulk or Wire.Lane.Actors, "the lane is missing or unknown");
         checks.Require(wire.Purpose <= (uint)PurposeKind.Splice, "the purpose is unknown");
         var configuration = wire.HasFirstConfiguration ? checks.Configuration(wire.FirstConfiguration.Span) : null;
@@ -110,7 +111,7 @@ internal static class HandshakeCodec
             configuration)
         {
             FounderSet = new FounderSet(wire.FounderSet),
-            CommandVersion = Math.Max(CommandVersions.First, (int)wire.CommandVersion),
+            CommandVersion = commandVersion,
             WantedCommandVersion = wire.WantedCommandVersion == 0 ? null : (int)wire.WantedCommandVersion,
 
             // A later release may have more TLS modes. Treat them as Required, because they are at least as strict.

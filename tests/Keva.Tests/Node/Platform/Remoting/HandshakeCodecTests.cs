@@ -25,12 +25,15 @@ public sealed class HandshakeCodecTests
     }
 
     [Theory]
-    [InlineData(null, true)]
-    [InlineData(12, true)]
-    [InlineData(13, false)]
-    public void A_handshake_is_refused_if_it_requests_a_command_version_that_its_sender_lacks(int? wanted, bool isValid)
+    [InlineData(1, null, true)]
+    [InlineData(1, 1, true)]
+    [InlineData(1, 2, false)]
+    [InlineData(12, null, true)]
+    [InlineData(12, 12, true)]
+    [InlineData(12, 13, false)]
+    public void A_handshake_is_refused_if_it_requests_a_command_version_that_its_sender_lacks(int known, int? wanted, bool isValid)
     {
-        var sent = Samples.Unformed with { CommandVersion = 12, WantedCommandVersion = wanted };
+        var sent = Samples.Unformed with { CommandVersion = known, WantedCommandVersion = wanted };
 
         Assert.Equal(isValid, HandshakeCodec.TryDecode(HandshakeCodec.Encode(sent, PeerLane.Control), out var received, out _, out _));
         Assert.Equal(isValid ? sent : null, received);

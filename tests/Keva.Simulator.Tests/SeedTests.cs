@@ -95,6 +95,11 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void The_timeouts_of_a_backup_run_on_the_simulated_clock() => AssertNoRuleIsBroken([181, 295]);
 
+    // In this seed, the only survivor stops. Then a space deletes a key, and gives its prefix back to group 0.
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void A_survivor_is_not_expected_to_have_a_later_delete_of_another_group() => AssertNoRuleIsBroken([783807512]);
+
     private static void AssertNoRuleIsBroken(int[] seeds)
     {
         var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });

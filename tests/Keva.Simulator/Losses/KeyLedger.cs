@@ -52,11 +52,17 @@ internal sealed class KeyLedger(string key, int number)
     };
 
     /// <summary>The last acknowledged write that a copy certainly includes. The copy must be of the group that owns the key.</summary>
-    public int AcknowledgedIn(StateMachine copy)
+    public int AcknowledgedIn(StateMachine copy, string group)
     {
         if (copy.TryGet(Bytes, out var record))
         {
             return writes.FindLastIndex(VersionOf(record.Value.Span), write => write.Outcome == Outcome.Acknowledged);
+        }
+
+        // When this copy ended, another group served the key. The revisions of that group say nothing about this copy.
+        if (copy.Spaces.StoredLayout is { } layout && layout.OwnerOf(Bytes) != group && !layout.IsClosed(Bytes))
+        {
+            return 0;
         }
 
         // Without a delete, the key is absent because it has not moved into this copy yet.

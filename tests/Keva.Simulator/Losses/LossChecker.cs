@@ -40,7 +40,7 @@ internal sealed class LossChecker(IReadOnlyList<KeyLedger> keys)
                 key,
                 replica.Group,
                 replica.Node,
-                Math.Max(key.AcknowledgedIn(replica.State), key.DecidedFor(replica.State, replica.Group, mains)))));
+                Math.Max(key.AcknowledgedIn(replica.State, replica.Group), key.DecidedFor(replica.State, replica.Group, mains)))));
         }
     }
 

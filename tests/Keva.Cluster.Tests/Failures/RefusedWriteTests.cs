@@ -30,7 +30,12 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
             output, size: 2, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=1s", "http.request-timeout=1s"]);
         var leader = await cluster.LeaderAsync();
         var follower = cluster.AllBut(leader)[0];
+
+        // A node that has just become ready may still need a majority to confirm its tokens. Until then, it proposes no write.
+        Assert.True((await leader.Client.SetAsync("earlier", "x")).IsSuccess);
         follower.Pause();
+        await Eventually.BecomesTrueAsync(
+            () => !OperatingSystem.IsLinux() || UnixSignals.IsPaused(follower.Process.Id), "the follower is paused");
         var answer = await leader.Client.SetAsync("in doubt", "perhaps");
         Assert.Equal(HttpStatusCode.GatewayTimeout, answer.Status);
         Assert.Equal("outcome_unknown", answer.Code);

@@ -41,17 +41,22 @@ internal static class UnixSignals
     /// <summary>
     /// Whether the process runs. If it has ended and its parent has not waited for it yet, it exists but does not run. Linux only.
     /// </summary>
-    public static bool Runs(int processId)
+    public static bool Runs(int processId) => StateOf(processId) is not (null or 'Z' or 'X');
+
+    /// <summary>Whether SIGSTOP has taken effect. On a busy machine, a process works on for a moment. Linux only.</summary>
+    public static bool IsPaused(int processId) => StateOf(processId) == 'T';
+
+    private static char? StateOf(int processId)
     {
         try
         {
             // The state follows the name, which is in parentheses and may itself contain parentheses.
             var status = File.ReadAllText($"/proc/{processId}/stat");
-            return status[status.LastIndexOf(')')..] is not [_, _, 'Z' or 'X', ..];
+            return status[status.LastIndexOf(')') + 2];
         }
         catch (IOException)
         {
-            return false;
+            return null;
         }
     }
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Capacity;
@@ -12,7 +13,7 @@ namespace Keva.Cluster.Tests.Capacity;
 [Trait(Builds.Name, Builds.Both)]
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
-    private const string WithoutLimit = "332313e";
+    private const string WithoutLimit = Releases.Release0_3;
     private const long HeapBytes = 384 << 20;
     private static readonly Dictionary<string, string> SmallHeap = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "18000000" };
 

@@ -5,6 +5,7 @@ using Etcdserverpb;
 using Grpc.Core;
 using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Released;
 using Keva.Linearizability;
 using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
@@ -14,7 +15,7 @@ namespace Keva.Cluster.Tests.Etcd;
 /// <summary>etcd's clients on a cluster's bad days.</summary>
 public sealed class EtcdFaultTests(ITestOutputHelper output)
 {
-    private const string Former = "332313e";
+    private const string Former = Releases.Release0_3;
 
     private static readonly TimeSpan CallInterval = TimeSpan.FromMilliseconds(20);
 

@@ -5,13 +5,14 @@ using Keva.Benchmarks;
 using Keva.Client;
 using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Locks;
 
 public sealed class RevocationTests(ITestOutputHelper output)
 {
-    private const string WithoutRevocations = "b57aa71";
+    private const string WithoutRevocations = Releases.Release0_5;
 
     [FactOnLinux]
     public async Task A_revoked_holder_gets_no_renewal_but_keeps_the_lock_until_its_session_expires()

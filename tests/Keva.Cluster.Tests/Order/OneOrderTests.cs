@@ -13,8 +13,8 @@ namespace Keva.Cluster.Tests.Order;
 /// <summary>Watches and lists see one store, wherever the keys are.</summary>
 public sealed class OneOrderTests(ITestOutputHelper output)
 {
-    private const string WithoutCursors = "332313e";
-    private const string WithoutOneOrder = "3c5bb33";
+    private const string WithoutCursors = Releases.Release0_3;
+    private const string WithoutOneOrder = Releases.Release0_4;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -25,7 +25,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     [FactIfCommit(WithoutCursors)]
     [Trait(Tier.Name, Tier.Release)]
     public Task Watches_miss_and_repeat_nothing_with_a_million_keys_on_nine_nodes_and_with_older_clients() =>
-        SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, WithoutOneOrder, WithoutCursors);
+        SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, Releases.Release0_5, WithoutOneOrder, WithoutCursors);
 
     [FactIfCommit(WithoutOneOrder)]
     [Trait(Tier.Name, Tier.Release)]

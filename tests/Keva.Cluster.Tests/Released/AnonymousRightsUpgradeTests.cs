@@ -9,7 +9,7 @@ namespace Keva.Cluster.Tests.Released;
 [Trait(Tier.Name, Tier.Release)]
 public sealed class AnonymousRightsUpgradeTests(ITestOutputHelper output)
 {
-    private const string Former = "1fd2c0e";
+    private const string Former = Releases.Release0_2;
 
     [FactIfCommit(Former)]
     public async Task Anonymous_rights_need_all_members_upgraded_and_a_downgraded_member_returns_401()

@@ -13,7 +13,7 @@ namespace Keva.Cluster.Tests.Released;
 public sealed class NeighbourTests(ITestOutputHelper output)
 {
     // The last release without counters.
-    private const string WithoutCounters = "332313e";
+    private const string WithoutCounters = Releases.Release0_3;
 
     // Each release starts from checkpoints that the other one wrote.
     private static readonly string[] FrequentCheckpoints = ["journal.checkpoint-interval=1s"];

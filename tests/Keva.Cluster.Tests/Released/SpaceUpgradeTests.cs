@@ -7,15 +7,17 @@ namespace Keva.Cluster.Tests.Released;
 /// <summary>A cluster with spaces is upgraded node by node, as UPGRADES.md says.</summary>
 public sealed class SpaceUpgradeTests(ITestOutputHelper output)
 {
-    private const string FirstWithSpaces = "332313e";
+    private const string FirstWithSpaces = Releases.Release0_3;
+    private const string FirstWithOneOrder = Releases.Release0_5;
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task A_rolling_upgrade_of_five_spaces_loses_no_write() => UpgradeAsync(Releases.Neighbour, count: 5);
+    public Task A_rolling_upgrade_of_five_spaces_and_spread_keys_loses_no_write() =>
+        UpgradeAsync(Releases.Neighbour, count: 5, spread: "users/");
 
-    [FactIfCommit(Releases.Neighbour)]
+    [FactIfCommit(FirstWithOneOrder)]
     [Trait(Tier.Name, Tier.Release)]
     public Task A_rolling_upgrade_with_spread_keys_and_one_order_loses_no_write() =>
-        UpgradeAsync(Releases.Neighbour, count: 2, spread: "users/");
+        UpgradeAsync(FirstWithOneOrder, count: 2, spread: "users/");
 
     [FactIfCommit(FirstWithSpaces)]
     [Trait(Tier.Name, Tier.Release)]

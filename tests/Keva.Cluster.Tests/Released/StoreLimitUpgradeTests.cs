@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Released;
 [Trait(Tier.Name, Tier.Release)]
 public sealed class StoreLimitUpgradeTests(ITestOutputHelper output)
 {
-    private const string Former = "332313e";
+    private const string Former = Releases.Release0_3;
 
     [FactIfCommit(Former)]
     public async Task An_older_member_returns_507_for_a_full_store_and_stays_consistent_after_evictions()

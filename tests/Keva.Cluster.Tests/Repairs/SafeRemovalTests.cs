@@ -2,6 +2,7 @@ using System.Text.Json;
 using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
+using Keva.Store.Commands;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Repairs;
@@ -9,7 +10,7 @@ namespace Keva.Cluster.Tests.Repairs;
 /// <summary>A removal takes no group's majority, and its answer is true.</summary>
 public sealed class SafeRemovalTests(ITestOutputHelper output)
 {
-    private const string WithoutPossibleVoters = "3c5bb33";
+    private const string WithoutPossibleVoters = Releases.Release0_4;
 
     [Fact]
     public async Task A_removal_that_takes_effect_after_a_lost_quorum_is_not_reported_as_refused()
@@ -70,13 +71,14 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
 
     [FactIfCommit(Releases.Neighbour)]
     public Task A_removal_protects_spaces_while_a_member_runs_the_previous_release() =>
-        RemoveBesideAsync(Releases.Neighbour);
+        RemoveBesideAsync(Releases.Neighbour, blocksUpgrade: Releases.NeighbourCommandVersion < CommandVersions.Latest);
 
     [FactIfCommit(WithoutPossibleVoters)]
     [Trait(Tier.Name, Tier.Release)]
-    public Task A_removal_moves_replicas_while_a_member_is_too_old_to_record_possible_voters() => RemoveBesideAsync(WithoutPossibleVoters);
+    public Task A_removal_moves_replicas_while_a_member_is_too_old_to_record_possible_voters() =>
+        RemoveBesideAsync(WithoutPossibleVoters, blocksUpgrade: true);
 
-    private async Task RemoveBesideAsync(string release)
+    private async Task RemoveBesideAsync(string release, bool blocksUpgrade)
     {
         var before = await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None);
         await using var cluster = new ClusterUnderTest(output, size: 6, settings: ElectionTimeouts.Quick);
@@ -86,7 +88,8 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
         await cluster.WaitUntilReadyAsync();
         await cluster.CreateSpacesAsync("a/");
         await cluster.MakeLeaderAsync(nodes[0]);
-        Assert.Contains(nodes[1].Name, (await nodes[0].OperateAsync("cluster", "upgrade")).Errors, StringComparison.Ordinal);
+        var upgrade = await nodes[0].OperateAsync("cluster", "upgrade");
+        Assert.Equal(blocksUpgrade, upgrade.Errors.Contains(nodes[1].Name, StringComparison.Ordinal));
 
         // The old node asks, and the new leader checks.
         await nodes[1].DoAsync("cluster", "remove", (await cluster.ReplicasOfAsync("a/")).Except(nodes[..2]).First().Name);

@@ -14,6 +14,8 @@ namespace Keva.Cluster.Tests.Transactions;
 /// <summary>Transactions over several Raft groups during moves, failures, a repair and an upgrade.</summary>
 public sealed class TransferTests(ITestOutputHelper output)
 {
+    private const string WithoutRounds = Releases.Release0_5;
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     [FactOnLinux]
@@ -76,11 +78,11 @@ public sealed class TransferTests(ITestOutputHelper output)
         await Task.WhenAll(accounts.Zip(others, (one, other) => keva.TransactAsync(TransferLoad.Transfer(one, other, 1))));
     }
 
-    [FactIfCommit(Releases.Neighbour)]
+    [FactIfCommit(WithoutRounds)]
     [Trait(Tier.Name, Tier.Release)]
-    public async Task A_cluster_that_the_previous_release_has_spread_gets_transfers_with_an_upgrade_under_load()
+    public async Task A_cluster_that_a_release_without_rounds_has_spread_gets_transfers_with_an_upgrade_under_load()
     {
-        var older = (await ReleasedBuild.ForCommitAsync(Releases.Neighbour, Repository.Root, CancellationToken.None)).Program;
+        var older = (await ReleasedBuild.ForCommitAsync(WithoutRounds, Repository.Root, CancellationToken.None)).Program;
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, program: older);
         var entry = cluster.Nodes[0];
         await entry.WaitUntilMembersServeAsync();

@@ -15,6 +15,9 @@ internal static class BenchCommand
     /// <summary>The argument that makes this program the bare HTTP server, which the benchmark starts beside the stores.</summary>
     public const string BareMode = "bare";
 
+    /// <summary>Only builds the commits that follow. The test scripts call this before they start a node.</summary>
+    private const string BuildMode = "build-commits";
+
     private static readonly Option<string[]> Against = new("--against")
     {
         Description = "Also measure 'etcd', the 'ordinary' build of today's sources, or a git commit or tag, built like today's program. "
@@ -80,6 +83,11 @@ internal static class BenchCommand
             return BareKestrelProgram.RunAsync(port, grpcPort);
         }
 
+        if (args is [BuildMode, .. var commits])
+        {
+            return BuildAsync(commits);
+        }
+
         var root = new RootCommand(
             "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
@@ -103,6 +111,24 @@ internal static class BenchCommand
 
         // Allow time to stop the servers and delete their data after Ctrl-C.
         return root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) });
+    }
+
+    private static async Task<int> BuildAsync(string[] commits)
+    {
+        try
+        {
+            foreach (var commit in commits)
+            {
+                await new ReleasedBuilds(AppContext.BaseDirectory).ForCommitAsync(commit, prefersNative: false, CancellationToken.None);
+            }
+
+            return 0;
+        }
+        catch (BenchmarkException exception)
+        {
+            Console.Error.WriteLine(exception.Message);
+            return 1;
+        }
     }
 
     private static async Task<int> RunAsync(ParseResult result, CancellationToken cancellation)
@@ -159,7 +185,7 @@ internal static class BenchCommand
         // Check the machine before building anything, because a build would make it look busy.
         var machine = await Machine.DetectAsync(directory, isAgainstEtcd);
         var release = CommitsIn(against) is [var commit, ..]
-            ? await ReleasedBuild.ForCommitAsync(commit, AppContext.BaseDirectory, KevaBuild.Current.IsNative, cancellation)
+            ? await new ReleasedBuilds(AppContext.BaseDirectory).ForCommitAsync(commit, KevaBuild.Current.IsNative, cancellation)
             : null;
         var options = new BenchOptions
         {

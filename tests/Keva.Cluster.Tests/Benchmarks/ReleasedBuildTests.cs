@@ -1,4 +1,5 @@
 using Keva.Benchmarks;
+using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Benchmarks;
@@ -24,10 +25,10 @@ public sealed class ReleasedBuildTests : IDisposable
         await CommitAsync("v1");
         await File.WriteAllTextAsync(program, "this is not C#");
 
-        var build = await ReleasedBuild.ForCommitAsync("v1", sources, CancellationToken.None);
+        var build = await BuildAsync("v1");
         var builtAt = File.GetLastWriteTimeUtc(build.Program);
-        var again = await ReleasedBuild.ForCommitAsync("v1", sources, CancellationToken.None);
-        var fallback = await ReleasedBuild.ForCommitAsync("v1", sources, prefersNative: true, CancellationToken.None);
+        var again = await BuildAsync("v1");
+        var fallback = await BuildAsync("v1", prefersNative: true);
 
         Assert.Equal("keva@v1", build.SystemName);
         Assert.Equal("old", await ProgramOutput.CaptureAsync(build.Program, [], CancellationToken.None));
@@ -37,7 +38,7 @@ public sealed class ReleasedBuildTests : IDisposable
         Assert.Equal(builtAt, File.GetLastWriteTimeUtc(again.Program));
         Assert.Equal(
             Path.GetDirectoryName(build.Program),
-            Assert.Single(Directory.GetFileSystemEntries(repository.Sub("artifacts/against/published"))));
+            Assert.Single(Directory.GetFileSystemEntries(repository.Sub("cache/ordinary"))));
     }
 
     [FactOnLinux]
@@ -49,14 +50,14 @@ public sealed class ReleasedBuildTests : IDisposable
         await File.WriteAllTextAsync(repository.Sub("scripts/publish"), """[ "$1" = --native ] && mkdir "$2" && touch "$2"/keva""");
         await CommitAsync("v1");
         var hash = (await GitAsync("rev-parse", "HEAD")).Trim();
-        var cached = Path.Combine(Directory.CreateDirectory(repository.Sub($"artifacts/against/published/{hash}")).FullName, "keva");
+        var cached = Path.Combine(Directory.CreateDirectory(repository.Sub($"cache/ordinary/{hash}")).FullName, "keva");
         await File.WriteAllTextAsync(cached, "");
 
-        var ordinary = await ReleasedBuild.ForCommitAsync("v1", repository.Path, CancellationToken.None);
-        var native = await ReleasedBuild.ForCommitAsync("v1", repository.Path, prefersNative: true, CancellationToken.None);
+        var ordinary = await BuildAsync("v1");
+        var native = await BuildAsync("v1", prefersNative: true);
 
         Assert.Equal(cached, ordinary.Program);
-        Assert.Equal(repository.Sub($"artifacts/against/native/{hash}/keva"), native.Program);
+        Assert.Equal(repository.Sub($"cache/native/{hash}/keva"), native.Program);
         Assert.True(native.IsNative);
     }
 
@@ -65,18 +66,19 @@ public sealed class ReleasedBuildTests : IDisposable
     {
         await GitAsync("init", "--quiet");
 
-        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() =>
-            ReleasedBuild.ForCommitAsync("nothing", repository.Path, CancellationToken.None));
+        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() => BuildAsync("nothing"));
         Assert.Contains("git knows no commit 'nothing'", refusal.Message, StringComparison.Ordinal);
     }
 
     [FactOnLinux]
     public async Task Building_a_commit_fails_outside_a_git_repository()
     {
-        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() =>
-            ReleasedBuild.ForCommitAsync("1a7bae7", repository.Path, CancellationToken.None));
+        var refusal = await Assert.ThrowsAsync<BenchmarkException>(() => BuildAsync("1a7bae7"));
         Assert.Contains("can only be taken from a git repository", refusal.Message, StringComparison.Ordinal);
     }
+
+    private Task<KevaBuild> BuildAsync(string commit, bool prefersNative = false) =>
+        new ReleasedBuilds(repository.Path, repository.Sub("cache")).ForCommitAsync(commit, prefersNative, CancellationToken.None);
 
     private async Task CommitAsync(string tag)
     {

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
@@ -93,7 +92,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     {
         await using var cluster = new ClusterUnderTest(output, size: 1);
         var node = cluster.Nodes[0];
-        node.Program = (await ReleasedBuild.ForCommitAsync(WithoutLimit, Repository.Root, CancellationToken.None)).Program;
+        node.Program = await Releases.ProgramOfAsync(WithoutLimit);
         node.Start();
         await node.WaitUntilReadyAsync();
         await BulkLoad.RunAsync([node.UserPort], connections: 128, count: 1_000_000, FullStoreSteps.ValueOf(100));

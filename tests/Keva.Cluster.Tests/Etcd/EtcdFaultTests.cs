@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Etcdserverpb;
 using Grpc.Core;
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Keva.Linearizability;
@@ -149,7 +148,7 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
         await using var cluster = new ClusterUnderTest(output);
         var (node, older) = (cluster.Nodes[0], cluster.Nodes[2]);
         node.EtcdAddress = NewAddress();
-        older.Program = (await ReleasedBuild.ForCommitAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        older.Program = await Releases.ProgramOfAsync(Former);
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
         await node.WaitForLogAsync($"Start {older.Name} with");

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
-using Keva.Benchmarks;
 using Keva.Client;
 using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
@@ -53,8 +52,8 @@ public sealed class RevocationTests(ITestOutputHelper output)
     [FactIfCommit(WithoutRevocations)]
     public async Task Beside_an_older_node_holders_have_names_but_a_revocation_is_refused()
     {
-        var before = await ReleasedBuild.ForCommitAsync(WithoutRevocations, Repository.Root, CancellationToken.None);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, program: before.Program);
+        var before = await Releases.ProgramOfAsync(WithoutRevocations);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, program: before);
         var old = await cluster.LeaderAsync();
         var upgraded = cluster.AllBut(old)[0];
         await upgraded.StopAsync();

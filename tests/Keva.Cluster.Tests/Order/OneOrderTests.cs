@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using Keva.Benchmarks;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
@@ -31,7 +30,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Release)]
     public async Task Upgrading_a_spread_cluster_enables_one_order_and_keeps_old_cursors_valid()
     {
-        var older = await ProgramOfAsync(WithoutOneOrder);
+        var older = await Releases.ProgramOfAsync(WithoutOneOrder);
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, program: older);
         var entry = cluster.Nodes[0];
         await cluster.CreateSpacesAsync("app/cache/");
@@ -135,9 +134,6 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         Assert.Equal([set, set + 1, last], watcher.Received.Select(change => change.Revision));
     }
 
-    private static async Task<string> ProgramOfAsync(string release) =>
-        (await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None)).Program;
-
     private static async Task<string> NowAsync(NodeUnderTest node) =>
         (await node.Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?limit=1")).Revision.ToString(CultureInfo.InvariantCulture);
 
@@ -179,7 +175,7 @@ public sealed class OneOrderTests(ITestOutputHelper output)
 
     private async Task SpreadAndBringBackAsync(int size, int keys, params string[] releases)
     {
-        var programs = await Task.WhenAll(releases.Select(ProgramOfAsync));
+        var programs = await Task.WhenAll(releases.Select(Releases.ProgramOfAsync));
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var entry = cluster.Nodes[0];
         string[] urls = [.. cluster.Nodes.Select(node => node.Url)];

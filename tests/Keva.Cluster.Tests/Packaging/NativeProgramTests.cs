@@ -1,5 +1,4 @@
 using System.Text;
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
@@ -61,8 +60,8 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
     [FactIfNative]
     public async Task Native_nodes_share_a_cluster_and_data_files_with_ordinary_nodes_of_two_releases()
     {
-        var released = await ReleasedBuild.ForCommitAsync(Releases.Neighbour, Repository.Root, CancellationToken.None);
-        string[] programs = [Native, KevaProcess.OrdinaryPath, released.Program];
+        var released = await Releases.ProgramOfAsync(Releases.Neighbour);
+        string[] programs = [Native, KevaProcess.OrdinaryPath, released];
         await using var scenario = await FaultScenario.StartAsync(
             output, settings: [NotUpgraded.Setting, "journal.checkpoint-interval=1s"], program: Native);
         var (cluster, nodes) = (scenario.Cluster, scenario.Cluster.Nodes);

@@ -1,5 +1,4 @@
 using System.Net;
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -14,7 +13,7 @@ public sealed class AnonymousRightsUpgradeTests(ITestOutputHelper output)
     [FactIfCommit(Former)]
     public async Task Anonymous_rights_need_all_members_upgraded_and_a_downgraded_member_returns_401()
     {
-        var former = (await ReleasedBuild.ForCommitAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        var former = await Releases.ProgramOfAsync(Former);
         await using var cluster = new ClusterUnderTest(output);
         var (node, last) = (cluster.Nodes[0], cluster.Nodes[2]);
         last.Program = former;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.History;
 using Keva.Linearizability;
@@ -29,11 +28,11 @@ public sealed class NeighbourTests(ITestOutputHelper output)
 
     private async Task UpgradeAndGoBackAsync(string release)
     {
-        var before = await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None);
-        await using var scenario = await FaultScenario.StartAsync(output, settings: FrequentCheckpoints, program: before.Program);
+        var before = await Releases.ProgramOfAsync(release);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: FrequentCheckpoints, program: before);
         var nodes = scenario.Cluster.Nodes;
         await nodes.WaitForActorClusterAsync();
-        foreach (var program in new[] { null, before.Program })
+        foreach (var program in new[] { null, before })
         {
             foreach (var node in nodes)
             {

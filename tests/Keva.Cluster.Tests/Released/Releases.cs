@@ -1,3 +1,5 @@
+using Keva.Benchmarks;
+
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>
@@ -13,6 +15,7 @@ internal static class Releases
     /// <summary>The highest command version that <see cref="Neighbour"/> reads.</summary>
     public const int NeighbourCommandVersion = 13;
 
+    // scripts/lib/stages.sh reads these lines to learn which commits it must build.
     public const string Release0_2 = "1fd2c0e";
     public const string Release0_3 = "332313e";
     public const string Release0_4 = "3c5bb33";
@@ -37,6 +40,10 @@ internal static class Releases
 
     /// <summary>The directories of all releases, and of the one that is being made.</summary>
     public static IEnumerable<string> DirectoriesWithWritten => Written is { } written ? Directories.Append(written) : Directories;
+
+    /// <summary>The ordinary build of a release. The scripts build it before any node starts. Otherwise this call builds it.</summary>
+    public static async Task<string> ProgramOfAsync(string commit) =>
+        (await new ReleasedBuilds(Repository.Root).ForCommitAsync(commit, prefersNative: false, CancellationToken.None)).Program;
 
     /// <summary>The names of the releases that have the file, and of the one that is being made.</summary>
     public static TheoryData<string> NamesWith(string file) =>

@@ -1,4 +1,3 @@
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -27,7 +26,7 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
     private async Task UpgradeAsync(string release, int count, string? spread = null)
     {
         string[] spaces = [.. Enumerable.Range(1, count).Select(number => $"s{number:d2}/")];
-        var older = (await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None)).Program;
+        var older = await Releases.ProgramOfAsync(release);
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, RequestTimeouts.Patient, program: older);
         await cluster.CreateSpacesAsync(spaces);
         if (spread is not null)

@@ -1,5 +1,4 @@
 using System.Net;
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -18,7 +17,7 @@ public sealed class StoreLimitUpgradeTests(ITestOutputHelper output)
         string[] limits = ["store.max-bytes=4MiB", "store.evict-prefixes=bulk/"];
         await using var cluster = new ClusterUnderTest(output, settings: FullStoreSteps.ShortLog);
         var (leader, away, older) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
-        older.Program = (await ReleasedBuild.ForCommitAsync(Former, Repository.Root, CancellationToken.None)).Program;
+        older.Program = await Releases.ProgramOfAsync(Former);
         leader.Start(limits);
         away.Start(limits);
         older.Start();

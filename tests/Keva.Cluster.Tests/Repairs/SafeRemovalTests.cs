@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Keva.Benchmarks;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Keva.Store.Commands;
@@ -80,10 +79,10 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
 
     private async Task RemoveBesideAsync(string release, bool blocksUpgrade)
     {
-        var before = await ReleasedBuild.ForCommitAsync(release, Repository.Root, CancellationToken.None);
+        var before = await Releases.ProgramOfAsync(release);
         await using var cluster = new ClusterUnderTest(output, size: 6, settings: ElectionTimeouts.Quick);
         var nodes = cluster.Nodes;
-        nodes[1].Program = before.Program;
+        nodes[1].Program = before;
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
         await cluster.CreateSpacesAsync("a/");

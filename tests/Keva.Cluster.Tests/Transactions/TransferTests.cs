@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
-using Keva.Benchmarks;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
@@ -82,7 +81,7 @@ public sealed class TransferTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Release)]
     public async Task A_cluster_that_a_release_without_rounds_has_spread_gets_transfers_with_an_upgrade_under_load()
     {
-        var older = (await ReleasedBuild.ForCommitAsync(WithoutRounds, Repository.Root, CancellationToken.None)).Program;
+        var older = await Releases.ProgramOfAsync(WithoutRounds);
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, program: older);
         var entry = cluster.Nodes[0];
         await entry.WaitUntilMembersServeAsync();

@@ -3,11 +3,10 @@ using Keva.Benchmarks.Servers;
 
 namespace Keva.Benchmarks;
 
-/// <summary>
-/// Builds the <c>keva</c> program of a commit, to measure it beside today's program. It publishes the old sources in
-/// the same way, and keeps the result under <c>artifacts/</c> for the next run.
-/// </summary>
-internal static class ReleasedBuild
+/// <summary>Builds the <c>keva</c> program of a commit, to measure or test it beside today's program. Each commit is built once.</summary>
+/// <param name="repository">A directory in the repository that contains the commits.</param>
+/// <param name="cache">Where the builds stay, under their commits' hashes. By default, all of the user's checkouts share them.</param>
+internal sealed class ReleasedBuilds(string repository, string? cache = null)
 {
     private const string Project = "src/Keva.Cli/Keva.Cli.csproj";
     private const string PublishScript = "scripts/publish";
@@ -17,15 +16,17 @@ internal static class ReleasedBuild
     // Several tests may want the same build at once.
     private static readonly SemaphoreSlim OneBuild = new(1);
 
-    /// <summary>Returns the ordinary build.</summary>
-    public static Task<KevaBuild> ForCommitAsync(string commit, string repository, CancellationToken cancellation) =>
-        ForCommitAsync(commit, repository, prefersNative: false, cancellation);
+    // scripts/static-sqlite uses the same directory.
+    private static string UserCache => Path.Combine(
+        Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } caches
+            ? caches
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache"),
+        "keva");
 
     /// <param name="commit">Anything that git accepts as a commit.</param>
-    /// <param name="repository">A directory in the repository that contains the commit.</param>
     /// <param name="prefersNative">Whether to build the native program, if the commit has one. That takes several minutes.</param>
     /// <exception cref="BenchmarkException">There is no git, there is no such commit, or the commit cannot be built.</exception>
-    public static async Task<KevaBuild> ForCommitAsync(string commit, string repository, bool prefersNative, CancellationToken cancellation)
+    public async Task<KevaBuild> ForCommitAsync(string commit, bool prefersNative, CancellationToken cancellation)
     {
         var root = await RootOfAsync(repository, commit, cancellation);
         var found = await ProgramOutput.RunAsync(
@@ -38,7 +39,7 @@ internal static class ReleasedBuild
 
         var hash = found.Output.Trim();
         var isNative = prefersNative && await HasNativeProgramAsync(root, hash, cancellation);
-        var builds = Path.Combine(root, "artifacts", "against", isNative ? "native" : "published");
+        var builds = Path.Combine(cache ?? UserCache, isNative ? "native" : "ordinary");
         var build = new KevaBuild(NameOf(commit, hash), Path.Combine(builds, hash, KevaBuild.Name));
         await OneBuild.WaitAsync(cancellation);
         try
@@ -96,6 +97,10 @@ internal static class ReleasedBuild
             var program = Path.Combine(sources, "published");
             await (isNative ? PublishNativeAsync(sources, program, cancellation) : PublishOrdinaryAsync(sources, program, cancellation));
             Directory.Move(program, directory);
+        }
+        catch (IOException) when (Directory.Exists(directory))
+        {
+            // Another checkout has built the same commit meanwhile.
         }
         finally
         {

@@ -15,13 +15,6 @@ public sealed class ArgumentFuzzTests
         new('x', 300),
     ];
 
-    /// <summary>The arguments of all examples in the help.</summary>
-    internal static string[][] ValidLines { get; } =
-    [
-        .. HelpTests.All().SelectMany(HelpText.ExamplesOf)
-            .Select(line => ShellWords.Split(line).Words.SkipWhile(word => word != "keva").Skip(1).TakeWhile(IsArgument).ToArray()),
-    ];
-
     [Fact]
     public void Fuzzed_argument_lists_are_accepted_or_refused_with_a_specific_error()
     {
@@ -39,8 +32,6 @@ public sealed class ArgumentFuzzTests
     }
 
     private static string Spaced(string text) => text.Replace('-', ' ');
-
-    private static bool IsArgument(string word) => word is not ("|" or ">" or "<");
 
     /// <summary>Returns whether the words are accepted.</summary>
     private static bool Check(RootCommand program, List<string> words)
@@ -70,7 +61,7 @@ public sealed class ArgumentFuzzTests
 
     private static List<string> Damage(RootCommand program, Random random)
     {
-        var words = Pick(ValidLines).ToList();
+        var words = Pick(ProgramCommands.ValidLines).ToList();
         string[] options = [.. HelpText.OptionsOf(CommandRunner.Parse(program, words).CommandResult.Command).Select(option => option.Name)];
         for (var changes = random.Next(1, 4); changes > 0; changes--)
         {

@@ -40,7 +40,7 @@ public sealed class CommandAliasesTests
     {
         var program = KevaCommands.Create();
 
-        Assert.All(ArgumentFuzzTests.ValidLines, words => Assert.Equal(words, CommandAliases.Translate(program, words)));
+        Assert.All(ProgramCommands.ValidLines, words => Assert.Equal(words, CommandAliases.Translate(program, words)));
     }
 
     [Theory]

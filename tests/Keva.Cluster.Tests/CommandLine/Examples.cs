@@ -33,7 +33,7 @@ internal static class Examples
     public static readonly string[] InTutorial = ["keva login"];
 
     /// <summary>All examples. <c>kv set</c> comes first and <c>kv delete</c> last, because other examples read the key.</summary>
-    public static IEnumerable<(Command Command, string Line)> All => HelpTests.All()
+    public static IEnumerable<(Command Command, string Line)> All => ProgramCommands.All()
         .SelectMany(command => HelpText.ExamplesOf(command).Select(line => (command, line)))
         .OrderBy(example => HelpText.PathOf(example.command) switch { "keva kv set" => 0, "keva kv delete" => 2, _ => 1 });
 

@@ -13,7 +13,7 @@ public sealed class ForeignServerTests
     public async Task Every_command_rejects_a_response_from_a_server_that_is_not_Keva()
     {
         await using var server = new StubHttpServer("""{"revision":1,"leader":"host1","members":[],"contacted":1}""");
-        foreach (var words in UnreachableNodeTests.CommandsThatAskNodes(server.Url))
+        foreach (var words in ProgramCommands.ThatAskNodes(server.Url))
         {
             await AssertReportsAsync(server, "", [.. words]);
         }

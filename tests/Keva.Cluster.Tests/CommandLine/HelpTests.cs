@@ -7,16 +7,13 @@ namespace Keva.Cluster.Tests.CommandLine;
 [Trait(Tier.Name, Tier.Quick)]
 public sealed class HelpTests
 {
-    public static TheoryData<string> Commands => [.. All().Select(HelpText.PathOf)];
-
-    /// <summary>Every command of the program.</summary>
-    internal static IEnumerable<Command> All() => Below(KevaCommands.Create());
+    public static TheoryData<string> Commands => [.. ProgramCommands.All().Select(HelpText.PathOf)];
 
     [Theory]
     [MemberData(nameof(Commands))]
     public void The_help_of_every_command_has_a_summary_and_an_example_and_describes_all_options(string path)
     {
-        var command = All().Single(command => HelpText.PathOf(command) == path);
+        var command = ProgramCommands.All().Single(command => HelpText.PathOf(command) == path);
 
         Assert.InRange(HelpText.SummaryOf(command).Length, 10, 90);
         Assert.All(command.Arguments, argument => Assert.False(string.IsNullOrWhiteSpace(argument.Description), argument.Name));
@@ -33,7 +30,7 @@ public sealed class HelpTests
     [InlineData(120)]
     public void Help_keeps_to_the_width_of_the_terminal(int width)
     {
-        foreach (var command in All())
+        foreach (var command in ProgramCommands.All())
         {
             var help = HelpText.Format(command, width);
             var text = help[..(help.IndexOf("\nExamples:", StringComparison.Ordinal) is var end and > 0 ? end : help.Length)];
@@ -66,7 +63,5 @@ public sealed class HelpTests
           keva cluster transfer
           keva cluster transfer host2
         """.ReplaceLineEndings("\n"),
-        HelpText.Format(All().Single(command => HelpText.PathOf(command) == "keva cluster transfer"), width: 80));
-
-    private static IEnumerable<Command> Below(Command command) => command.Subcommands.SelectMany(Below).Prepend(command);
+        HelpText.Format(ProgramCommands.All().Single(command => HelpText.PathOf(command) == "keva cluster transfer"), width: 80));
 }

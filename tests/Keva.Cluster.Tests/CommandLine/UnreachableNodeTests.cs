@@ -11,7 +11,7 @@ public sealed class UnreachableNodeTests
     public async Task Each_command_says_on_one_line_which_address_was_tried()
     {
         var url = $"http://127.0.0.1:{FreePorts.Next()}";
-        foreach (var words in CommandsThatAskNodes(url))
+        foreach (var words in ProgramCommands.ThatAskNodes(url))
         {
             var result = await KevaProcess.RunAsync(words);
 
@@ -35,22 +35,4 @@ public sealed class UnreachableNodeTests
         Assert.True(answer.ExitCode != 0, answer.Output);
         Assert.StartsWith("keva: no node answers", answer.Errors, StringComparison.Ordinal);
     }
-
-    /// <summary>
-    /// One command line for each command that contacts a node, using this address. Restore and login are left out: they read files first.
-    /// </summary>
-    internal static IEnumerable<IEnumerable<string>> CommandsThatAskNodes(string url) => HelpTests.All()
-        .Where(command =>
-            command.Action is not null
-            && HelpText.OptionsOf(command).Any(option => option.Name == "--address")
-            && command.Name is not ("shell" or "restore" or "login"))
-
-        // The first example supplies the required arguments.
-        .Select(command => ShellWords.Split(HelpText.ExamplesOf(command)[0]).Words.Skip(1)
-            .TakeWhile(word => word != "--address")
-            .Select(word => word == "$(keva keygen)" ? "AAECAwQFBgcICQoLDA0ODw==" : word)
-            .ToArray())
-
-        // Everything after -- belongs to the child command.
-        .Select(words => words.TakeWhile(word => word != "--").Concat(["--address", url]).Concat(words.SkipWhile(word => word != "--")));
 }

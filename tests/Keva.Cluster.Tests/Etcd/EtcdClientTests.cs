@@ -6,14 +6,13 @@ using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 
 namespace Keva.Cluster.Tests.Etcd;
 
 /// <summary>What etcd's clients see of one node.</summary>
 [Trait(Builds.Name, Builds.Both)]
-public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixture<EtcdClientTests.OneNode>, IDisposable
+public sealed class EtcdClientTests(EtcdNode shared) : IClassFixture<EtcdNode>, IDisposable
 {
     private readonly NodeUnderTest node = shared.Cluster.Nodes[0];
     private readonly EtcdConnection etcd = new(shared.Cluster.Nodes[0].EtcdAddress);
@@ -349,13 +348,4 @@ public sealed class EtcdClientTests(EtcdClientTests.OneNode shared) : IClassFixt
     }
 
     private Task<Answer> PostAsync(string path, string body) => gateway.SendAsync(HttpMethod.Post, path, Encoding.UTF8.GetBytes(body));
-
-    public sealed class OneNode(IMessageSink sink) : IAsyncLifetime
-    {
-        internal ClusterUnderTest Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await StartClusterAsync(new SinkOutput(sink), size: 1);
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
-    }
 }

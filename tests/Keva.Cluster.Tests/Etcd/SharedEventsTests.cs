@@ -6,7 +6,7 @@ using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 namespace Keva.Cluster.Tests.Etcd;
 
 /// <summary>The watchers of one prefix share encoded events, but each watcher gets what it has asked for.</summary>
-public sealed class SharedEventsTests(EtcdClientTests.OneNode shared) : IClassFixture<EtcdClientTests.OneNode>, IDisposable
+public sealed class SharedEventsTests(EtcdNode shared) : IClassFixture<EtcdNode>, IDisposable
 {
     private static readonly int[] ValueLengths = [1, 900, 10_000, 2, 3];
 

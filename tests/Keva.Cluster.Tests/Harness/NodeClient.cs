@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text;
@@ -57,6 +58,12 @@ internal sealed class NodeClient(string url, ClientSide? side = null) : IDisposa
     }
 
     public async Task<bool> IsReadyAsync() => (await SendAsync(HttpMethod.Get, "/health/ready")).IsSuccess;
+
+    /// <summary>
+    /// A node is ready a moment before a majority has confirmed the cluster's tokens, and refuses requests for keys with 503 until then.
+    /// This request names no key, so it passes that check and does nothing else.
+    /// </summary>
+    public async Task<bool> KnowsTokensAsync() => (await GetAsync("")).Status != HttpStatusCode.ServiceUnavailable;
 
     /// <summary>Sends a request with the path exactly as given.</summary>
     public async Task<Answer> SendAsync(

@@ -147,17 +147,20 @@ internal sealed class NodeUnderTest(
 
     public Task KillAsync() => Process.KillAsync();
 
+    /// <summary>Returns when the process has stopped.</summary>
     public void Pause() => Process.Send(UnixSignal.Stop);
 
     public void Resume() => Process.Send(UnixSignal.Continue);
 
+    /// <summary>Waits until the node is ready, and would pass a write on.</summary>
     public async Task WaitUntilReadyAsync(TimeSpan? deadline = null)
     {
         try
         {
             await Eventually.BecomesTrueAsync(
-                () =>
-                    IsRunning ? Client.IsReadyAsync() : throw new InvalidOperationException($"{Name} has ended; it said: {Process.Errors}"),
+                async () => IsRunning
+                    ? await Client.IsReadyAsync() && await Client.KnowsTokensAsync()
+                    : throw new InvalidOperationException($"{Name} has ended; it said: {Process.Errors}"),
                 $"{Name} is ready",
                 deadline ?? (settings.Contains("journal.plugin=sql") ? StartWithSqlJournal : null));
         }

@@ -26,12 +26,19 @@ internal static class UnixSignals
 {
     public static void Send(this Process process, UnixSignal signal) => Send(process.Id, signal);
 
+    /// <summary>For <see cref="UnixSignal.Stop"/>, returns only when the process has stopped, which can take a moment.</summary>
     public static void Send(int processId, UnixSignal signal)
     {
         if (SendSignal(processId, NumberOf(signal)) != 0)
         {
             throw new Win32Exception(
                 Marshal.GetLastPInvokeError(), $"{signal} to process {processId}: {Marshal.GetLastPInvokeErrorMessage()}");
+        }
+
+        if (signal == UnixSignal.Stop && OperatingSystem.IsLinux()
+            && !SpinWait.SpinUntil(() => IsPaused(processId) || !Runs(processId), Eventually.Deadline))
+        {
+            throw new TimeoutException($"process {processId} has not stopped");
         }
     }
 
@@ -41,17 +48,27 @@ internal static class UnixSignals
     /// <summary>
     /// Whether the process runs. If it has ended and its parent has not waited for it yet, it exists but does not run. Linux only.
     /// </summary>
-    public static bool Runs(int processId) => StateOf(processId) is not (null or 'Z' or 'X');
+    public static bool Runs(int processId) => StateOf($"/proc/{processId}") is not (null or 'Z' or 'X');
 
-    /// <summary>Whether SIGSTOP has taken effect. On a busy machine, a process works on for a moment. Linux only.</summary>
-    public static bool IsPaused(int processId) => StateOf(processId) == 'T';
+    /// <summary>Whether SIGSTOP has taken effect on every thread. Linux only.</summary>
+    public static bool IsPaused(int processId)
+    {
+        try
+        {
+            return Directory.GetDirectories($"/proc/{processId}/task").All(thread => StateOf(thread) is 'T' or null);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
 
-    private static char? StateOf(int processId)
+    private static char? StateOf(string directory)
     {
         try
         {
             // The state follows the name, which is in parentheses and may itself contain parentheses.
-            var status = File.ReadAllText($"/proc/{processId}/stat");
+            var status = File.ReadAllText($"{directory}/stat");
             return status[status.LastIndexOf(')') + 2];
         }
         catch (IOException)

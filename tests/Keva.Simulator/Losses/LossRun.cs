@@ -281,8 +281,10 @@ internal sealed class LossRun
     private void Repair(SimulatedMachine[] survivors)
     {
         List<SimulatedMachine> forgotten = [.. survivors.Skip(1).Where(_ => plan.BeginsWithStaleNode || random.Chance(plan.ForgetRate))];
-        var repair = new RepairOperator(cluster, terminal, checker, backup, random.Fork())
+        var repair = new RepairOperator(cluster, terminal, backup, random.Fork())
         {
+            Checker = checker,
+            OnPlan = checker.OnPlan,
             Forgotten = forgotten,
             OnRound = () =>
             {

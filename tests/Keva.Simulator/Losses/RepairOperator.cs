@@ -18,8 +18,7 @@ namespace Keva.Simulator.Losses;
 /// Repeats <c>keva cluster repair</c>, and does what it says, until nothing needs a repair. Each step is the product's own code.
 /// </summary>
 /// <param name="backup">Null if there is no backup.</param>
-internal sealed class RepairOperator(
-    SimulatedCluster cluster, OperatorTerminal terminal, LossChecker checker, byte[]? backup, SeededRandom random)
+internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal terminal, byte[]? backup, SeededRandom random)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromSeconds(30);
@@ -32,8 +31,19 @@ internal sealed class RepairOperator(
     /// <summary>The stopped survivors that the operator does not think of.</summary>
     public required List<SimulatedMachine> Forgotten { private get; init; }
 
+    /// <summary>Called when the operator has read a plan, and begins to carry it out.</summary>
+    public Action<RepairPlan>? OnPlan { private get; init; }
+
+    /// <summary>Learns which keys and survivors the operator gives up.</summary>
+    public LossChecker? Checker { private get; init; }
+
     /// <summary>Called after each plan that was carried out.</summary>
-    public required Action OnRound { private get; init; }
+    public Action? OnRound { private get; init; }
+
+    // A script has no plan. Its operator neither prefers a backup nor interrupts a step.
+    private LossPlan? Habits => cluster.Plan.Loss;
+
+    private double InterruptionRate => Habits?.InterruptionRate ?? 0;
 
     public void Run()
     {
@@ -47,11 +57,11 @@ internal sealed class RepairOperator(
                 cluster.Log($"the operator takes the steps: {steps}");
                 cluster.Log(string.Join(", ", next.Plan.Sources.Select(source => $"'{source.Group}' from {source.Kind} {source.Node}")
                     .Concat(next.Plan.Losses.Select(loss => $"{loss.Kind} '{loss.Group}' on {loss.Node}"))));
-                checker.OnPlan(next.Plan);
+                OnPlan?.Invoke(next.Plan);
                 CheckForeignBackup(next.Plan);
                 if (next.Plan.Steps.All(step => Take(step, next.Leader)))
                 {
-                    OnRound();
+                    OnRound?.Invoke();
                 }
 
                 acted = cluster.World.Now;
@@ -60,6 +70,21 @@ internal sealed class RepairOperator(
             cluster.World.AdvanceBy(PollInterval);
         }
     }
+
+    /// <summary><c>keva cluster recover</c>. Returns false if the command is interrupted.</summary>
+    public bool Recover(SimulatedMachine machine)
+    {
+        recovered = new ClusterId((ulong)random.NextId());
+        return ChangeDirectory(machine, Situation.ClusterRecovered, async directory =>
+        {
+            using var stopped = await StoppedNode.OpenAsync(directory);
+            await stopped.RecoverAsync(recovered, terminal.Clock.GetUtcNow());
+        });
+    }
+
+    /// <summary><c>keva cluster recover --into</c>. Returns false if the command is interrupted.</summary>
+    public bool Adopt(SimulatedMachine machine, ClusterId into) =>
+        ChangeDirectory(machine, Situation.SurvivorAdopted, directory => SurvivorAdoption.RunAsync(directory, into));
 
     private static string Describe(RepairStep step) => step switch
     {
@@ -73,7 +98,7 @@ internal sealed class RepairOperator(
 
     private void CheckForeignBackup(RepairPlan plan)
     {
-        var origin = cluster.Plan.Loss!.Backup;
+        var origin = Habits?.Backup ?? BackupOrigin.Own;
         if (origin != BackupOrigin.Own && plan.Sources.Count > 0)
         {
             Require(plan.ForeignBackup is not null, "a plan names a foreign backup", $"the backup's origin is {origin}");
@@ -94,7 +119,7 @@ internal sealed class RepairOperator(
             : terminal.Run("reading the backup", () => BackupInventory.ReadAsync(file, planner, CancellationToken.None)) with
             {
                 // Without a leader, the option leads to a new cluster, in which no node sets a replica aside.
-                IsPreferred = cluster.Plan.Loss!.PrefersBackup && (planner.Leader is not null || random.Chance(0.1)),
+                IsPreferred = Habits is { PrefersBackup: true } && (planner.Leader is not null || random.Chance(0.1)),
             };
         return (planner.Plan(evidence), planner.Leader is { } leader ? MachineOf(leader).Process : null);
     }
@@ -123,15 +148,10 @@ internal sealed class RepairOperator(
         switch (step)
         {
             case RepairStep.Recover { Node: var node }:
-                recovered = new ClusterId((ulong)random.NextId());
-                return ChangeDirectory(MachineOf(node), Situation.ClusterRecovered, async directory =>
-                {
-                    using var stopped = await StoppedNode.OpenAsync(directory);
-                    await stopped.RecoverAsync(recovered, terminal.Clock.GetUtcNow());
-                });
+                return Recover(MachineOf(node));
             case RepairStep.Adopt { Node: var node, ClusterId: var known }:
                 var id = known is null ? recovered : new(ulong.Parse(known, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
-                return ChangeDirectory(MachineOf(node), Situation.SurvivorAdopted, directory => SurvivorAdoption.RunAsync(directory, id));
+                return Adopt(MachineOf(node), id);
             case RepairStep.Start { Node: var node, Seed: var seed }:
                 Start(MachineOf(node), seed is null ? null : MachineOf(seed));
                 return true;
@@ -139,10 +159,10 @@ internal sealed class RepairOperator(
                 cluster.World.Execute(() => cluster.Crash(MachineOf(node)));
                 return true;
             case RepairStep.RestoreCluster:
-                RestoreCluster();
+                RestoreCluster(random.Pick(cluster.Machines));
                 return true;
             default:
-                return step is RepairStep.Wait || (TakeInCluster(step, leader!) && !random.Chance(cluster.Plan.Loss!.InterruptionRate));
+                return step is RepairStep.Wait || (TakeInCluster(step, leader!) && !random.Chance(InterruptionRate));
         }
     }
 
@@ -161,7 +181,7 @@ internal sealed class RepairOperator(
                 return Restore(leader, group, force);
             default:
                 var (lost, hasLayout) = (RepairStep.GiveUp)step;
-                checker.OnGivenUp(lost);
+                Checker?.OnGivenUp(lost);
                 return hasLayout
                     ? Rebuild(leader, lost, mayBeEmpty: true)
                     : terminal.Change(leader, $"delete {lost}", services => services.Spaces.DeleteLostAsync(Encoding.UTF8.GetBytes(lost)));
@@ -207,7 +227,7 @@ internal sealed class RepairOperator(
     private bool ChangeDirectory(SimulatedMachine machine, Situation situation, Func<SimulatedDirectory, Task> change)
     {
         using var directory = new SimulatedDirectory(cluster, machine);
-        var isInterrupted = random.Chance(cluster.Plan.Loss!.InterruptionRate);
+        var isInterrupted = random.Chance(InterruptionRate);
         var isDone = terminal.TryRun(() => change(directory), isInterrupted ? random.Between(TimeSpan.Zero, MaxStep) : MaxWait);
         cluster.World.Execute(directory.Crash);
         cluster.Situations.Count(isDone ? situation : Situation.RepairInterrupted);
@@ -221,10 +241,11 @@ internal sealed class RepairOperator(
         cluster.Start(machine);
     });
 
-    private void RestoreCluster()
+    /// <summary><c>keva restore</c> on one machine. All other machines lose their data.</summary>
+    public void RestoreCluster(SimulatedMachine first)
     {
         cluster.Situations.Count(Situation.ClusterRestored);
-        Forgotten.ForEach(machine => checker.OnNeverFound(machine.Name));
+        Forgotten.ForEach(machine => Checker?.OnNeverFound(machine.Name));
         Forgotten.Clear();
         foreach (var machine in cluster.Machines)
         {
@@ -232,7 +253,6 @@ internal sealed class RepairOperator(
             machine.Wipe();
         }
 
-        var first = random.Pick(cluster.Machines);
         var self = new RestoredNode(first.Name, first.Node, new ClusterId((ulong)random.NextId()), terminal.Clock.GetUtcNow());
         first.Identity.Current = terminal.Run("the restore", async () =>
         {

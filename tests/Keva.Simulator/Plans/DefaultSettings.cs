@@ -5,12 +5,13 @@ namespace Keva.Simulator.Plans;
 /// <summary>The default settings of a node.</summary>
 internal static class DefaultSettings
 {
-    public static NodeSettings Value { get; } = Load();
+    public static NodeSettings Value { get; } = With([]);
 
-    private static NodeSettings Load()
+    /// <param name="overrides">Settings as for <c>--set</c>.</param>
+    public static NodeSettings With(IReadOnlyList<string> overrides)
     {
-        var result = SettingsLoader.Load(new StartOptions());
+        var result = SettingsLoader.Load(new StartOptions { Set = overrides });
         return result.Settings
-            ?? throw new InvalidOperationException($"the default settings are wrong: {string.Join("; ", result.Problems)}");
+            ?? throw new InvalidOperationException($"the settings are wrong: {string.Join("; ", result.Problems)}");
     }
 }

@@ -4,6 +4,7 @@ using Keva.Node.Configuration;
 using Keva.Node.Gossip;
 using Keva.Node.Platform.Memory;
 using Keva.Simulator.Caches;
+using Keva.Simulator.Workload;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Plans;
@@ -74,9 +75,46 @@ internal sealed record SimulationPlan
 
     public TimeSpan MaxElectionTimeout => Settings.Raft.ElectionTimeout + FirstNodeDelay;
 
+    /// <summary>Whether a script gives all steps. The run then has no random faults, and its settings apply as they are.</summary>
+    public bool IsScripted { get; private init; }
+
+    public static SimulationPlan OfSeed(int seed, SeededRandom random)
+    {
+        var plan = Draw(random, new SeededRandom(~seed));
+        plan = MovePlan.OwnsSeed(seed) ? plan.With(MovePlan.Draw(new SeededRandom(seed ^ 0x30fe))) : plan;
+        plan = LossPlan.OwnsSeed(seed) ? plan.With(LossPlan.Draw(new SeededRandom(seed ^ 0x1055))) : plan;
+        plan = StallPlan.OwnsSeed(seed) ? plan.With(StallPlan.Draw(seed)) : plan;
+        plan = RollbackPlan.OwnsSeed(seed) ? plan.With(RollbackPlan.Of(seed)) : plan;
+        plan = CachePlan.OwnsSeed(seed) ? plan.With(CachePlan.Draw(new SeededRandom(seed ^ 0xcac4e))) : plan;
+        plan = RangePlan.OwnsSeed(seed) ? plan.With(RangePlan.Draw(new SeededRandom(seed ^ 0xe7cd))) : plan;
+        plan = OrderPlan.OwnsSeed(seed)
+            ? plan.With(OrderPlan.Draw(new SeededRandom(seed ^ 0x0de4)))
+            : plan.WithOrderDetails(new SeededRandom(seed ^ 0x0de4));
+        return TransactionPlan.OwnsSeed(seed) ? plan.With(TransactionPlan.Draw(new SeededRandom(seed ^ 0x2bc))) : plan;
+    }
+
+    /// <summary>Healthy machines on a quiet network. The seed then varies only delays, ids and the order in which actors run.</summary>
+    public static SimulationPlan OfScript(int founders, int joiners, NodeSettings settings)
+    {
+        var plan = Draw(new SeededRandom(0), new SeededRandom(0)).WithHealthy(founders + joiners, int.MaxValue);
+        return plan with
+        {
+            IsScripted = true,
+            Settings = settings,
+            Membership = plan.Membership with { Founders = founders },
+            Network = NetworkPlan.Lan,
+            ChunkBytesStep = 0,
+        };
+    }
+
+    /// <summary>Whether all values of this key are unique numbers, so that the rules can check the key's history.</summary>
+    public bool HasNumberedValue(ReadOnlyMemory<byte> key) => IsScripted
+        ? ClientHistory.IsOf(key.Span)
+        : this is { Cache: null, Ranges: null, Order: null, Stalls: null, Transactions: null };
+
     /// <param name="random">The random generator for the parts that the plan has always had.</param>
     /// <param name="laterRandom">A separate generator for later additions, so that known seeds still give the same runs.</param>
-    public static SimulationPlan Draw(SeededRandom random, SeededRandom laterRandom)
+    private static SimulationPlan Draw(SeededRandom random, SeededRandom laterRandom)
     {
         var nodes = random.Pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);
         var faults = FaultPlan.Draw(random, nodes);

@@ -31,8 +31,8 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
     /// <summary>Called for each key that has expired, was evicted, or was deleted together with all keys of a prefix.</summary>
     public Action<string>? OnEnded { get; init; }
 
-    /// <summary>Whether the clients' values are unique numbers, so that each key's history can be checked here.</summary>
-    public bool HasNumberedValues { get; init; } = true;
+    /// <summary>Whether the values of a key are unique numbers, so that the key's history can be checked here.</summary>
+    public required Func<ReadOnlyMemory<byte>, bool> HasNumberedValue { get; init; }
 
     public long Revision => model.Revision;
 
@@ -56,7 +56,7 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
                 watches.OnCommitted(change);
 
                 // Group 0 has only a part of the history of a key that moves.
-                if (!HasNumberedValues || MovingKeys.IndexOf(change.Record.Key.Span) >= 0)
+                if (!HasNumberedValue(change.Record.Key) || MovingKeys.IndexOf(change.Record.Key.Span) >= 0)
                 {
                     continue;
                 }

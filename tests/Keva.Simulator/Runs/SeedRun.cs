@@ -21,14 +21,16 @@ internal static class SeedRun
 
     /// <param name="seed">The seed, which determines the whole run.</param>
     /// <param name="trace">Receives a line for each step; null for no trace.</param>
-    public static SeedResult Run(int seed, Action<string>? trace = null)
+    public static SeedResult Run(int seed, Action<string>? trace = null) => Run(new SimulatedCluster(seed, trace), RunPlan);
+
+    /// <summary>Runs a script on a new cluster, and turns a broken rule or an exception into a result.</summary>
+    public static SeedResult Run(SimulatedCluster cluster, Action<SimulatedCluster> script)
     {
-        var cluster = new SimulatedCluster(seed, trace);
         string? failure = null;
         string? rule = null;
         try
         {
-            RealTimerRule.Check(() => Run(cluster));
+            RealTimerRule.Check(() => script(cluster));
         }
         catch (BrokenRuleException broken)
         {
@@ -45,7 +47,7 @@ internal static class SeedRun
         counts.Steps = cluster.World.Steps;
         counts.SimulatedTime = cluster.World.Now;
         return new SeedResult(
-            seed,
+            cluster.Seed,
             rule,
             failure,
             failure is null ? [] : [.. cluster.Trace.Last(TraceLines)],
@@ -56,7 +58,7 @@ internal static class SeedRun
             cluster.History.Open);
     }
 
-    private static void Run(SimulatedCluster cluster)
+    private static void RunPlan(SimulatedCluster cluster)
     {
         var random = cluster.Random.Fork();
         cluster.Log(cluster.Plan.ToString());
@@ -158,7 +160,7 @@ internal static class SeedRun
         CheckHistories(cluster);
     }
 
-    private static void CheckHistories(SimulatedCluster cluster)
+    public static void CheckHistories(SimulatedCluster cluster)
     {
         // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
         CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Plan is { HasSpace: false, Moves: null });

@@ -32,7 +32,7 @@ internal sealed class ClientHistory
     public bool TryBeginEmptyValue(string key) => keysWithOpenEmptyValue.Add(key);
 
     /// <summary>Whether this is a key of the history (<see cref="Key"/>).</summary>
-    public static bool IsOf(ReadOnlySpan<byte> key) => key is [(byte)'k', ..];
+    public static bool IsOf(ReadOnlySpan<byte> key) => key is [(byte)'k', >= (byte)'0' and <= (byte)'9', ..];
 
     public string Key(int number)
     {

@@ -30,7 +30,9 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),
             JoinAddresses = mustJoin ? [(cluster.JoinTarget ?? JoinTargetFor(machine)).PeerAddress] : [],
-            Clustering = plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
+            Clustering = plan.IsScripted
+                ? plan.Settings.Clustering
+                : plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
             Membership = plan.Stalls is { HasZones: true } stalls
                 ? plan.Settings.Membership with { Zone = stalls.ZoneOf(machine), LeaderZones = [StallPlan.LeaderZone] }
                 : plan.Settings.Membership,

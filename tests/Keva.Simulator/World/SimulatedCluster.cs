@@ -44,24 +44,15 @@ internal sealed class SimulatedCluster
 
     /// <param name="seed">The seed, which determines everything.</param>
     /// <param name="trace">Receives a line for each step; null for no trace.</param>
-    public SimulatedCluster(int seed, Action<string>? trace = null)
+    /// <param name="plan">Null to draw the plan from the seed.</param>
+    public SimulatedCluster(int seed, Action<string>? trace = null, SimulationPlan? plan = null)
     {
         Seed = seed;
         Random = new SeededRandom(seed);
         ActorRandom = new SeededRandom(seed ^ int.MinValue);
         FeatureRandom = new SeededRandom(seed ^ 0x5eed);
         World = new DeterministicDispatcher((ulong)Random.NextId()) { AfterStep = OnStep };
-        Plan = SimulationPlan.Draw(Random, new SeededRandom(~seed));
-        Plan = MovePlan.OwnsSeed(seed) ? Plan.With(MovePlan.Draw(new SeededRandom(seed ^ 0x30fe))) : Plan;
-        Plan = LossPlan.OwnsSeed(seed) ? Plan.With(LossPlan.Draw(new SeededRandom(seed ^ 0x1055))) : Plan;
-        Plan = StallPlan.OwnsSeed(seed) ? Plan.With(StallPlan.Draw(seed)) : Plan;
-        Plan = RollbackPlan.OwnsSeed(seed) ? Plan.With(RollbackPlan.Of(seed)) : Plan;
-        Plan = CachePlan.OwnsSeed(seed) ? Plan.With(CachePlan.Draw(new SeededRandom(seed ^ 0xcac4e))) : Plan;
-        Plan = RangePlan.OwnsSeed(seed) ? Plan.With(RangePlan.Draw(new SeededRandom(seed ^ 0xe7cd))) : Plan;
-        Plan = OrderPlan.OwnsSeed(seed)
-            ? Plan.With(OrderPlan.Draw(new SeededRandom(seed ^ 0x0de4)))
-            : Plan.WithOrderDetails(new SeededRandom(seed ^ 0x0de4));
-        Plan = TransactionPlan.OwnsSeed(seed) ? Plan.With(TransactionPlan.Draw(new SeededRandom(seed ^ 0x2bc))) : Plan;
+        Plan = plan ?? SimulationPlan.OfSeed(seed, Random);
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
@@ -95,7 +86,7 @@ internal sealed class SimulatedCluster
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
             {
-                HasNumberedValues = Plan is { Cache: null, Ranges: null, Order: null, Stalls: null, Transactions: null },
+                HasNumberedValue = Plan.HasNumberedValue,
                 OnEnded = key => History.RecordOpen(OperationKind.Delete, key, null, World.Now.Ticks),
                 OnOther = () => History.RecordOpen(OperationKind.Set, "others", History.NextValue(), World.Now.Ticks),
             },

@@ -3,6 +3,7 @@ using Keva.Api;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
+using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -131,6 +132,7 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, SeededR
     private void CheckUse(string when)
     {
         cluster.World.AdvanceBy(SettleTime);
+        CountMinorGroups();
         var percent = Math.Round(100 * HighestUse);
         Require(HighestUse <= 0.95, "a cache makes room", $"{when}, the fullest node uses {percent} %");
         Require(HighestUse >= 0.85, "a cache evicts no more than it must", $"{when}, the fullest node uses {percent} %");
@@ -138,6 +140,19 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, SeededR
         {
             var login = Call(Transaction.Of(TransactionStep.Get(KeyOf(Logins, number)))).Steps[0];
             Require(!login.IsNone, "long-lived keys go last", $"{when}, {Logins}{number} is gone");
+        }
+    }
+
+    /// <summary>A group evicts whole keys. So a part whose share of one step of eviction is less than a key could evict too much.</summary>
+    private void CountMinorGroups()
+    {
+        const double Step = 0.03;
+        var fullest = cluster.Running.MaxBy(process => (double)process.Memory.Capacity.UsedBytes / process.Memory.Capacity.MaxBytes)!;
+        var parts = fullest.Spaces.Table.All.Where(space => space.IsPart).Select(part => part.Group).ToHashSet();
+        var sizes = fullest.Memory.GroupSizes.Where(size => parts.Contains(size.Group.Value)).Select(size => size.UsedBytes).ToArray();
+        if (sizes.Any(bytes => bytes > ValueBytes && Step * bytes < ValueBytes && 2 * bytes < sizes.Max()))
+        {
+            cluster.Situations.Count(Situation.CacheWithMinorGroup);
         }
     }
 

@@ -64,6 +64,7 @@ internal enum Situation
     BatchRefusedForSpreadKeys,
     WatchFollowedItsKeys,
     WatchOfSeveralGroupsBegun,
+    CacheWithMinorGroup,
     FaultInMidRound,
     LossInMidMove,
     LossInMidRound,

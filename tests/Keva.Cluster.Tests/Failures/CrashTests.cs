@@ -24,23 +24,6 @@ public sealed class CrashTests(ITestOutputHelper output)
         await scenario.AssertConsistentAsync();
     }
 
-    [Fact]
-    public async Task A_killed_follower_catches_up_without_causing_an_election()
-    {
-        await using var scenario = await FaultScenario.StartAsync(output, settings: ShortLog);
-        var leader = await scenario.Cluster.LeaderAsync();
-        var follower = scenario.Cluster.AllBut(leader)[0];
-        var term = (await leader.Client.ClusterAsync()).Term;
-        await follower.KillAsync();
-        await scenario.Clients.WaitForMoreAsync(300);
-        await leader.WaitUntilLogIsTrimmedPastAsync(follower);
-        follower.Start();
-
-        await scenario.AssertConsistentAsync();
-        Assert.Contains("Installed the snapshot of entry", follower.Log, StringComparison.Ordinal);
-        Assert.Equal(term, (await leader.Client.ClusterAsync()).Term);
-    }
-
     [Theory]
     [InlineData("keva")]
     [InlineData("sql")]

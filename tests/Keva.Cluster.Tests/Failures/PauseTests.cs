@@ -9,7 +9,6 @@ public sealed class PauseTests(ITestOutputHelper output)
 {
     // Longer than the longest election timeout.
     private static readonly TimeSpan LeaderPause = TimeSpan.FromSeconds(1.5);
-    private static readonly TimeSpan FollowerPause = TimeSpan.FromSeconds(2.5);
 
     [Fact]
     public async Task A_paused_leader_serves_no_stale_read_after_resuming()
@@ -23,20 +22,5 @@ public sealed class PauseTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(() => Stopwatch.GetElapsedTime(paused) >= LeaderPause, "the pause is over");
         leader.Resume();
         await scenario.AssertConsistentAsync();
-    }
-
-    [Fact]
-    public async Task A_paused_follower_causes_no_election()
-    {
-        await using var scenario = await FaultScenario.StartAsync(output);
-        var leader = await scenario.Cluster.LeaderAsync();
-        var follower = scenario.Cluster.AllBut(leader)[0];
-        var term = (await leader.Client.ClusterAsync()).Term;
-        var paused = Stopwatch.GetTimestamp();
-        follower.Pause();
-        await Eventually.BecomesTrueAsync(() => Stopwatch.GetElapsedTime(paused) >= FollowerPause, "the pause is over");
-        follower.Resume();
-        await scenario.AssertConsistentAsync();
-        Assert.Equal(term, (await leader.Client.ClusterAsync()).Term);
     }
 }

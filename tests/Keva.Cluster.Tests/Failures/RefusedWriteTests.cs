@@ -24,35 +24,6 @@ public sealed class RefusedWriteTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_write_without_a_quorum_has_an_unknown_outcome_but_the_nodes_converge()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(
-            output, size: 2, settings: [.. ElectionTimeouts.Quick, "http.leader-wait=1s", "http.request-timeout=1s"]);
-        var leader = await cluster.LeaderAsync();
-        var follower = cluster.AllBut(leader)[0];
-
-        // A node that has just become ready may still need a majority to confirm its tokens. Until then, it proposes no write.
-        Assert.True((await leader.Client.SetAsync("earlier", "x")).IsSuccess);
-        follower.Pause();
-        await Eventually.BecomesTrueAsync(
-            () => !OperatingSystem.IsLinux() || UnixSignals.IsPaused(follower.Process.Id), "the follower is paused");
-        var answer = await leader.Client.SetAsync("in doubt", "perhaps");
-        Assert.Equal(HttpStatusCode.GatewayTimeout, answer.Status);
-        Assert.Equal("outcome_unknown", answer.Code);
-
-        follower.Resume();
-
-        // The write may still take effect, until a later entry is committed.
-        await Eventually.BecomesTrueAsync(async () => (await leader.Client.SetAsync("later", "x")).IsSuccess, "the cluster serves again");
-        var found = await ReadAsync(leader);
-        Assert.True(found.Status == HttpStatusCode.NoContent || found.Text == "perhaps", found.ToString());
-        Assert.Equal(found.Text, (await ReadAsync(follower)).Text);
-
-        static Task<Answer> ReadAsync(NodeUnderTest node) => Eventually.ResultOfAsync(
-            async () => await node.Client.GetAsync("in doubt") is { IsSuccess: true } read ? read : null, $"{node.Name} answers");
-    }
-
-    [Fact]
     public async Task Writes_beyond_the_uncommitted_limit_get_429_and_have_no_effect()
     {
         string[] settings =

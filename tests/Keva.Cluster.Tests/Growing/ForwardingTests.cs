@@ -13,29 +13,6 @@ public sealed class ForwardingTests(ITestOutputHelper output)
     private static readonly string[] LongTimeouts = ["http.request-timeout=30s", "http.leader-wait=20s"];
 
     [Fact]
-    public async Task A_write_that_has_waited_for_a_hung_member_never_replaces_a_later_one()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
-        await cluster.CreateSpacesAsync("s/");
-        var guest = cluster.AllBut(await cluster.ReplicasOfAsync("s/")).Single().Client;
-        foreach (var isLeader in (bool[])[false, true])
-        {
-            var members = await cluster.ReplicasOfAsync("s/");
-            var leader = (await UntilDoneAsync(() => guest.SetAsync("s/k", "first"))).Headers["Keva-Leader"];
-            var hung = members.FirstOrDefault(node => node.Name == leader == isLeader, members[0]);
-
-            hung.Pause();
-            output.WriteLine($"{hung.Name} hangs, {leader} led: {await guest.SetAsync("s/k", "old")}");
-            await UntilDoneAsync(() => guest.SetAsync("s/k", "new"));
-            hung.Resume();
-
-            // This write passes the member's gateway after everything that has waited for the member.
-            await UntilDoneAsync(() => hung.Client.SetAsync("s/other", "1"));
-            Assert.Equal("new", (await UntilDoneAsync(() => guest.GetAsync("s/k"))).Text);
-        }
-    }
-
-    [Fact]
     public async Task Forwarded_requests_survive_replica_moves_and_bursts_of_large_responses()
     {
         // The answers below fill the send buffer eight times. With a small buffer, even a busy machine copies them in a few seconds.

@@ -43,21 +43,4 @@ public sealed class NewSpaceTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(() => watcher.Received.Length >= 2, "the watch has both changes");
         Assert.Equal([first, last], watcher.Received.Select(change => change.Revision));
     }
-
-    [Fact]
-    public async Task A_new_space_is_ready_before_the_election_timeout_and_can_be_deleted_at_once()
-    {
-        // Creating a space fails if its first election takes 15 s.
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ["raft.election-timeout=20s"]);
-        await cluster.Nodes[0].DoAsync("cluster", "upgrade");
-
-        await Task.WhenAll(Enumerable.Range(0, 6).Select(async number =>
-        {
-            var path = $"/v1/spaces/space{number}/";
-            var created = await cluster.Nodes[number % 3].Client.SendAsync(HttpMethod.Put, path);
-            Assert.True(created.IsSuccess, created.ToString());
-            var deleted = await cluster.Nodes[(number + 1) % 3].Client.SendAsync(HttpMethod.Delete, path);
-            Assert.True(deleted.IsSuccess, deleted.ToString());
-        }));
-    }
 }

@@ -169,7 +169,9 @@ public sealed class SpreadTests(ITestOutputHelper output) : IDisposable
         Assert.All(await node.SpacesAsync(), part => Assert.Equal(5, ReportedAdvice.TextsOf(part, "members").Count()));
         await node.WaitForWholeSpacesAsync();
         await WaitForGrowthAsync(node, replicas: "3", bytes: -2_000_000);
+        await node.DoAsync("space", "create", "five/", "--replicas", "5");
         await node.KillAndDetectAsync(cluster.Nodes[3], cluster.Nodes[4]);
+        await node.WriteToAllAsync(["five/"]);
         await node.WriteToAllAsync(Enumerable.Range(0, 50).Select(BulkLoad.KeyOf));
         Assert.Equal(before, await ListAsync(node, "user:"));
     }

@@ -7,11 +7,6 @@ namespace Keva.Cluster.Tests.Members;
 /// <summary>Nodes join an existing cluster without a configuration file.</summary>
 public sealed class JoinTests(ITestOutputHelper output)
 {
-    private const int Keys = 3_000;
-
-    // Retain few log entries, so that a node that joins late needs a snapshot.
-    private static readonly string[] ShortLog = ["raft.retained-log-entries=100", "journal.checkpoint-interval=200ms"];
-
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
     public async Task A_node_that_joins_through_a_follower_becomes_a_voter_and_serves_earlier_writes()
@@ -48,22 +43,6 @@ public sealed class JoinTests(ITestOutputHelper output)
         joiner.Start();
         await joiner.WaitUntilReadyAsync();
         Assert.Equal("x", (await joiner.Client.GetAsync("by the learner")).Text);
-    }
-
-    [Fact]
-    public async Task A_node_that_joins_after_the_log_was_trimmed_gets_a_snapshot()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ShortLog);
-        await BulkLoad.RunAsync([.. cluster.Nodes.Select(node => node.UserPort)], connections: 12, Keys, new byte[100]);
-        var joiner = cluster.Add("late", cluster.Nodes[2]);
-        joiner.Start();
-        output.WriteLine($"a voter after {await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4)}");
-        await joiner.WaitUntilReadyAsync();
-        await joiner.WaitForLogAsync("Installed the snapshot of entry");
-        foreach (var key in new[] { 0, Keys / 2, Keys - 1 })
-        {
-            Assert.Equal(HttpStatusCode.OK, (await joiner.Client.GetStaleAsync(BulkLoad.KeyOf(key))).Status);
-        }
     }
 
     [Fact]

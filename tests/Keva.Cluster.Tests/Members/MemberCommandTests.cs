@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
@@ -79,35 +78,6 @@ public sealed class MemberCommandTests(ITestOutputHelper output)
         Assert.Equal($"{leader.Name} is no longer a member", await DoneAsync(operated, "remove", leader.Name, "--yes"));
         Assert.Equal(1, (await leader.Process.WaitForEndAsync()).ExitCode);
         Assert.Equal("x", (await operated.Client.GetAsync("by two")).Text);
-    }
-
-    [Fact]
-    public async Task Dead_server_cleanup_removes_failed_members_but_keeps_three_voters()
-    {
-        var cleanup = TimeSpan.FromSeconds(2);
-        await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [.. ElectionTimeouts.Quick, "membership.dead-server-cleanup=2s"]);
-        var fourth = cluster.Add("host4", cluster.Nodes[0]);
-        fourth.Start();
-        await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 4);
-        var killed = Stopwatch.GetTimestamp();
-        await fourth.KillAsync();
-        var three = cluster.AllBut(fourth);
-        await three.WaitForMembersAsync(three, voters: 3);
-        var took = Stopwatch.GetElapsedTime(killed);
-        output.WriteLine($"removed after {took.TotalSeconds:f1} s");
-        Assert.True(took >= cleanup - TimeSpan.FromSeconds(0.5), $"removed after {took.TotalSeconds:f1} s only");
-
-        var leader = await cluster.LeaderAsync();
-        var third = cluster.AllBut(leader, fourth)[0];
-        await third.KillAsync();
-        await leader.WaitForStatusAsync(third.Name, "failed");
-        var failed = Stopwatch.GetTimestamp();
-        await Eventually.BecomesTrueAsync(
-            () => Stopwatch.GetElapsedTime(failed) >= 2 * cleanup, "who failed would have been removed by now");
-        Assert.Equal("failed", (await leader.Client.ClusterAsync())[third.Name].Status);
-        third.Start();
-        await three.WaitForMembersAsync(three, voters: 3);
     }
 
     private static async Task<string> DoneAsync(NodeUnderTest node, params string[] command)

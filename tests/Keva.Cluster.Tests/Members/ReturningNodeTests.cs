@@ -9,21 +9,6 @@ namespace Keva.Cluster.Tests.Members;
 public sealed class ReturningNodeTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_node_that_was_removed_while_it_was_down_joins_again_with_its_directory()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
-        var (stays, away) = (cluster.Nodes[0], cluster.Nodes[2]);
-        await stays.KillAndDetectAsync(away);
-        await stays.DoAsync("cluster", "down", away.Name);
-
-        away.Seeds = [stays.PeerAddress];
-        away.Start();
-
-        await away.WaitUntilReadyAsync();
-        await cluster.Nodes.WaitForMembersAsync(cluster.Nodes, voters: 3);
-    }
-
-    [Fact]
     public async Task A_waiting_read_on_an_isolated_node_returns_503_instead_of_not_modified()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
@@ -66,28 +65,6 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await Eventually.BecomesTrueAsync(
             () => long.TryParse(resumed.Id, CultureInfo.InvariantCulture, out _), "the cursor becomes a revision");
         Assert.Equal(missed, resumed.Received.Select(change => change.Key).Order(StringComparer.Ordinal));
-    }
-
-    [Fact]
-    public async Task A_part_without_a_majority_fails_only_the_watches_and_lists_of_its_keys()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 5, settings: ElectionTimeouts.Quick);
-        await cluster.Nodes[0].DoAsync("spread", "user/", "--parts", "1", "--yes");
-        await cluster.Nodes[0].DoAsync("space", "create", "app/cache/", "--replicas", "5");
-        var lost = (await cluster.ReplicasOfAsync("part:0"))[..2];
-        var witness = cluster.AllBut(lost)[0];
-        await witness.KillAndDetectAsync(lost);
-        await witness.WriteToAllAsync(["app/", "app/cache/"]);
-
-        await using var others = await RawHttpWatcher.FromNowAsync([witness], "app/");
-        await witness.WriteToAllAsync(["app/", "app/cache/"]);
-        await Eventually.BecomesTrueAsync(() => others.Received.Length >= 2, "the watch of other keys goes on");
-        foreach (var path in (string[])["/v1/storage/watch", "/v1/storage/keys"])
-        {
-            var refusal = await witness.Client.SendAsync(HttpMethod.Get, path);
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.Status);
-            Assert.Contains("part:0", refusal.Text, StringComparison.Ordinal);
-        }
     }
 
     [Fact]

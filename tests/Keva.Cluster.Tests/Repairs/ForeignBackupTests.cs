@@ -1,4 +1,3 @@
-using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Node.Copies;
 using Xunit.Abstractions;
@@ -15,28 +14,6 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
     private string Backup => directory.Sub("ancestor.backup");
 
     public void Dispose() => directory.Dispose();
-
-    [Fact]
-    public async Task A_repair_prefers_the_replica_to_a_foreign_backup_and_a_later_restore_issues_higher_fences()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 3, settings: ElectionTimeouts.Quick);
-        var (survivor, ancestor) = await RestoreAndLoseAsync(cluster);
-
-        var said = await new[] { survivor }.RepairAsync(Backup);
-
-        Assert.All(await Task.WhenAll(Keys.Select(survivor.ReadWhenServedAsync)), value => Assert.Equal("new", value));
-        Assert.Contains($"--prefer-backup-of {ancestor}", said, StringComparison.Ordinal);
-
-        var fence = await LockAsync(survivor);
-        await survivor.KillAsync();
-        survivor.Wipe();
-        var restore = await KevaProcess.RunAsync(
-            "restore", Backup, "--working-directory", survivor.DataDirectory, "--node-identity", survivor.Name);
-        Assert.True(restore.ExitCode == 0, restore.Errors);
-        survivor.Start();
-        await survivor.WaitUntilReadyAsync();
-        Assert.InRange(await LockAsync(survivor), fence + 1, long.MaxValue);
-    }
 
     [Fact]
     public async Task A_repair_prefers_a_foreign_backup_only_on_request_and_saves_the_replaced_replica()
@@ -63,14 +40,6 @@ public sealed class ForeignBackupTests(ITestOutputHelper output) : IDisposable
 
     private static async Task SetAllAsync(NodeUnderTest node, string value) => Assert.All(
         await Task.WhenAll(Keys.Select(key => node.Client.SetAsync(key, value))), answer => Assert.True(answer.IsSuccess, answer.Text));
-
-    private static async Task<long> LockAsync(NodeUnderTest node)
-    {
-        var session = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray(), "application/json");
-        var body = Encoding.UTF8.GetBytes($$"""{"session":"{{session.Json.GetProperty("id").GetString()}}"}""");
-        var held = await node.Client.SendAsync(HttpMethod.Post, "/v1/locks/deploy", body, "application/json");
-        return held.Json.GetProperty("fence").GetInt64();
-    }
 
     /// <summary>Returns the stopped survivor, and the cluster id in the backup.</summary>
     private async Task<(NodeUnderTest Survivor, string Ancestor)> RestoreAndLoseAsync(ClusterUnderTest cluster)

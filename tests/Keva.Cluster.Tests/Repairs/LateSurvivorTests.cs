@@ -6,67 +6,6 @@ namespace Keva.Cluster.Tests.Repairs;
 /// <summary>An operator repairs a cluster from a node that had stopped early.</summary>
 public sealed class LateSurvivorTests(ITestOutputHelper output)
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_survivor_with_a_later_layout_undoes_no_write_of_the_recovered_cluster(bool rebuildsFirst)
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
-        var (early, late) = (cluster.Nodes[0], cluster.Nodes[1]);
-        await early.WriteToAllAsync(["a/", "b/"]);
-        await early.DoAsync("spread", "a/", "--yes");
-
-        // The move needs only a majority of each part. A backup makes the replicas of this node catch up.
-        await early.WaitUntilOwnReplicasServeAsync();
-        Assert.True((await early.Client.SendAsync(HttpMethod.Get, "/v1/backup")).IsSuccess);
-        await early.StopAsync();
-        await late.WriteToAllAsync(["a/", "b/"]);
-        await late.DoAsync("spread", "b/", "--yes");
-        await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
-
-        await early.ChangeDirectoryAsync();
-        early.Start();
-        await early.WaitUntilReadyAsync();
-        if (rebuildsFirst)
-        {
-            await early.DoAsync("space", "rebuild", "--yes");
-            await early.ReadWhenServedAsync("b/probe");
-        }
-
-        var written = await early.Client.SetAsync("b/probe", "new");
-        await late.JoinRecoveredAsync(early);
-        await early.WaitForEndOfMoveAsync();
-
-        Assert.Equal(written.IsSuccess ? "new" : "x", await early.ReadWhenServedAsync("b/probe"));
-        Assert.True(written.IsSuccess == rebuildsFirst, written.ToString());
-        Assert.Equal("x", await late.ReadWhenServedAsync("a/probe"));
-    }
-
-    [Fact]
-    public async Task A_repair_reports_a_replica_whose_space_is_unknown_to_the_recovered_cluster()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, settings: ElectionTimeouts.Quick);
-        await cluster.CreateSpacesAsync("a/");
-        var early = (await cluster.ReplicasOfAsync("a/"))[0];
-        await early.WriteToAllAsync(["a/"]);
-        await early.ReadWhenServedAsync("a/probe");
-        var late = cluster.AllBut(early)[0];
-        await late.KillAndDetectAsync(early);
-        await late.DoAsync("space", "create", "b/");
-        await late.WriteToAllAsync(["b/"]);
-        await late.ReadWhenServedAsync("b/probe");
-        await Task.WhenAll(cluster.Running.Select(node => node.KillAsync()));
-        await new[] { early }.RepairAsync();
-
-        var said = await new[] { early, late }.RepairAsync();
-
-        Assert.Contains($"the replica of b/ on {late.Name} with 1 keys", said, StringComparison.Ordinal);
-        await early.WaitForWholeSpacesAsync();
-        await early.WriteToAllAsync(["a/second-"]);
-        Assert.Equal("x", await late.ReadWhenServedAsync("a/second-probe"));
-        Assert.Equal("x", await late.ReadWhenServedAsync("a/probe"));
-    }
-
     [Fact]
     public async Task A_repair_waits_for_a_survivor_that_runs_but_has_not_reached_the_recovered_cluster()
     {

@@ -44,16 +44,6 @@ internal static partial class RepairSteps
         return result.Output;
     }
 
-    /// <summary>Brings a stopped survivor into a recovered cluster, with the single commands.</summary>
-    public static async Task JoinRecoveredAsync(this NodeUnderTest node, NodeUnderTest recovered)
-    {
-        var cluster = (await recovered.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json.GetProperty("cluster_id").GetString()!;
-        await node.ChangeDirectoryAsync("--into", cluster);
-        node.Seeds = [recovered.PeerAddress];
-        node.Start();
-        await node.WaitUntilReadyAsync();
-    }
-
     /// <summary>Waits until the key serves. Returns its value; empty if the key does not exist.</summary>
     public static async Task<string> ReadWhenServedAsync(this NodeUnderTest node, string key) => (await Eventually.ResultOfAsync(
         async () => await node.Client.GetAsync(key) is { IsSuccess: true } answer ? answer : null, $"{key} serves")).Text;

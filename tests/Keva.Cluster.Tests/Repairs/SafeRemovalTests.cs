@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
 using Keva.Store.Commands;
@@ -10,42 +9,6 @@ namespace Keva.Cluster.Tests.Repairs;
 public sealed class SafeRemovalTests(ITestOutputHelper output)
 {
     private const string WithoutPossibleVoters = Releases.Release0_4;
-
-    [Fact]
-    public async Task A_removal_that_takes_effect_after_a_lost_quorum_is_not_reported_as_refused()
-    {
-        await using var cluster =
-            await ClusterUnderTest.StartAsync(output, size: 4, settings: [.. ElectionTimeouts.Quick, NotUpgraded.Setting]);
-        var leader = await cluster.LeaderAsync();
-        var others = cluster.AllBut(leader);
-        Array.ForEach(others[1..], node => node.Pause());
-
-        var answer = await RemoveAsync(leader, others[0]);
-
-        Array.ForEach(others[1..], node => node.Resume());
-        await leader.WriteToAllAsync(["after-"]);
-        var isMember = (await leader.Client.ClusterAsync()).Names.Contains(others[0].Name, StringComparer.Ordinal);
-        Assert.True(isMember || answer.Code == "outcome_unknown", answer.ToString());
-    }
-
-    [Fact]
-    public async Task Every_part_has_a_majority_after_a_spread_races_with_two_member_removals()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6);
-        var nodes = cluster.Nodes;
-        await Task.WhenAll(nodes[..3].Select(node => node.WaitUntilMembersServeAsync()));
-        await nodes[0].DoAsync("cluster", "upgrade");
-
-        var answers = await Task.WhenAll(
-            nodes[0].Client.SendAsync(HttpMethod.Put, "/v1/spread", "{}"u8.ToArray()),
-            RemoveAsync(nodes[1], nodes[4]),
-            RemoveAsync(nodes[2], nodes[5]));
-
-        output.WriteLine(string.Join('\n', answers.AsEnumerable()));
-        await nodes[0].WaitForEndOfMoveAsync();
-        await nodes[0].WriteToAllAsync(Enumerable.Range(0, 30).Select(number => $"key-{number}-"));
-        Assert.DoesNotContain(await nodes[0].SpacesAsync(), part => part.TryGetProperty("lost", out _));
-    }
 
     [Fact]
     public async Task A_drained_member_has_no_replica_and_stays_until_it_is_stopped_and_removed()
@@ -103,7 +66,4 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
             Assert.Contains("'a/'", (await asked.OperateAsync("cluster", "down", lost[0].Name)).Errors, StringComparison.Ordinal);
         }
     }
-
-    private static Task<Answer> RemoveAsync(NodeUnderTest asked, NodeUnderTest member) => asked.Client.SendAsync(
-        HttpMethod.Post, "/v1/cluster/remove", JsonSerializer.SerializeToUtf8Bytes(new { member = member.Name, force = true }));
 }

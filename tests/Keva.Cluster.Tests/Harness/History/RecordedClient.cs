@@ -28,9 +28,6 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
     /// <summary>How long the client waits for an answer. The node itself may keep working on a write for much longer.</summary>
     public TimeSpan MaxWait { get; init; } = UsualTimeout;
 
-    /// <summary>Why the last request that failed has failed.</summary>
-    public string LastFailure { get; private set; } = "";
-
     public void Dispose()
     {
         foreach (var connection in connections.Values)
@@ -71,7 +68,6 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
         limit.CancelAfter(MaxWait);
         if (await TryConnectAsync(node, limit.Token) is not { } connection)
         {
-            NoteFailure(asked, "no connection");
             return null;
         }
 
@@ -84,14 +80,9 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
             var completed = Stopwatch.GetTimestamp();
             outcome = OutcomeOf(connection, status);
             operation = outcome == CallOutcome.Done ? WithAnswer(asked, connection, status) with { Completed = completed } : asked;
-            if (outcome != CallOutcome.Done)
-            {
-                NoteFailure(asked, Encoding.UTF8.GetString(connection.Body.Span).Trim());
-            }
         }
         catch (Exception exception) when (IsLost(exception))
         {
-            NoteFailure(asked, exception.Message);
             connections.Remove(node);
             connection.Dispose();
         }
@@ -104,9 +95,6 @@ internal sealed class RecordedClient(int number, HistoryRecorder history) : IDis
 
         return outcome == CallOutcome.Done ? operation : null;
     }
-
-    private void NoteFailure(Operation asked, string reason) =>
-        LastFailure = $"{asked.Kind} at {asked.Note}, after {Stopwatch.GetElapsedTime(asked.Invoked).TotalMilliseconds:f0} ms: {reason}";
 
     /// <summary>Null if connecting fails. In that case no request was sent.</summary>
     private async Task<BareHttpConnection?> TryConnectAsync(NodeUnderTest node, CancellationToken cancellation)

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Keva.Linearizability;
 
@@ -25,21 +24,17 @@ internal sealed class RecordedClients : IAsyncDisposable
     private readonly string[] keys;
     private readonly TimeSpan timeout;
     private readonly CancellationTokenSource stop = new();
-    private readonly ConcurrentQueue<string> repeatedFailures = [];
     private readonly Task clients;
-    private volatile IReadOnlyList<NodeUnderTest> nodes;
+    private readonly IReadOnlyList<NodeUnderTest> nodes;
     private long lastValue;
-    private int maxFailuresInARow;
 
     /// <param name="nodes">The nodes that the clients use.</param>
     /// <param name="prefix">The prefix of their keys.</param>
     /// <param name="timeout">How long each client waits for an answer.</param>
-    /// <param name="writeTo">The nodes with which the writing clients begin; null for all.</param>
-    public RecordedClients(
-        IReadOnlyList<NodeUnderTest> nodes, string prefix = "hot/", TimeSpan? timeout = null, IReadOnlyList<NodeUnderTest>? writeTo = null)
+    public RecordedClients(IReadOnlyList<NodeUnderTest> nodes, string prefix = "hot/", TimeSpan? timeout = null)
     {
         this.timeout = timeout ?? RecordedClient.UsualTimeout;
-        this.nodes = writeTo ?? nodes;
+        this.nodes = nodes;
         keys = [.. Enumerable.Range(1, 4).Select(number => $"{prefix}{number}")];
         var number = 0;
         clients = Task.WhenAll(
@@ -51,17 +46,6 @@ internal sealed class RecordedClients : IAsyncDisposable
     }
 
     public HistoryRecorder History { get; } = new();
-
-    /// <summary>
-    /// The longest run of failed requests of one client. Each request of a run went to a different node than the one before.
-    /// </summary>
-    public int MaxFailuresInARow => maxFailuresInARow;
-
-    /// <summary>The causes of the first failures in a row.</summary>
-    public string RepeatedFailures => string.Join("; ", repeatedFailures.Take(3));
-
-    /// <summary>Switches the writing clients to these nodes. The read-only clients keep their nodes.</summary>
-    public void Use(IReadOnlyList<NodeUnderTest> others) => nodes = others;
 
     /// <summary>Waits until that many more writes are done. Throws if a client has failed.</summary>
     public async Task WaitForMoreAsync(int writes)
@@ -113,7 +97,6 @@ internal sealed class RecordedClients : IAsyncDisposable
     /// </summary>
     public async Task WaitForConvergenceAsync()
     {
-        var asked = nodes;
         using var reader = new RecordedClient(FinalReader, History);
         foreach (var key in keys)
         {
@@ -121,7 +104,7 @@ internal sealed class RecordedClients : IAsyncDisposable
                 async () =>
                 {
                     var reads = new List<Operation?>();
-                    foreach (var node in asked)
+                    foreach (var node in nodes)
                     {
                         reads.Add(await reader.ReadAsync(node, key));
                     }
@@ -148,8 +131,7 @@ internal sealed class RecordedClients : IAsyncDisposable
         await Eventually.BecomesTrueAsync(
             async () =>
             {
-                var now = nodes;
-                await writer.SetAsync(now[turn++ % now.Count], "ballast", Interlocked.Increment(ref lastValue), BallastBytes);
+                await writer.SetAsync(nodes[turn++ % nodes.Count], "ballast", Interlocked.Increment(ref lastValue), BallastBytes);
                 return await condition();
             },
             what);
@@ -172,24 +154,15 @@ internal sealed class RecordedClients : IAsyncDisposable
     private async Task WriteAndReadAsync(RecordedClient client, Random random)
     {
         var node = AnyBut(null, random);
-        var failures = 0;
         while (!stop.IsCancellationRequested)
         {
-            var earlier = client.LastFailure;
             if (await AskAsync(client, random, node) is null && !stop.IsCancellationRequested)
             {
-                maxFailuresInARow = Math.Max(maxFailuresInARow, ++failures);
-                if (failures > 1)
-                {
-                    repeatedFailures.Enqueue($"{earlier}, and then {client.LastFailure}");
-                }
-
                 await Task.Delay(FailureBackoff);
                 node = AnyBut(node, random);
             }
             else
             {
-                failures = 0;
                 await Task.Delay(WriteInterval);
                 node = random.Next(50) == 0 ? AnyBut(node, random) : node;
             }

@@ -1,2 +1,3 @@
 // Tests that start processes mostly wait for them, so a few can run in parallel. More would starve the nodes on two cores.
-[assembly: CollectionBehavior(MaxParallelThreads = 4)]
+[assembly: CollectionBehavior(MaxParallelThreads = 5)]
+[assembly: TestFramework("Keva.Cluster.Tests.Harness.ClusterTestFramework", "Keva.Cluster.Tests")]

@@ -15,7 +15,7 @@ public sealed class BackupTargetTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_backup_can_be_written_to_a_symlink_a_pipe_or_standard_output()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         using var directory = new TemporaryDirectory();
         File.CreateSymbolicLink(directory.Sub("latest.backup"), "today.backup");
         string[] commands =

@@ -51,7 +51,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Importing_an_export_is_idempotent()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         string[] keys = ["plain", "with \"quotes\" and \t", "ключ", "😀/a"];
         foreach (var key in keys)
@@ -84,7 +84,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_truncated_file_imports_nothing_and_the_skip_option_resumes_an_import()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         var lines = Enumerable.Range(0, 1_000).Select(number => $$"""{"key":"k/{{number:0000}}","val":"{{number}}"}""").ToArray();
         var file = directory.WriteFile("keys.jsonl", string.Join('\n', lines[..900]) + "\n{\"key\":\"k/0900\",\"va");
@@ -102,7 +102,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task A_dry_run_reports_refused_keys_and_changes_nothing()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         var (longKey, longValue) = (new string('k', 5_000), new string('v', (1 << 20) + 1));
         string[] lines =
@@ -131,7 +131,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Importing_the_output_of_list_keeps_TTLs()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         Assert.True((await node.Client.SendAsync(HttpMethod.Put, "/v1/storage/key/ends?ttl=1h", "x"u8.ToArray())).IsSuccess);
         var file = directory.WriteFile("list.json", (await node.OperateAsync("kv", "list", "--values", "--format", "json")).Output);
@@ -145,7 +145,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Import_reads_Consul_and_etcd_exports_and_reports_unsupported_flags_and_leases()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         foreach (var (text, exitCode, said) in new[] { (ConsulExport, 0, "keys with flags"), (EtcdExport, 1, "keys with a lease") })
         {

@@ -25,7 +25,7 @@ public sealed class BlockedThreadPoolTests(ITestOutputHelper output)
     [Fact]
     public async Task Synchronous_cache_and_lock_calls_need_no_free_thread()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await SharedClusters.BorrowAsync(output);
         using var services = new ServiceCollection()
             .AddKevaClient(cluster.Nodes[0].Url)
             .AddKevaCache(options => options.Timeout = MaxTime)

@@ -10,7 +10,7 @@ public sealed class LiteralArgumentTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Special_characters_in_arguments_and_piped_bytes_are_stored_unchanged()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         var allOfAscii = string.Concat(Enumerable.Range(1, 127).Select(number => (char)number));
         foreach (var word in new[] { allOfAscii, "/h", "/?", "-5", "\uFFFD", "-----BEGIN CERTIFICATE-----", "[x]", "a=b", "''", " " })

@@ -10,7 +10,7 @@ public sealed class StoppingNodeTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_lock_command_fails_over_no_matter_when_its_first_node_stops()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         var stopping = new Answer(
             System.Net.HttpStatusCode.ServiceUnavailable,

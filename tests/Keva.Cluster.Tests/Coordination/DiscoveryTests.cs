@@ -7,8 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace Keva.Cluster.Tests.Coordination;
 
 /// <summary>Discovery as Akka loads it, on a real cluster.</summary>
-[Collection(CoordinationFixture.Name)]
-public sealed class DiscoveryTests(CoordinationFixture fixture)
+public sealed class DiscoveryTests(ThreeSharedNodes fixture) : IClassFixture<ThreeSharedNodes>
 {
     private static readonly TimeSpan MaxWait = Eventually.Deadline;
 

@@ -1,12 +1,12 @@
 using Keva.Client;
+using Keva.Cluster.Tests.Harness;
 using Keva.DistributedLock;
 using Medallion.Threading;
 
 namespace Keva.Cluster.Tests.Coordination;
 
 /// <summary>Applications that use DistributedLock, on a real cluster.</summary>
-[Collection(CoordinationFixture.Name)]
-public sealed class DistributedLockTests(CoordinationFixture fixture) : IAsyncDisposable
+public sealed class DistributedLockTests(ThreeSharedNodes fixture) : IClassFixture<ThreeSharedNodes>, IAsyncDisposable
 {
     private readonly KevaClient first = new(fixture.Cluster.Nodes[0].Url);
     private readonly KevaClient second = new(fixture.Cluster.Nodes[1].Url);

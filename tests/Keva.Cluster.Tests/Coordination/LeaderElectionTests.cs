@@ -7,8 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Keva.Cluster.Tests.Coordination;
 
-[Collection(CoordinationFixture.Name)]
-public sealed class LeaderElectionTests(CoordinationFixture fixture)
+public sealed class LeaderElectionTests(ThreeSharedNodes fixture) : IClassFixture<ThreeSharedNodes>
 {
     [Fact]
     public async Task A_leader_stands_again_after_a_failure_or_a_revocation_and_resigns_when_it_stops()

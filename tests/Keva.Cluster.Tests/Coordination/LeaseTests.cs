@@ -10,8 +10,7 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Coordination;
 
 /// <summary>Leases as Akka loads them, on a real cluster.</summary>
-[Collection(CoordinationFixture.Name)]
-public sealed class LeaseTests(CoordinationFixture fixture, ITestOutputHelper output)
+public sealed class LeaseTests(ThreeSharedNodes fixture, ITestOutputHelper output) : IClassFixture<ThreeSharedNodes>
 {
     private const string Singleton = "app-singleton-akka://app/user/only-one";
 

@@ -4,8 +4,7 @@ using Keva.DistributedLock;
 
 namespace Keva.Cluster.Tests.Coordination;
 
-[Collection(CoordinationFixture.Name)]
-public sealed class SemaphoreTests(CoordinationFixture fixture)
+public sealed class SemaphoreTests(ThreeSharedNodes fixture) : IClassFixture<ThreeSharedNodes>
 {
     [Fact]
     public async Task A_full_semaphore_refuses_callers_until_a_holder_leaves()

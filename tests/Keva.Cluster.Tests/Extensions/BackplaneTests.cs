@@ -31,7 +31,7 @@ public sealed class BackplaneTests(ITestOutputHelper output)
     [Fact]
     public async Task An_instance_that_misses_a_message_expires_its_entries_and_gets_the_next_message()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         await using var one = CreateInstance(cluster);
         await using var other = CreateInstance(cluster);
         var (writer, reader) = (one.GetRequiredService<IFusionCache>(), other.GetRequiredService<IFusionCache>());

@@ -14,7 +14,7 @@ public sealed class RateLimiterTests(ITestOutputHelper output)
     [Fact]
     public async Task Requests_beyond_the_limit_get_Retry_After_and_only_the_first_reaches_the_cluster()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         await using var app = await StartAsync(
             cluster, limit => (limit.PermitLimit, limit.Window, limit.Timeout) = (1, TimeSpan.FromHours(1), Eventually.Deadline));
         Assert.Equal(HttpStatusCode.OK, (await GetAsync(app)).Status);
@@ -32,7 +32,7 @@ public sealed class RateLimiterTests(ITestOutputHelper output)
     [Fact]
     public async Task A_new_window_admits_requests_again()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         await using var app = await StartAsync(
             cluster, limit => (limit.PermitLimit, limit.Window, limit.FailOpen) = (1, TimeSpan.FromSeconds(1), false));
 

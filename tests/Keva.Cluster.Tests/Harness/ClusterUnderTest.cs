@@ -16,7 +16,6 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
 
     private static readonly string[] FixedAddresses = ["membership.fixed-addresses=on"];
 
-    private readonly ITestOutputHelper output;
     private readonly TemporaryDirectory directory = new();
     private readonly string[] settings;
     private readonly string? name;
@@ -42,7 +41,7 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
         string? name = null,
         bool onHosts = false)
     {
-        this.output = output;
+        Output = output;
         this.name = name;
         this.settings = [.. ElectionTimeouts.Relaxed, .. settings ?? [], .. canBeCut ? FixedAddresses : []];
         ConfigFile = directory.Sub("keva.toml");
@@ -76,6 +75,12 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     public HostNetwork Hosts => hosts ?? throw new InvalidOperationException("this cluster does not run on test hosts");
 
     public ClientSide ClientSide { get; }
+
+    /// <summary>Gets the logs at disposal; null while no test has the cluster.</summary>
+    public ITestOutputHelper? Output { get; set; }
+
+    /// <summary>Set by <see cref="SharedClusters"/>. If this returns true, disposal leaves the cluster running for another test.</summary>
+    public Func<Task<bool>>? TryPassOn { get; set; }
 
     public IEnumerable<NodeUnderTest> Running => Nodes.Where(node => node.IsRunning);
 
@@ -213,10 +218,19 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     {
         foreach (var node in Nodes)
         {
-            await node.DisposeAsync();
             var log = node.Log;
-            output.WriteLine($"--- {node.Name} ({node.Url}), {log.Length} characters of log");
-            output.WriteLine(log.Length <= MaxLogCharacters ? log : "..." + log[^MaxLogCharacters..]);
+            Output?.WriteLine($"--- {node.Name} ({node.Url}), {log.Length} characters of log");
+            Output?.WriteLine(log.Length <= MaxLogCharacters ? log : "..." + log[^MaxLogCharacters..]);
+        }
+
+        if (TryPassOn is not null && await TryPassOn())
+        {
+            return;
+        }
+
+        foreach (var node in Nodes)
+        {
+            await node.DisposeAsync();
         }
 
         if (network is not null)

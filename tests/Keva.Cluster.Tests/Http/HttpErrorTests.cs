@@ -1,12 +1,11 @@
 using System.Net;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Http;
 
 /// <summary>Requests that a healthy cluster refuses, sent over real connections. All tests share one cluster.</summary>
-public sealed class HttpErrorTests(HttpErrorTests.Fixture fixture) : IClassFixture<HttpErrorTests.Fixture>
+public sealed class HttpErrorTests(ThreeSharedNodes fixture) : IClassFixture<ThreeSharedNodes>
 {
     private ClusterUnderTest Cluster => fixture.Cluster;
 
@@ -78,14 +77,5 @@ public sealed class HttpErrorTests(HttpErrorTests.Fixture fixture) : IClassFixtu
         Assert.Equal(code, answer.Code);
         Assert.NotEmpty(answer.Json.GetProperty("error").GetString()!);
         Assert.StartsWith("application/json", answer.Headers["Content-Type"], StringComparison.Ordinal);
-    }
-
-    public sealed class Fixture(IMessageSink sink) : IAsyncLifetime
-    {
-        internal ClusterUnderTest Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await ClusterUnderTest.StartAsync(new SinkOutput(sink));
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
     }
 }

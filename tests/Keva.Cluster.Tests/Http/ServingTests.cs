@@ -3,12 +3,11 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
-using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Http;
 
 /// <summary>Three healthy nodes from one keva.toml.</summary>
-public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<ServingTests.Fixture>
+public sealed class ServingTests(ThreeSharedNodes fixture) : IClassFixture<ThreeSharedNodes>
 {
     private ClusterUnderTest Cluster => fixture.Cluster;
 
@@ -130,15 +129,5 @@ public sealed class ServingTests(ServingTests.Fixture fixture) : IClassFixture<S
                     && (await leader.Client.ClusterAsync()) is var own && own.Members.All(member => member.AppliedIndex == own.CommitIndex);
             },
             "three nodes up, one leader, everything applied everywhere");
-    }
-
-    /// <summary>One cluster for all of these tests.</summary>
-    public sealed class Fixture(IMessageSink sink) : IAsyncLifetime
-    {
-        internal ClusterUnderTest Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await ClusterUnderTest.StartAsync(new SinkOutput(sink));
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
     }
 }

@@ -53,7 +53,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_later_lock_request_does_not_overtake_a_waiting_command()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await SharedClusters.BorrowAsync(output);
         var client = cluster.Nodes[0].Client;
         async Task<string> OpenAsync() =>
             (await client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"1h"}"""u8.ToArray())).Json.GetProperty("id").GetString()!;
@@ -113,7 +113,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_signal_ends_the_wait_for_a_lock()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         string[] locking = ["lock", "report", "--address", cluster.Nodes[0].Url, "--", "sh", "-c"];
         await using var first = KevaProcess.Start([.. locking, "echo begun; read line"]);
         await Eventually.BecomesTrueAsync(() => first.Output.Length > 0, "the first has the lock");
@@ -131,7 +131,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactIfProgram("script")]
     public async Task Ctrl_C_at_a_terminal_reaches_the_command_once()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         const string command = "trap 'echo interrupted' INT; trap 'echo asked to end' TERM; echo begun; sleep 1; sleep 1; echo done";
         await using var terminal = KevaProcess.Start(
             ["-qec", $"'{KevaProcess.ProgramPath}' lock report --address {cluster.Nodes[0].Url} -- sh -c \"{command}\"", "/dev/null"],
@@ -147,7 +147,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_signals_of_job_control_do_not_suspend_a_holder()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         await using var holder = KevaProcess.Start(
             ["lock", "report", "--address", cluster.Nodes[0].Url, "--", "sh", "-c", "echo begun; read line"]);
         await Eventually.BecomesTrueAsync(() => holder.Output.Length > 0, "the command runs");
@@ -165,7 +165,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     [FactIfProgram("script")]
     public async Task Ctrl_Z_suspends_neither_the_command_nor_its_pipeline()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         const string command = "echo begun; read line; echo resumed; read line";
         var job = $"'{KevaProcess.ProgramPath}' lock report --address {cluster.Nodes[0].Url} -- sh -c '{command}' | cat";
         await using var terminal = KevaProcess.Start(["-qec", $"set -m; {job}; exit $?", "/dev/null"], program: "script");

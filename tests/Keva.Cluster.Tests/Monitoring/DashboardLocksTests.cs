@@ -11,7 +11,7 @@ public sealed class DashboardLocksTests(ITestOutputHelper output)
     public async Task The_page_shows_locks_and_queues_and_their_names_stay_text()
     {
         const string Markup = "<img src=x><b>web2</b>";
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = cluster.Nodes[0];
         await using var keva = new KevaClient(node.Url);
         var options = new KevaLockOptions { TimeToLive = TimeSpan.FromHours(1), Wait = null };

@@ -118,7 +118,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     [FactIfProgram(BrowserPage.Program)]
     public async Task Folders_lead_to_keys_with_odd_names()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var node = await cluster.LeaderAsync();
         foreach (var key in new[] { "%2Froot", "a%2F%2Fx", "a%2F%23%20%2B%25%3F%2Fy", "a%2Fb%0A", "a%2F%FD", "a%2F%FE" })
         {
@@ -153,7 +153,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     [FactIfProgram(BrowserPage.Program)]
     public async Task A_user_can_manage_keys_with_the_keyboard_alone()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await SharedClusters.BorrowAsync(output);
         var node = cluster.AllBut(await cluster.LeaderAsync())[0];
         await using var page = await OpenAsync(node, "#keys");
         const string Hostile = "a/<img src=x onerror=alert(1)>&\"'";
@@ -221,7 +221,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     public async Task The_selected_value_and_the_key_list_scroll_into_view_on_every_screen_size()
     {
         const int Keys = 40;
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var leader = await cluster.LeaderAsync();
         for (var i = 0; i < Keys; i++)
         {
@@ -258,7 +258,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     [FactIfProgram(BrowserPage.Program)]
     public async Task The_dashboard_supports_light_and_dark_themes_and_phone_screens()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await SharedClusters.BorrowAsync(output);
         var leader = await cluster.LeaderAsync();
         await using var page = await OpenAsync(leader);
         await SeesAllIsWellAsync(page, cluster, leader);

@@ -5,23 +5,21 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Queues;
 
 /// <summary>A node that the tests of a class share. Each test has its own queue.</summary>
-public sealed class QueueNode(IMessageSink sink) : IAsyncLifetime
+public sealed class QueueNode(IMessageSink sink) : SharedClusterFixture(sink, size: 1)
 {
-    private ClusterUnderTest cluster = null!;
-
-    internal NodeUnderTest Node => cluster.Nodes[0];
+    internal NodeUnderTest Node => Cluster.Nodes[0];
 
     internal KevaClient Client { get; private set; } = null!;
 
-    public async Task InitializeAsync()
+    public override async Task InitializeAsync()
     {
-        cluster = await ClusterUnderTest.StartAsync(new SinkOutput(sink), size: 1);
+        await base.InitializeAsync();
         Client = new KevaClient(Node.Url);
     }
 
-    public async Task DisposeAsync()
+    public override async Task DisposeAsync()
     {
         await Client.DisposeAsync();
-        await cluster.DisposeAsync();
+        await base.DisposeAsync();
     }
 }

@@ -44,7 +44,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Verify_detects_stale_reads()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await SharedClusters.BorrowAsync(output);
         var lies = 0;
         var first = new ConcurrentDictionary<string, Answer>(StringComparer.Ordinal);
         await using var proxy = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
@@ -81,7 +81,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Verify_detects_a_lost_acknowledged_write()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        await using var cluster = await SharedClusters.BorrowAsync(output);
         var lies = 0;
         await using var proxy = new TamperingProxy(cluster.Nodes[0], (request, forward) =>
         {
@@ -111,7 +111,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task Verify_detects_a_list_that_contradicts_the_watch()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var lists = 0;
         await using var proxy = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
         {
@@ -216,7 +216,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_node_that_lists_no_members_while_it_loads_its_data_does_not_spoil_the_verdict()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var loading = new Answer(
             HttpStatusCode.OK,
             """{"cluster":"keva","node":"host1","term":0,"ready":false,"members":[]}"""u8.ToArray(),
@@ -248,7 +248,7 @@ public sealed class VerifyCommandTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task A_node_that_joins_during_the_run_gets_requests_only_when_it_is_ready()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
         var (isListed, isReady, questions, requests) = (false, false, 0, 0);
         await using var joiner = new TamperingProxy(cluster.Nodes[0], async (request, forward) =>
         {

@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>Programs and scripts written against a release keep working.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 {
     private const string Values = "setting-values.txt";
@@ -21,6 +20,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     ];
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public Task Requests_commands_and_metrics_stay_compatible_with_the_releases() => AssertNodeIsAsItWasAsync(space: null);
 
     /// <summary>No released list has an exception for spaces. <see cref="SpaceDifferenceTests"/> lists the requests that differ.</summary>
@@ -31,6 +31,14 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     [Fact]
     public Task Requests_commands_and_metrics_stay_compatible_for_spread_keys() =>
         AssertNodeIsAsItWasAsync(space: null, isSpread: true);
+
+    [FactOnLinux]
+    public async Task The_commands_of_operators_keep_their_JSON_fields()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, RequestTimeouts.Patient);
+        var outputs = await new OperatorOutputList(cluster).CurrentAsync();
+        Releases.AssertKept("operator-outputs.txt", outputs.Lines, outputs.MayHold);
+    }
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]

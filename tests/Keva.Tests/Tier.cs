@@ -11,15 +11,21 @@ internal static class Tier
     /// <summary>Always runs. The test needs no program but the SDK and bash, and starts no process or only a few nodes.</summary>
     public const string Quick = "Quick";
 
+    /// <summary>Always runs, in the stage <c>conventions</c>. The test may read any file of the repository.</summary>
+    public const string Conventions = "Conventions";
+
     /// <summary>Runs with <c>--all</c> and <c>--release</c>.</summary>
     public const string All = "All";
 
     /// <summary>Runs only with <c>--release</c>.</summary>
     public const string Release = "Release";
 
+    /// <summary>Runs only in <c>scripts/search</c>: a story with real nodes at full size.</summary>
+    public const string Search = "Search";
+
     /// <summary>
-    /// For tests with real nodes that use <see cref="TimeLimit"/>. They run with <c>--all</c>, and once more with <c>--release</c>: alone,
-    /// and with their limits on time.
+    /// For tests with real nodes that use <see cref="TimeLimit"/>. With <c>--all</c>, they run among the others. With <c>--release</c> and
+    /// in the search, they run alone, and with their limits on time.
     /// </summary>
     public const string Timed = "Timed";
 }

@@ -6,7 +6,6 @@ namespace Keva.Cluster.Tests.Application;
 /// <summary>
 /// The nodes' actor systems form exactly one cluster, whichever node starts it, even after nodes move or lose their data.
 /// </summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ActorClusterTests(ITestOutputHelper output)
 {
     [Fact]
@@ -69,6 +68,7 @@ public sealed class ActorClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task The_actor_cluster_recovers_from_consecutive_restarts_under_load()
     {
         const int Restarts = 6;

@@ -5,7 +5,6 @@ namespace Keva.Cluster.Tests.Application;
 
 /// <summary>Consensus beside an application that sends large messages.</summary>
 [Trait(Tier.Name, Tier.Timed)]
-[Trait(Builds.Name, Builds.Both)]
 public sealed class LargeMessageTests(ITestOutputHelper output)
 {
     [Fact]

@@ -9,7 +9,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Backups;
 
 /// <summary><c>keva backup</c> and <c>keva restore</c>: backs up a running cluster and creates a second cluster from the backup.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class BackupTests(ITestOutputHelper output) : IDisposable
 {
     private const int Pairs = 20;
@@ -22,6 +21,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => temporary.Dispose();
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_backup_of_a_busy_follower_is_consistent_and_the_restored_cluster_rejects_old_revisions()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);

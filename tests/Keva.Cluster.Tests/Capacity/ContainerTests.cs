@@ -9,7 +9,6 @@ namespace Keva.Cluster.Tests.Capacity;
 [Collection(nameof(WholeMachine))]
 [Trait(Tier.Name, Tier.Release)]
 [SupportedOSPlatform("linux")]
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ContainerTests(ITestOutputHelper output) : IDisposable
 {
     private const int ValueBytes = 4096;
@@ -21,6 +20,7 @@ public sealed class ContainerTests(ITestOutputHelper output) : IDisposable
     [InlineData(0)]
     [InlineData(24)]
     [InlineData(64)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Full_nodes_stay_within_the_memory_of_their_containers_with_any_number_of_groups(int parts)
     {
         await using var cluster = new ClusterUnderTest(output);

@@ -9,7 +9,6 @@ namespace Keva.Cluster.Tests.Capacity;
 
 /// <summary>Nodes with the heap that .NET chooses in a container of 512 MiB, and loads that would need far more.</summary>
 [Collection(nameof(WholeMachine))]
-[Trait(Builds.Name, Builds.Both)]
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
     private const string WithoutLimit = Releases.Release0_3;
@@ -17,10 +16,11 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
     private static readonly Dictionary<string, string> SmallHeap = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "18000000" };
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public Task Full_nodes_stay_within_their_heap_through_crashes_and_mass_deletion() => FillAndEmptyAsync(valueBytes: 4096);
 
     [Fact]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task Nodes_full_of_1_MiB_values_survive_crashes_and_mass_deletion() =>
         FillAndEmptyAsync(valueBytes: 1 << 20);
 

@@ -8,7 +8,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.CommandLine;
 
 /// <summary>The error messages for invalid options and configuration.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ConfigurationErrorTests(ITestOutputHelper output)
 {
     private const string GoodNode = "[[node]]\nidentity='host1'\naddress='127.0.0.1'\nkeva_port='3700'\nuser_port='3800'\n";
@@ -130,6 +129,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Start_names_a_port_that_is_in_use(bool peerPort)
     {
         using var directory = new TemporaryDirectory();
@@ -148,6 +148,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Config_check_validates_and_config_show_prints_the_effective_settings()
     {
         using var directory = new TemporaryDirectory();
@@ -244,6 +245,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_low_open_file_limit_gives_an_error_that_suggests_ulimit()
     {
         foreach (var (files, command) in new[] { (60, "members"), (200, "start") })

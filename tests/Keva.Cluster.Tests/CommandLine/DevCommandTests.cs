@@ -6,7 +6,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.CommandLine;
 
 /// <summary><c>keva dev</c>, as a new user runs it after cloning the repository.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan StartLimit = TimeLimit.OfSeconds(10);
@@ -44,6 +43,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task The_store_limits_of_all_dev_nodes_fit_into_the_memory_of_the_machine()
     {
         await using var dev = await StartAsync();
@@ -55,6 +55,7 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task The_nodes_exit_when_dev_is_killed()
     {
         await using var dev = await StartAsync();

@@ -33,7 +33,7 @@ public sealed class ContentionTests(ITestOutputHelper output) : IAsyncLifetime
     public Task No_limit_is_exceeded_during_a_pause_and_a_kill() => RunAsync(rounds: 2);
 
     [FactOnLinux]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task No_limit_is_exceeded_during_many_pauses_and_kills() => RunAsync(rounds: 24);
 
     private static long Number(string digits) => long.Parse(digits, CultureInfo.InvariantCulture);

@@ -202,9 +202,8 @@ public abstract class CommandDiskErrorTests(ITestOutputHelper output, bool isWho
         await cluster.Nodes[0].WriteAsync(Keys);
     }
 
-    [Trait(Builds.Name, Builds.Both)]
     public sealed class Sample(ITestOutputHelper output) : CommandDiskErrorTests(output, isWhole: false);
 
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public sealed class Whole(ITestOutputHelper output) : CommandDiskErrorTests(output, isWhole: true);
 }

@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.DiskErrors;
 
 /// <summary>Data files with corrupted bytes.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class DamagedFileTests(ITestOutputHelper output)
 {
     private const int Keys = 3_000;

@@ -7,10 +7,10 @@ namespace Keva.Cluster.Tests.DiskErrors;
 /// One node's journal is corrupted while clients work. That node must not take part in elections with an incomplete journal. The other
 /// nodes continue without it.
 /// </summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class DamagedJournalTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_node_refuses_to_start_while_its_journal_is_corrupted_or_truncated()
     {
         await using var scenario = await FaultScenario.StartAsync(output, settings: ElectionTimeouts.Quick);

@@ -9,7 +9,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.DiskErrors;
 
 /// <summary>Disks that fill up and later have free space again.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class DiskFullTests(ITestOutputHelper output)
 {
     // Disk space for the journal and the checkpoint of what is written until the disk is full, and for the journal's reserve.
@@ -22,6 +21,7 @@ public sealed class DiskFullTests(ITestOutputHelper output)
     ];
 
     [FactIfMayMount]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_single_node_with_a_full_disk_serves_only_reads_until_space_is_freed()
     {
         using var disk = new SmallDisk(DiskMebibytes);

@@ -41,6 +41,7 @@ public abstract class NodeDiskErrorTests(ITestOutputHelper output, bool isWhole)
     }
 
     [FactIfProgram(DiskSweep.Compiler)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_disk_error_during_a_checkpoint_loses_no_keys_although_the_log_is_trimmed()
     {
         await using var original = NodeIn(originals.Path, settings: ShortLog);
@@ -173,9 +174,8 @@ public abstract class NodeDiskErrorTests(ITestOutputHelper output, bool isWhole)
             .Contains("\nkeva_disk_checkpoint_lag_entries 0\n", StringComparison.Ordinal),
         "has all entries in its checkpoint");
 
-    [Trait(Builds.Name, Builds.Both)]
     public sealed class Sample(ITestOutputHelper output) : NodeDiskErrorTests(output, isWhole: false);
 
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public sealed class Whole(ITestOutputHelper output) : NodeDiskErrorTests(output, isWhole: true);
 }

@@ -11,7 +11,6 @@ using static Keva.Cluster.Tests.Etcd.EtcdConnection;
 namespace Keva.Cluster.Tests.Etcd;
 
 /// <summary>What etcd's clients see of one node.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class EtcdClientTests(EtcdNode shared) : IClassFixture<EtcdNode>, IDisposable
 {
     private readonly NodeUnderTest node = shared.Cluster.Nodes[0];
@@ -40,6 +39,7 @@ public sealed class EtcdClientTests(EtcdNode shared) : IClassFixture<EtcdNode>, 
     }
 
     [FactIfProgram("etcdctl")]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Common_etcdctl_commands_work()
     {
         var result = await BashCommand.RunAsync(
@@ -140,6 +140,7 @@ public sealed class EtcdClientTests(EtcdNode shared) : IClassFixture<EtcdNode>, 
     [InlineData("/v3/kv/txn", """{"success":[{"requestPut":{"key":"YQ=="}},{"requestRange":{"key":"YQ==","revision":1}}]}""", 12)]
     [InlineData("/v3/maintenance/alarm", """{"action":"DEACTIVATE"}""", 12)]
     [InlineData("/v3/maintenance/snapshot", "", 12)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task The_JSON_gateway_returns_gRPC_error_codes(string path, string body, int code) =>
         Assert.Equal(code, (await PostAsync(path, body)).Json.GetProperty("code").GetInt32());
 
@@ -170,6 +171,7 @@ public sealed class EtcdClientTests(EtcdNode shared) : IClassFixture<EtcdNode>, 
         "request is too large", (await PostAsync("/v3/cluster/member/list", new string(' ', 10_000))).Text, StringComparison.Ordinal);
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Compressed_calls_and_streams_are_served_and_the_limit_applies_to_the_unpacked_request()
     {
         using var packing = new EtcdConnection(node.EtcdAddress, ("grpc-internal-encoding-request", "gzip"));

@@ -79,7 +79,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public async Task One_stream_keeps_ten_thousand_short_leases_for_two_minutes_through_a_change_of_leader()
     {
         await using var cluster = await StartClusterAsync(output, size: 3, ElectionTimeouts.Quick);
@@ -104,7 +104,7 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public async Task The_cluster_serves_writes_while_200000_leases_are_granted_and_expire()
     {
         await using var cluster = await StartClusterAsync(output, size: 3);

@@ -9,7 +9,6 @@ namespace Keva.Cluster.Tests.Failures;
 /// A node whose clock is an hour off. Keys expire by the leader's time, so every node must use that time to report a key's remaining time
 /// to live.
 /// </summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ClockSkewTests(ITestOutputHelper output)
 {
     private const int TimeToLive = 600;
@@ -18,6 +17,7 @@ public sealed class ClockSkewTests(ITestOutputHelper output)
     private const int MinRemaining = TimeToLive - 60;
 
     [FactIfProgram(ProcessClock.Program)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Every_node_computes_the_TTL_of_keys_and_tokens_from_the_log_time()
     {
         using var clock = await ProcessClock.CreateAsync();

@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Failures;
 
 /// <summary>Nodes that die as by <c>kill -9</c> and are started again, while clients work.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class CrashTests(ITestOutputHelper output)
 {
     // Retain few log entries, so that a node that was down needs a snapshot.
@@ -13,6 +12,7 @@ public sealed class CrashTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task After_the_death_of_the_leader_another_node_leads_and_nothing_acknowledged_is_lost()
     {
         await using var scenario = await FaultScenario.StartAsync(output, settings: ElectionTimeouts.Quick);

@@ -5,13 +5,12 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Growing;
 
 /// <summary>
-/// The procedures of the manual on five nodes with twenty spaces, while clients write to every space. Each step waits only for what the
+/// The procedures of the manual on five nodes, while clients write to every space. Each step waits only for what the
 /// manual says to wait for.
 /// </summary>
-[Collection(nameof(WholeMachine))]
-public sealed class SpaceProcedureTests(ITestOutputHelper output)
+public abstract class SpaceProcedureTests(ITestOutputHelper output, int spaceCount)
 {
-    private static readonly string[] Spaces = [.. Enumerable.Range(1, 20).Select(number => $"s{number:d2}/")];
+    private string[] Spaces { get; } = [.. Enumerable.Range(1, spaceCount).Select(number => $"s{number:d2}/")];
 
     [Fact]
     public async Task Spaces_lose_no_write_while_nodes_are_restarted_or_replaced_or_removed()
@@ -189,7 +188,7 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
 
     private static bool IsMajority(string[] group, IEnumerable<string> running) => group.Intersect(running).Count() > group.Length / 2;
 
-    private static WriteLoad Load(ClusterUnderTest cluster, string name = "load", string[]? spaces = null) =>
+    private WriteLoad Load(ClusterUnderTest cluster, string name = "load", string[]? spaces = null) =>
         new([.. (spaces ?? Spaces).Select(space => space + name), name], cluster.Nodes)
         {
             PauseAfterWrite = TimeSpan.FromMilliseconds(250),
@@ -226,4 +225,10 @@ public sealed class SpaceProcedureTests(ITestOutputHelper output)
             throw;
         }
     }
+
+    public sealed class WithFiveSpaces(ITestOutputHelper output) : SpaceProcedureTests(output, spaceCount: 5);
+
+    [Collection(nameof(WholeMachine))]
+    [Trait(Tier.Name, Tier.Search)]
+    public sealed class WithTwentySpaces(ITestOutputHelper output) : SpaceProcedureTests(output, spaceCount: 20);
 }

@@ -11,7 +11,7 @@ public sealed class CounterTests(ITestOutputHelper output)
     public Task Increments_count_once_each_while_the_leader_is_killed() => CountAsync(clients: 16, increments: 100);
 
     [Fact]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task No_increment_from_64_clients_is_lost_or_repeated_when_the_leader_is_killed() => CountAsync(clients: 64, increments: 1000);
 
     [Fact]

@@ -7,7 +7,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Locks;
 
 /// <summary><c>keva lock</c> runs a program while it holds a lock.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class LockCommandTests(ITestOutputHelper output)
 {
     [FactOnLinux]
@@ -129,6 +128,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     }
 
     [FactIfProgram("script")]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Ctrl_C_at_a_terminal_reaches_the_command_once()
     {
         await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
@@ -145,6 +145,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     }
 
     [FactOnLinux]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task The_signals_of_job_control_do_not_suspend_a_holder()
     {
         await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
@@ -163,6 +164,7 @@ public sealed class LockCommandTests(ITestOutputHelper output)
     }
 
     [FactIfProgram("script")]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Ctrl_Z_suspends_neither_the_command_nor_its_pipeline()
     {
         await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);

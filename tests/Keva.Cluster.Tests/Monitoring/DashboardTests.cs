@@ -11,7 +11,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Monitoring;
 
 /// <summary>The dashboard of a real cluster in a real browser. Its screenshots are left beside the tests, in <c>screenshots</c>.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class DashboardTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan FailoverLimit = TimeLimit.OfSeconds(5);
@@ -151,6 +150,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_user_can_manage_keys_with_the_keyboard_alone()
     {
         await using var cluster = await SharedClusters.BorrowAsync(output);

@@ -8,7 +8,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Monitoring;
 
 /// <summary>The telemetry of real node processes.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class TelemetryTests(ITestOutputHelper output)
 {
     private const string Requests = "keva_http_request_duration_seconds";
@@ -84,6 +83,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Nodes_send_metrics_and_traces_and_logs_to_a_collector()
     {
         await using var collector = new OtlpReceiver();
@@ -150,6 +150,7 @@ public sealed class TelemetryTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Log_lines_are_JSON_on_request()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: ["logging.format=json"]);

@@ -4,10 +4,10 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Operations;
 
 /// <summary>The signals that operators and scripts send to a node.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class SignalTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_node_ignores_SIGHUP_and_stops_gracefully_on_each_termination_signal()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);

@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Operations;
 
 /// <summary>Nodes that are told to stop.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class StopTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan StopLimit = TimeLimit.OfSeconds(5);
@@ -48,6 +47,7 @@ public sealed class StopTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Stopping_the_leader_under_load_loses_no_acknowledged_write()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output);
@@ -63,6 +63,7 @@ public sealed class StopTests(ITestOutputHelper output)
 
     [Fact]
     [Trait(Tier.Name, Tier.Timed)]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task A_second_signal_stops_the_node_at_once()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);

@@ -71,7 +71,7 @@ public sealed class CausalOrderTests(ITestOutputHelper output)
     public sealed class AtFullSize(ITestOutputHelper output)
     {
         [Fact]
-        [Trait(Tier.Name, Tier.Release)]
+        [Trait(Tier.Name, Tier.Search)]
         public async Task Readers_never_see_a_write_without_its_predecessor_while_nodes_restart()
         {
             await using var cluster = await ClusterUnderTest.StartAsync(output, size: 6, settings: ElectionTimeouts.Quick);

@@ -2,89 +2,128 @@ using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Packaging;
 
-/// <summary>Runs <c>scripts/test</c> in a small repository, with stand-ins for the programs that build and test.</summary>
-public sealed class TestScriptTests : IDisposable
+/// <summary>Runs the test scripts in a small repository, with stand-ins for the programs that they call.</summary>
+public sealed class TestScriptTests : IAsyncLifetime
 {
     // Stands in for dotnet and the other scripts. The stage that STAGE names gets the OUTCOME, after it has run the ACTION.
     private const string StandIn = """
         #!/usr/bin/env bash
         [ "$1" != --list-sdks ] || echo 10.0.100
+        [[ $0 != */publish ]] || { mkdir -p "${@: -1}" && cp "$0" "${@: -1}/keva"; }
+        [[ $2 != build-commits ]] || echo "built: ${*:3}"
         [ "$1" = test ] || exit 0
         until [ "$1" = --results-directory ]; do shift; done
-        if [ "${2##*/}" = "${STAGE:-}" ]; then $ACTION; else OUTCOME=Passed; fi
-        echo "<UnitTestResult testName=\"test\" duration=\"00:00:01\" outcome=\"$OUTCOME\" />" >"$2/test.trx"
+        if [[ $2 == *-results/${STAGE:-none}* ]]; then $ACTION; else OUTCOME=Passed; fi
+        echo "<UnitTestResult testName=\"the_test\" duration=\"00:00:01\" outcome=\"$OUTCOME\" />" >"$2/test.trx"
         [ "$OUTCOME" != Failed ]
+        """;
+
+    // The real project files, so that the stages find their real inputs. Each kind of test with real nodes gets one file.
+    private const string Preparation = """
+        git init -q && echo artifacts >.gitignore && chmod +x dotnet && mkdir -p scripts docs/development
+        (cd "$SOURCES" && cp -r --parents scripts/{test,search,lib} {src,tests}/*/*.csproj tests/*/Released/Releases.cs "$OLDPWD")
+        cp dotnet scripts/publish && cp dotnet scripts/simulate && cd tests/Keva.Cluster.Tests
+        echo '[Fact]' >PlainTests.cs
+        echo '[Trait(Tier.Name, Tier.Release)]' >LongTests.cs
+        echo '[Trait(Tier.Name, Tier.Search)]' >HugeTests.cs
         """;
 
     private const string Commit = "git add --all && git -c user.name=test -c user.email=test@keva.example commit -q --allow-empty -m test";
     private const string Release = "scripts/test --release";
 
     private static readonly string[] Stages =
-        ["classes", "aspire", "simulator", "nodes", "long", "timed", "ordinary", "ordinary-timed", "fuzzing", "planted", "seeds"];
+        ["conventions", "classes", "aspire", "simulator", "nodes", "long", "ordinary", "timed", "planted", "seeds"];
 
     private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Dispose();
+    public async Task InitializeAsync()
+    {
+        await File.WriteAllTextAsync(directory.Sub("dotnet"), StandIn);
+        await RunAsync(Preparation);
+    }
+
+    public Task DisposeAsync()
+    {
+        directory.Dispose();
+        return Task.CompletedTask;
+    }
 
     [FactIfCommit("HEAD")]
-    public async Task A_second_run_repeats_and_reports_only_the_stage_that_had_a_failed_or_skipped_test()
+    public async Task An_edit_repeats_only_the_stages_that_read_the_file_and_a_commit_repeats_none()
     {
-        await PrepareAsync();
-        foreach (var outcome in new[] { "Failed", "NotExecuted" })
+        Assert.Equal(Stages, StagesOf(await RunAsync(Release)));
+        Assert.Empty(StagesOf(await RunAsync($"{Commit} && {Release}")));
+
+        foreach (var (file, stages) in new[]
         {
-            Assert.Equal(Stages, StagesOf(await RunAsync($"STAGE=long OUTCOME={outcome} {Release} --fresh", exitCode: 1)));
+            ("docs/development/TESTING.md", "conventions"),
+            ("tests/Keva.Cluster.Tests/HugeTests.cs", "conventions"),
+            ("tests/Keva.Cluster.Tests/PlainTests.cs", "conventions nodes"),
+            ("tests/Keva.Cluster.Tests/LongTests.cs", "conventions long"),
+            ("tests/Keva.Cluster.Tests/Harness.cs", "conventions nodes long ordinary timed"),
+            ("tests/Keva.Simulator.Tests/Story.cs", "conventions simulator"),
+            ("src/Keva.Raft/Raft.cs", "conventions classes simulator nodes long ordinary timed planted seeds"),
+        })
+        {
+            var output = await RunAsync($"echo // >>{file} && {Release}");
 
-            var resumed = await RunAsync(Release);
-
-            Assert.Equal(["long"], StagesOf(resumed));
-            Assert.Contains("long (earlier failures on this commit: 1)", resumed, StringComparison.Ordinal);
-            Assert.EndsWith("\n9 passed, 0 failed, 0 skipped\n", resumed, StringComparison.Ordinal);
+            Assert.Equal((file, stages), (file, string.Join(' ', StagesOf(output))));
+            Assert.Equal(file.StartsWith("src/", StringComparison.Ordinal), output.Contains("== native-build", StringComparison.Ordinal));
         }
     }
 
     [FactIfCommit("HEAD")]
-    public async Task A_cached_result_is_reused_only_for_a_full_run_of_an_unchanged_commit()
+    public async Task A_stage_that_passes_after_a_failed_or_skipped_test_reports_that_failure()
     {
-        await PrepareAsync();
-        await RunAsync($"{Release} --filter One");
-        await RunAsync($"STAGE=classes OUTCOME=Passed ACTION='touch edited' {Release} && rm edited");
+        await RunAsync($"STAGE=long OUTCOME=Failed {Release}", exitCode: 1);
+        var flaky = await RunAsync(Release);
+        Assert.Equal(["long"], StagesOf(flaky));
+        Assert.Contains("FLAKY, failed earlier on the same files: the_test", flaky, StringComparison.Ordinal);
+        Assert.EndsWith("\n8 passed, 0 failed, 0 skipped\n", flaky, StringComparison.Ordinal);
 
-        Assert.Equal(Stages, StagesOf(await RunAsync(Release)));
-        Assert.Empty(StagesOf(await RunAsync(Release)));
-        Assert.Equal(Stages, StagesOf(await RunAsync($"touch edited && {Release}")));
-        Assert.Equal(Stages, StagesOf(await RunAsync($"{Commit} && {Release}")));
+        await RunAsync($"STAGE=long OUTCOME=NotExecuted {Release} --stage long", exitCode: 1);
+        await RunAsync($"echo // >>tests/Keva.Cluster.Tests/LongTests.cs && {Release}");
+        var mended = await RunAsync(Release);
+        Assert.Empty(StagesOf(mended));
+        Assert.Contains("failed before the last change: the_test", mended, StringComparison.Ordinal);
     }
 
     [FactIfCommit("HEAD")]
-    public async Task Running_one_stage_skips_unneeded_builds_and_caches_the_result_for_the_full_run()
+    public async Task A_result_counts_only_if_all_tests_of_the_stage_ran_on_files_that_stayed_unchanged()
     {
-        await PrepareAsync();
+        await RunAsync($"{Release} --filter One && scripts/test");
+        await RunAsync("STAGE=nodes OUTCOME=Passed ACTION='touch docs/EDITED.md' scripts/test --all && rm docs/EDITED.md");
+        Assert.Equal(["nodes"], StagesOf(await RunAsync("scripts/test --all")));
 
-        var alone = await RunAsync($"{Release} --stage seeds");
+        Assert.Empty(StagesOf(await RunAsync("scripts/test")));
+        Assert.Equal(Stages[5..], StagesOf(await RunAsync(Release)));
+        Assert.Equal(Stages[..5], StagesOf(await RunAsync("scripts/test --all --fresh")));
+        Assert.Equal(Stages[..5], StagesOf(await RunAsync("rm -rf .git && scripts/test >/dev/null && scripts/test")));
+    }
 
-        Assert.Equal(["seeds"], StagesOf(alone));
-        Assert.DoesNotContain("native-build", alone, StringComparison.Ordinal);
-        Assert.Equal(Stages[..^1], StagesOf(await RunAsync(Release)));
+    [FactIfCommit("HEAD")]
+    public async Task A_stage_that_runs_alone_gets_only_the_builds_that_it_needs()
+    {
+        var seeds = await RunAsync($"{Release} --stage seeds");
+        var nodes = await RunAsync("scripts/test --all --stage nodes");
+        var search = await RunAsync("scripts/search --stage fuzzing");
+
+        Assert.Equal(["seeds"], StagesOf(seeds));
+        Assert.DoesNotContain("native-build", seeds + search, StringComparison.Ordinal);
+        Assert.Contains($"built: {Released.Releases.Neighbour}\n", nodes.Split("== nodes")[0], StringComparison.Ordinal);
+        Assert.EndsWith("\n1 passed, 0 failed, 0 skipped\n", search, StringComparison.Ordinal);
         Assert.Empty(await RunAsync("scripts/test --all --stage seeds", exitCode: 2));
     }
 
     private static string[] StagesOf(string output) =>
         [.. Stages.Where(stage => output.Contains($"== {stage}\n", StringComparison.Ordinal))];
 
-    private async Task PrepareAsync()
-    {
-        await File.WriteAllTextAsync(directory.Sub("dotnet"), StandIn);
-        await RunAsync(
-            "git init -q && echo artifacts >.gitignore && chmod +x dotnet && mkdir scripts && cp \"$SCRIPTS\"/test* scripts "
-            + $"&& cp dotnet scripts/publish && cp dotnet scripts/simulate && {Commit}");
-    }
-
     private async Task<string> RunAsync(string command, int exitCode = 0)
     {
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PATH"] = $"{directory.Path}:{BashCommand.Path}",
-            ["SCRIPTS"] = Repository.PathOf("scripts"),
+            ["SOURCES"] = Repository.Root,
         };
         var result = await BashCommand.RunAsync(command, directory.Path, environment);
         Assert.True(result.ExitCode == exitCode, result.Output + result.Errors);

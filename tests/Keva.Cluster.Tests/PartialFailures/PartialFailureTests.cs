@@ -37,7 +37,7 @@ public sealed class PartialFailureTests(ITestOutputHelper output) : IAsyncLifeti
     });
 
     [FactOnHosts]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task A_healthy_majority_serves_through_each_partial_failure() => story.RunAsync(async () =>
     {
         await RestartFirewallAsync();
@@ -50,7 +50,7 @@ public sealed class PartialFailureTests(ITestOutputHelper output) : IAsyncLifeti
     });
 
     [FactOnHosts]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task Leaders_stay_if_all_disks_are_slow_or_a_link_flaps() => story.RunAsync(async () =>
     {
         await SlowAllDisksAsync();

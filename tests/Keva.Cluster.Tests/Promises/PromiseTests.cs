@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Promises;
 
 /// <summary>Runs each promise of the manual on every layout and through every front, and compares with the table of differences.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class PromiseTests(ITestOutputHelper output)
 {
     private readonly DifferenceTable table = DifferenceTable.Read();

@@ -70,7 +70,7 @@ public sealed class QueueLayoutTests(ITestOutputHelper output)
     public Task Workers_empty_queues_in_a_full_store_and_pass_over_failing_jobs() => RunInFullStoreAsync(jobs: 60);
 
     [Fact]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task Workers_empty_long_queues_in_a_full_store() => RunInFullStoreAsync(jobs: 3000);
 
     private async Task RunInFullStoreAsync(int jobs)

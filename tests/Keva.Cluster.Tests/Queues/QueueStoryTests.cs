@@ -39,7 +39,7 @@ public sealed class QueueStoryTests(ITestOutputHelper output) : IAsyncLifetime
     public Task Each_job_counts_once_despite_faults_and_a_move() => RunAsync(600, HarmWorkersAsync, SpreadAsync, KillLeaderAsync);
 
     [FactOnLinux]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task Each_of_ten_thousand_jobs_counts_once_despite_faults_and_a_move() => RunAsync(
         10_000,
         HarmWorkersAsync, KillLeaderAsync, PauseLeaderAsync, () => Task.WhenAll(SpreadAsync(), HarmWorkersAsync()),

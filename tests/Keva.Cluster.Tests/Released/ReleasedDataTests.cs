@@ -4,7 +4,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>The current build can still open the data that each release wrote.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ReleasedDataTests(ITestOutputHelper output)
 {
     /// <summary>All releases, and the one that is being made.</summary>
@@ -36,6 +35,7 @@ public sealed class ReleasedDataTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task The_backup_of_each_release_is_restored_with_all_keys_and_their_revisions()
     {
         var restored = 0;

@@ -8,7 +8,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>The current build continues the move in which each release was killed.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ReleasedMoveTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryDirectory data = new();

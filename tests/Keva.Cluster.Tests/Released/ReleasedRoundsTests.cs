@@ -9,7 +9,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>The current build ends the transactions over several Raft groups in which each release was killed.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class ReleasedRoundsTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TemporaryDirectory data = new();

@@ -20,6 +20,10 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
 
     [FactIfCommit(FirstWithSpaces)]
     [Trait(Tier.Name, Tier.Release)]
+    public Task A_rolling_upgrade_from_the_first_release_with_spaces_loses_no_write() => UpgradeAsync(FirstWithSpaces, count: 3);
+
+    [FactIfCommit(FirstWithSpaces)]
+    [Trait(Tier.Name, Tier.Search)]
     public Task A_rolling_upgrade_of_twenty_spaces_from_the_first_release_with_spaces_loses_no_write() =>
         UpgradeAsync(FirstWithSpaces, count: 20);
 

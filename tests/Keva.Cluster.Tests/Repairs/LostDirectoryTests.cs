@@ -23,7 +23,7 @@ public sealed class LostDirectoryTests(ITestOutputHelper output)
     public Task A_repair_loses_no_write_from_before_the_backup_or_from_a_part_that_kept_its_majority() => LoseAndRepairAsync(seed: 1);
 
     [Theory]
-    [Trait(Tier.Name, Tier.Release)]
+    [Trait(Tier.Name, Tier.Search)]
     [MemberData(nameof(FurtherSeeds))]
     public Task After_a_repair_of_random_lost_directories_no_key_is_older_than_the_backup(int seed) => LoseAndRepairAsync(seed);
 

@@ -3,7 +3,6 @@ using Keva.Cluster.Tests.Harness;
 namespace Keva.Cluster.Tests.Security;
 
 /// <summary><c>keva cert create</c> and <c>--ca</c>, as an operator uses them.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class CertCommandTests : IDisposable
 {
     private readonly TemporaryDirectory directory = new();
@@ -11,6 +10,7 @@ public sealed class CertCommandTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait(Builds.Name, Builds.Both)]
     public async Task Created_certificates_work_for_nodes_and_clients()
     {
         var ports = Enumerable.Range(0, 6).Select(_ => FreePorts.Next()).ToArray();

@@ -10,7 +10,6 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Security;
 
 /// <summary>The procedure in docs/SECURITY.md for securing a cluster that is in use.</summary>
-[Trait(Builds.Name, Builds.Both)]
 public sealed class SecuringProcedureTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan MaxOperation = TimeSpan.FromSeconds(15);

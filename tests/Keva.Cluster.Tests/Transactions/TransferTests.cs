@@ -143,7 +143,7 @@ public sealed class TransferTests(ITestOutputHelper output)
     public sealed class AtFullSize(ITestOutputHelper output)
     {
         [FactOnHosts]
-        [Trait(Tier.Name, Tier.Release)]
+        [Trait(Tier.Name, Tier.Search)]
         public async Task Transfers_of_64_clients_survive_each_fault_on_the_way_to_nine_nodes_and_back()
         {
             await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, onHosts: true);

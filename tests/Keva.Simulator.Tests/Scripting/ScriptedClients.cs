@@ -83,8 +83,11 @@ internal sealed class ScriptedClients(ScriptedCluster cluster)
                 client.Write(node.Machine, key, OnAnswer);
             }
 
-            void OnAnswer(bool isServed) => Simulated.After(TimeSpan.FromMilliseconds(isServed ? 25 : 10), () =>
-                Send(client, isServed ? node : Simulated.FeatureRandom.Pick(known().Except([node]).ToArray()), isServed ? 0 : failures + 1));
+            void OnAnswer(bool isServed)
+            {
+                var next = isServed ? node : Simulated.FeatureRandom.Pick(known().Except([node]).ToArray());
+                Simulated.After(TimeSpan.FromMilliseconds(isServed ? 25 : 10), () => Send(client, next, isServed ? 0 : failures + 1));
+            }
         }
     }
 

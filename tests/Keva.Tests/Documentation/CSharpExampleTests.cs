@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Keva.Tests.Documentation;
 
 /// <summary>The C# examples on the packages' pages compile.</summary>
+[Trait(Tier.Name, Tier.Conventions)]
 public sealed class CSharpExampleTests
 {
     public static TheoryData<string> Pages =>

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Keva.Tests.Documentation;
 
 /// <summary>Every link from a page to a file or to a heading leads somewhere.</summary>
+[Trait(Tier.Name, Tier.Conventions)]
 public sealed partial class PageLinkTests
 {
     public static TheoryData<string> Pages => new(

@@ -7,9 +7,8 @@ namespace Keva.Tests.Fuzzing.Engine;
 /// How long to fuzz. By default, every run makes a fixed number of tries with a fixed seed. <c>KEVA_FUZZ_SECONDS=600</c> divides that time
 /// among the targets and uses a fresh seed. <c>KEVA_FUZZ_SEED</c> chooses the seed, and <c>KEVA_FUZZ_TARGET</c> chooses one target.
 /// <c>KEVA_FUZZ_LAST_INPUT</c> names a file for the current input, which would otherwise be lost if a reader overflows the stack.
-/// <c>KEVA_FUZZ_FACTOR</c> multiplies the fixed number of tries.
 /// </summary>
-internal sealed record FuzzBudget(ulong Seed, TimeSpan? Time, long Factor, string? OnlyTarget, string? LastInputFile)
+internal sealed record FuzzBudget(ulong Seed, TimeSpan? Time, string? OnlyTarget, string? LastInputFile)
 {
     private const ulong FixedSeed = 3700;
 
@@ -20,7 +19,6 @@ internal sealed record FuzzBudget(ulong Seed, TimeSpan? Time, long Factor, strin
         return new FuzzBudget(
             Number("KEVA_FUZZ_SEED") ?? fresh,
             seconds is { } given ? TimeSpan.FromSeconds(given) : null,
-            (long)(Number("KEVA_FUZZ_FACTOR") ?? 1),
             Environment.GetEnvironmentVariable("KEVA_FUZZ_TARGET"),
             Environment.GetEnvironmentVariable("KEVA_FUZZ_LAST_INPUT"));
     }
@@ -37,7 +35,7 @@ internal sealed record FuzzBudget(ulong Seed, TimeSpan? Time, long Factor, strin
     {
         if (Time is not { } total)
         {
-            return number => number < tries * Factor;
+            return number => number < tries;
         }
 
         var share = OnlyTarget is null ? total / shares : total;

@@ -1,5 +1,5 @@
-# The report at the end of scripts/test. Reads the file "result" and the TRX files of each stage. Exits with 1 if the run has failed.
-# Variables: tier, and the run's duration in seconds.
+# The report at the end of a run. Reads the files "result" and "earlier-failures" and the TRX files of each stage. Exits with 1 if the run
+# has failed. Variables: maySkip, the stages that were remembered instead of run, and the run's duration in seconds.
 
 function attribute(name,    text) {
   text = $0
@@ -21,11 +21,19 @@ function minutes(time) {
   return sprintf("%3d:%02d", time / 60, time % 60)
 }
 
-FILENAME !~ /\.trx$/ {
+FILENAME ~ /result$/ {
   split($0, stage, "\t")
-  earlier = stage[4] > 0 ? " (earlier failures on this commit: " stage[4] ")" : ""
-  stages = stages sprintf("%s  %s%s%s\n", minutes(stage[2]), stage[1], stage[3] == "ok" ? "" : ": FAILED", earlier)
+  note = index(remembered " ", " " stage[1] " ") ? " (passed earlier on the same files)" : ""
+  stages = stages sprintf("%s  %s%s%s\n", minutes(stage[2]), stage[1], stage[3] == "ok" ? "" : ": FAILED", note)
   failedStages += stage[3] != "ok"
+  next
+}
+
+# Each line has the hash of the files on which a test has failed. The result's own directory is named after its hash, too.
+FILENAME ~ /earlier-failures$/ {
+  verdict = index(FILENAME, $1) ? "FLAKY, failed earlier on the same files:" : "failed before the last change:"
+  $1 = ""
+  stages = stages "          " verdict $0 "\n"
   next
 }
 
@@ -85,13 +93,13 @@ END {
 
   # The simulator's own runs write no TRX file.
   noneRan = trxFiles > 0 && count["passed"] + count["failed"] == 0
-  wrongSkips = tier != "quick" && count["skipped"] > 0
+  wrongSkips = !maySkip && count["skipped"] > 0
   if (noneRan) {
     print "No test was run."
   }
 
   if (wrongSkips) {
-    print "With --" tier ", a skipped test fails the run. docs/development/TESTING.md says what the tests need."
+    print "A skipped test fails this run. docs/development/TESTING.md says what the tests need."
   }
 
   # A stage can fail although no test has: the build, the simulator's own runs, or a test process that has crashed.

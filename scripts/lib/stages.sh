@@ -1,0 +1,98 @@
+# What scripts/test and scripts/search share: builds, test runs, and the report. The caller sets $results, and defines place_of.
+
+refuse() {
+  echo "$1" >&2
+  exit 2
+}
+
+# Arguments: a word, and a list of words.
+is_among() {
+  [[ " $2 " == *" $1 "* ]]
+}
+
+prepare_run() {
+  if ! command -v dotnet >/dev/null 2>&1 || ! dotnet --list-sdks | grep -q '^10\.'; then
+    echo "The .NET 10 SDK is needed to build and test Keva, and was not found (see https://dotnet.microsoft.com/download)." >&2
+    exit 1
+  fi
+
+  trap 'dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1' EXIT
+
+  # Most processes here, including the compiler, exit before profile-guided optimization pays off. W^X slows down their JIT compiler.
+  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
+
+  # One compiler for all projects, also of older releases: it has to warm up only once.
+  export UseSharedCompilation=true KEVA_SHARE_COMPILER=1
+
+  # Each stage sets these itself, so that the caller's environment cannot change its result.
+  unset KEVA_PROGRAM KEVA_NATIVE_PROGRAM KEVA_TIME_LIMITS KEVA_RESTARTS KEVA_GOSSIP_MINUTES KEVA_REWRITE KEVA_WRITE_RELEASED
+  unset KEVA_STAGE_INPUTS "${!KEVA_FUZZ_@}" "${!KEVA_STORY_@}"
+}
+
+# Arguments: a name, and a command. Runs the command, and writes its duration and its result to the file "result" for the report.
+record() {
+  local name=$1 began=$SECONDS result=ok place
+  place=$(place_of "$name")
+  shift
+  echo "== $name"
+  mkdir -p "$place"
+  rm -f "$place"/*.trx "$place/result"
+  "$@" || result=FAILED
+  if [ -z "${may_skip:-}" ] && grep -qs 'outcome="NotExecuted"' "$place"/*.trx; then
+    result=FAILED
+  fi
+
+  printf '%s\t%s\t%s\n' "$name" $((SECONDS - began)) $result >"$place/result"
+  [ $result = ok ]
+}
+
+build() {
+  dotnet build Keva.sln -c Release --nologo -v quiet "$@"
+}
+
+# The commits of the older releases that tests start. Without an argument, all of them; otherwise the neighbour.
+released_commits() {
+  local file=tests/Keva.Cluster.Tests/Released/Releases.cs name='Release[0-9_]*'
+  [ $# -eq 0 ] || name=$(sed -n 's/.* const string Neighbour = \(.*\);/\1/p' $file)
+  sed -n "s/.* const string $name = \"\(.*\)\";/\1/p" $file
+}
+
+# Arguments: commits. A build beside running nodes would stall them, so all builds come first.
+build_releases() {
+  dotnet artifacts/bin/Keva.Benchmarks/release/Keva.Benchmarks.dll build-commits "$@"
+}
+
+# Arguments: the project, a filter by the traits in tests/Keva.Tests/Tier.cs, and options for 'dotnet test'.
+run() {
+  local project=$1 filter=$2
+  shift 2
+  dotnet test "artifacts/bin/$project/release/$project.dll" --nologo --filter "($filter)${only:+&($only)}" \
+    --logger "trx;LogFilePrefix=$project" --results-directory "$place" "$@"
+}
+
+# As in scripts/simulate, the simulator collects garbage rarely.
+run_simulator() {
+  DOTNET_GCgen0size=0x40000000 run Keva.Simulator.Tests "$@"
+}
+
+# Ordinary builds live for a few seconds here. Call counting and recompilation cost such processes more than they gain.
+run_nodes() {
+  DOTNET_TC_CallCounting=0 run Keva.Cluster.Tests "$@"
+}
+
+run_timed() {
+  KEVA_TIME_LIMITS=1 run_nodes "$1" -- xUnit.ParallelizeTestCollections=false
+}
+
+# Arguments: the names of builds and stages. Fails if one of them has failed.
+report() {
+  local name place file files=()
+  for name; do
+    place=$(place_of "$name")
+    for file in "$place/result" "$place/earlier-failures" "$place"/*.trx; do
+      [ ! -e "$file" ] || files+=("$file")
+    done
+  done
+  awk -v maySkip="${may_skip:-}" -v remembered="${remembered:-}" -v seconds="$SECONDS" \
+    -f scripts/lib/test-report.awk "${files[@]}" </dev/null
+}

@@ -13,7 +13,7 @@ public sealed class ContentionTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Limit = 40;
 
-    private readonly HttpClient http = new();
+    private readonly HttpClient http = new ClientSide().CreateClient(2 * Eventually.Deadline);
     private readonly List<KevaProcess> started = [];
     private readonly Dictionary<string, KevaProcess> instances = [];
     private ClusterUnderTest cluster = null!;

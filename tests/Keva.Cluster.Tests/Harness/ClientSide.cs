@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Keva.Benchmarks.Hosts;
 using Keva.Client;
@@ -28,6 +29,9 @@ internal sealed class ClientSide(TestHost? host = null)
     public KevaClientOptions OptionsFor(params NodeUnderTest[] nodes) =>
         new() { Addresses = AddressesOf(nodes), Handler = CreateHandler() };
 
+    /// <summary>A client for servers that may die. It reports each lost connection as an <see cref="HttpRequestException"/>.</summary>
+    public HttpClient CreateClient(TimeSpan timeout) => new(new ResetHandler(CreateHandler())) { Timeout = timeout };
+
     public SocketsHttpHandler CreateHandler()
     {
         var handler = new SocketsHttpHandler
@@ -45,5 +49,21 @@ internal sealed class ClientSide(TestHost? host = null)
         }
 
         return handler;
+    }
+
+    // HttpClient does not wrap the exception if a dying server resets a connection right after accepting it.
+    private sealed class ResetHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await base.SendAsync(request, cancellationToken);
+            }
+            catch (SocketException exception)
+            {
+                throw new HttpRequestException(exception.Message, exception);
+            }
+        }
     }
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 
@@ -27,7 +26,7 @@ internal sealed record ClusterResponse(string? Leader, long Term, long CommitInd
 /// <summary>An ordinary HTTP client for one node. It does not follow redirects.</summary>
 internal sealed class NodeClient(string url, ClientSide? side = null) : IDisposable
 {
-    private readonly HttpClient http = new((side ?? new ClientSide()).CreateHandler()) { Timeout = TimeSpan.FromSeconds(20) };
+    private readonly HttpClient http = (side ?? new ClientSide()).CreateClient(TimeSpan.FromSeconds(20));
 
     /// <summary>The token to send with each request; null for none.</summary>
     public string? Token { get; set; }
@@ -88,26 +87,13 @@ internal sealed class NodeClient(string url, ClientSide? side = null) : IDisposa
             request.Content.Headers.ContentType = contentType is null ? null : MediaTypeHeaderValue.Parse(contentType);
         }
 
-        using var response = await SendAsync(request, cancellation);
+        using var response = await http.SendAsync(request, cancellation);
         var headers = response.Headers.Concat(response.Content.Headers)
             .ToDictionary(one => one.Key, one => string.Join(", ", one.Value), StringComparer.OrdinalIgnoreCase);
         return new Answer(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation), headers);
     }
 
     public static string PathOf(string key) => "/v1/storage/key/" + Uri.EscapeDataString(key);
-
-    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
-    {
-        try
-        {
-            return await http.SendAsync(request, cancellation);
-        }
-        catch (SocketException exception)
-        {
-            // HttpClient does not wrap this exception if a dying node resets a connection right after accepting it.
-            throw new HttpRequestException(exception.Message, exception);
-        }
-    }
 
     private static MemberResponse ReadMember(JsonElement member) =>
         new(

@@ -81,7 +81,7 @@ internal static class AdviceSources
     private static async Task<JsonElement> DashboardAsync(this NodeUnderTest node)
     {
         const string Data = "data:";
-        using var http = new HttpClient(node.ClientSide.CreateHandler()) { Timeout = Eventually.Deadline };
+        using var http = node.ClientSide.CreateClient(Eventually.Deadline);
         http.DefaultRequestHeaders.Accept.Add(new MediaTypeWithQualityHeaderValue("text/event-stream"));
         using var reader = new StreamReader(await http.GetStreamAsync($"{node.Url}/v1/dashboard"));
         while (await reader.ReadLineAsync() is { } line)

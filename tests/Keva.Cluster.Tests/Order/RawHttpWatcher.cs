@@ -60,7 +60,7 @@ internal sealed class RawHttpWatcher : IAsyncDisposable
 
     private async Task RunAsync(IReadOnlyList<string> urls, string query, ClientSide side)
     {
-        using var http = new HttpClient(side.CreateHandler());
+        using var http = side.CreateClient(2 * Eventually.Deadline);
         for (var attempt = 0; !stop.IsCancellationRequested; attempt++)
         {
             try

@@ -27,6 +27,7 @@ prepare_run() {
   # Each stage sets these itself, so that the caller's environment cannot change its result.
   unset KEVA_PROGRAM KEVA_NATIVE_PROGRAM KEVA_TIME_LIMITS KEVA_RESTARTS KEVA_GOSSIP_MINUTES KEVA_REWRITE KEVA_WRITE_RELEASED
   unset KEVA_STAGE_INPUTS "${!KEVA_FUZZ_@}" "${!KEVA_STORY_@}"
+  export KEVA_BUILT_RELEASES=none
 }
 
 # Arguments: a name, and a command. Runs the command, and writes its duration and its result to the file "result" for the report.
@@ -59,6 +60,7 @@ released_commits() {
 
 # Arguments: commits. A build beside running nodes would stall them, so all builds come first.
 build_releases() {
+  export KEVA_BUILT_RELEASES="$*"
   dotnet artifacts/bin/Keva.Benchmarks/release/Keva.Benchmarks.dll build-commits "$@"
 }
 

@@ -50,6 +50,7 @@ public sealed class RevocationTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(WithoutRevocations)]
+    [Trait(Tier.Name, Tier.Release)]
     public async Task Beside_an_older_node_holders_have_names_but_a_revocation_is_refused()
     {
         var before = await Releases.ProgramOfAsync(WithoutRevocations);

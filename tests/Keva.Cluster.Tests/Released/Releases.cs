@@ -41,9 +41,14 @@ internal static class Releases
     /// <summary>The directories of all releases, and of the one that is being made.</summary>
     public static IEnumerable<string> DirectoriesWithWritten => Written is { } written ? Directories.Append(written) : Directories;
 
-    /// <summary>The ordinary build of a release. The scripts build it before any node starts. Otherwise this call builds it.</summary>
-    public static async Task<string> ProgramOfAsync(string commit) =>
-        (await new ReleasedBuilds(Repository.Root).ForCommitAsync(commit, prefersNative: false, CancellationToken.None)).Program;
+    /// <summary>The ordinary build of a release. Only a test that runs without the scripts builds it here.</summary>
+    public static async Task<string> ProgramOfAsync(string commit)
+    {
+        Assert.True(
+            Environment.GetEnvironmentVariable("KEVA_BUILT_RELEASES")?.Contains(commit, StringComparison.Ordinal) != false,
+            $"This stage has not built {commit}, and a build would stall the running nodes. Give the test the trait Tier.Release.");
+        return (await new ReleasedBuilds(Repository.Root).ForCommitAsync(commit, prefersNative: false, CancellationToken.None)).Program;
+    }
 
     /// <summary>The names of the releases that have the file, and of the one that is being made.</summary>
     public static TheoryData<string> NamesWith(string file) =>

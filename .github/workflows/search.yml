@@ -17,4 +17,4 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           dotnet-version: 10.0.x
-      - run: scripts/search --seeds 3000 --fuzz 1800
+      - run: scripts/search --stage seeds --stage stories --stage fuzzing --seeds 3000 --fuzz 1800

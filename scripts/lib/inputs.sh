@@ -52,7 +52,7 @@ paths_of() {
     conventions) echo '*' ;;
     classes)
       compiled_with tests/Keva.Tests
-      printf '%s\n' src/ keva.toml docs/ -docs/development/TESTING.md -docs/development/RELEASING.md -tests/Keva.Simulator/Planted/
+      printf '%s\n' src/ keva.toml docs/ -docs/development/{RELEASING,SIMULATOR,TESTING}.md -tests/Keva.Simulator/Planted/
       ;;
     aspire) compiled_with tests/Keva.Aspire.Tests ;;
     simulator) compiled_with tests/Keva.Simulator.Tests && echo src/ ;;

@@ -18,6 +18,9 @@ prepare_run() {
 
   trap 'dotnet build-server shutdown --vbcscompiler >/dev/null 2>&1' EXIT
 
+  # 'dotnet test' handles Ctrl-C itself. Without this trap, the stage would count as failed, and the next one would begin.
+  trap 'exit 130' INT
+
   # Most processes here, including the compiler, exit before profile-guided optimization pays off. W^X slows down their JIT compiler.
   export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 

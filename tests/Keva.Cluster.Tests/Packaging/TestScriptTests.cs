@@ -14,7 +14,7 @@ public sealed class TestScriptTests : IAsyncLifetime
         [ "$1" = test ] || exit 0
         until [ "$1" = --results-directory ]; do shift; done
         if [[ $2 == *-results/${STAGE:-none}* ]]; then $ACTION; else OUTCOME=Passed; fi
-        echo "<UnitTestResult testName=\"the_test\" duration=\"00:00:01\" outcome=\"$OUTCOME\" />" >"$2/test.trx"
+        echo "<UnitTestResult testName=\"${NAME:-the_test}\" duration=\"00:00:01\" outcome=\"$OUTCOME\" />" >"$2/test.trx"
         [ "$OUTCOME" != Failed ]
         """;
 
@@ -86,6 +86,18 @@ public sealed class TestScriptTests : IAsyncLifetime
         var mended = await RunAsync(Release);
         Assert.Empty(StagesOf(mended));
         Assert.Contains("failed before the last change: the_test", mended, StringComparison.Ordinal);
+    }
+
+    [FactIfCommit("HEAD")]
+    public async Task A_failure_waits_for_a_run_that_repeats_its_test_and_an_interrupted_stage_is_no_failure()
+    {
+        const string Classes = "STAGE=classes scripts/test --stage classes";
+        await RunAsync($"NAME=slow OUTCOME=Failed {Classes} --all", exitCode: 1);
+        await RunAsync($"stop() {{ kill -INT $PPID; }}; export -f stop; ACTION=stop OUTCOME=Failed {Classes}", exitCode: 130);
+
+        Assert.DoesNotContain("FLAKY", await RunAsync($"OUTCOME=Passed {Classes}"), StringComparison.Ordinal);
+        var repeated = await RunAsync($"NAME=slow OUTCOME=Passed {Classes} --all");
+        Assert.EndsWith(": slow", Assert.Single(repeated.Split('\n'), line => line.Contains("FLAKY", StringComparison.Ordinal)));
     }
 
     [FactIfCommit("HEAD")]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Keva.Cli.Commands.UserCommands;
 using Keva.Cli.Hosting;
 
 namespace Keva.Cli.Commands.Locks;

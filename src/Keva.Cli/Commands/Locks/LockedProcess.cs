@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using Keva.Cli.Commands.UserCommands;
 using Keva.Client;
 
 namespace Keva.Cli.Commands.Locks;
@@ -38,7 +39,7 @@ internal static class LockedProcess
         start.Environment["KEVA_FENCE"] = held.Fence.ToString(CultureInfo.InvariantCulture);
         ProcessTree.AdoptOrphans();
         using var suspensions = new SuspendSignals();
-        using var watchdog = new LockWatchdog();
+        using var watchdog = new CommandWatchdog();
         try
         {
             using var process = signals.Start(start);
@@ -58,7 +59,7 @@ internal static class LockedProcess
     /// These may outlive the command: for example, a shell that gets a signal ends at once, and leaves its child processes running.
     /// </summary>
     private static async Task WaitForExitAsync(
-        Process command, KevaLock held, CommandSignals signals, SuspendSignals suspensions, LockWatchdog watchdog)
+        Process command, KevaLock held, CommandSignals signals, SuspendSignals suspensions, CommandWatchdog watchdog)
     {
         var tree = new ProcessTree(command, watchdog.ProcessId);
         var report = Task.CompletedTask;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using Keva.Cli.Commands.Locks;
+using Keva.Cli.Commands.UserCommands;
 using Keva.Client.Queues;
 
 namespace Keva.Cli.Commands.Queues;
@@ -15,7 +15,7 @@ internal sealed class JobProcess(string[] command) : IDisposable
     // A background process of the command may keep the standard error open for ever.
     private static readonly TimeSpan ErrorsTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly LockWatchdog watchdog = new();
+    private readonly CommandWatchdog watchdog = new();
 
     /// <exception cref="JobFailedException">The command's exit code is not 0.</exception>
     public async Task RunAsync(JobClaim claim, CancellationToken cancellation)

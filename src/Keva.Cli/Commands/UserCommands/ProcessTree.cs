@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Keva.Cli.Hosting;
 
-namespace Keva.Cli.Commands.Locks;
+namespace Keva.Cli.Commands.UserCommands;
 
 /// <summary>
 /// A command with all its descendants: its child processes, their children, and so on. The descendants can be listed only on Linux. On

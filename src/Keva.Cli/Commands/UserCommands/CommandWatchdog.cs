@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 
-namespace Keva.Cli.Commands.Locks;
+namespace Keva.Cli.Commands.UserCommands;
 
 /// <summary>
 /// Ends the user's command if <c>keva lock</c> is killed, for example by <c>kill -9</c> or for lack of memory. The command must not keep
@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Locks;
 /// When this program ends, the operating system closes the pipe, and the guard then ends the command. If the system has no shell, the
 /// command runs without a guard.
 /// </summary>
-internal sealed class LockWatchdog : IDisposable
+internal sealed class CommandWatchdog : IDisposable
 {
     /// <summary>The maximum number of seconds between the guard's SIGTERM and its SIGKILL.</summary>
     private const int MaxGraceSeconds = 5;

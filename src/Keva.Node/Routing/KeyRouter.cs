@@ -271,7 +271,7 @@ internal sealed class KeyRouter(
         var found = possible.Length == 0 ? null : (await store.TransactAsync(search)).Transaction;
         var deletion = new Transaction([], [.. certain, .. possible.Where((_, index) => found?.Steps[index].IsNone == false)], []);
 
-        // A client gets the answer of a round before the group has stored that answer.
+        // A client can get the answer of a round before the group has stored that answer.
         return deletion.Then.IsEmpty
             ? default
             : await RetryAsync(() => store.TransactAsync(deletion), outcome => outcome.Error is { IsHeld: true } held ? held : null);

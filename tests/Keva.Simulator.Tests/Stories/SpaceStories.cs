@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Simulator.Tests.Scripting;
 using Keva.Store;
+using Keva.Store.Commands;
 using static Keva.Simulator.Tests.Scripting.ScriptedNode;
 
 namespace Keva.Simulator.Tests.Stories;
@@ -8,6 +9,28 @@ namespace Keva.Simulator.Tests.Stories;
 /// <summary>Spaces and parts are founded, filled by moves, and reached through nodes that have no replica.</summary>
 public sealed class SpaceStories
 {
+    [Fact]
+    public void A_write_after_a_round_gets_a_higher_revision_in_the_same_group() => Story.Run(cluster =>
+    {
+        cluster.Leader.CreateSpace("a/");
+        cluster.Leader.CreateSpace("b/");
+        cluster.Wait(TimeSpan.FromSeconds(15));
+        var prefix = cluster.LeaderOfSpace("a/") == cluster.Leader ? "b/" : "a/";
+        var (main, far) = (cluster.Leader, cluster.LeaderOfSpace(prefix));
+        Assert.NotEqual(main, far);
+        cluster.Simulated.Network.Distance = (from, to) => TimeSpan.FromMilliseconds(from == far.Machine || to == far.Machine ? 60 : 0);
+        var session = main.Call("a session", services => services.Sessions.CreateAsync(TimeSpan.FromHours(1))).Session;
+        var bound = Transaction.Of(TransactionStep.Set(ScriptedNode.Bytes(prefix + "first"), default) with { Session = session });
+
+        for (var pair = 0; pair < 20; pair++)
+        {
+            var first = main.Call("a round", services => services.Keys.TransactAsync(bound));
+
+            Assert.Null(first.Error);
+            Assert.InRange(far.Set(prefix + "second", ""), first.Revision + 1, long.MaxValue);
+        }
+    });
+
     // Creating a space fails if its first election takes 15 s.
     [Fact]
     public void A_new_space_is_ready_before_the_election_timeout_and_can_be_deleted_at_once() => Story.Run(

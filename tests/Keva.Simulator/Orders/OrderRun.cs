@@ -58,6 +58,7 @@ internal sealed class OrderRun(SimulatedCluster cluster, OrderPlan plan, SeededR
 
         var ordered = new OrderedClient(cluster, caller, random.Fork());
         Start(ordered.RunAsync);
+        Start(new RoundPairClient(cluster, caller, random.Fork()).RunAsync);
         for (var step = 0; step < plan.Steps; step++)
         {
             cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(3)));

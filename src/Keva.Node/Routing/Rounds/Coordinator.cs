@@ -16,13 +16,13 @@ internal sealed class Coordinator(IRoundPorts ports, GatewayOptions options, int
 {
     private const int MaxWaiting = 16_384;
 
-    private readonly Participants participants = new(ports);
+    private readonly Participants participants = new(ports, options.LeaderWait);
     private readonly List<RoundRequest> waiting = [];
     private readonly HashSet<UInt128> expiring = [];
     private Round? round;
     private long unansweredBytes;
 
-    public bool IsIdle => round is null && waiting.Count == 0;
+    public bool IsIdle => round is null && waiting.Count == 0 && participants.Decided.IsEmpty;
 
     // A session's end outlasts an election in a participant, and still answers before its request times out.
     private TimeSpan SessionPatience => options.LeaderWait / 2;
@@ -59,6 +59,7 @@ internal sealed class Coordinator(IRoundPorts ports, GatewayOptions options, int
     /// <summary>Call this regularly, before <see cref="Proceed"/>.</summary>
     public void Tick()
     {
+        participants.Decided.FailLate();
         participants.Probe();
         statistics.SilentGroups = [.. participants.Silent];
         waiting.RemoveAll(FailIfLate);

@@ -8,7 +8,8 @@ namespace Keva.Node.Routing.Rounds;
 /// Tells the participants how rounds have ended, and remembers which of them are silent. Rounds leave a silent group out until it answers
 /// again, so a dead group delays only one round.
 /// </summary>
-internal sealed class Participants(IRoundPorts ports)
+/// <param name="patience">How long a decided write waits for its groups.</param>
+internal sealed class Participants(IRoundPorts ports, TimeSpan patience)
 {
     // Group 0 keeps a smaller decision until the next one replaces it. That saves an entry in each round.
     private const int MaxKeptDecisionBytes = 16 * 1024;
@@ -20,6 +21,9 @@ internal sealed class Participants(IRoundPorts ports)
 
     private readonly SortedDictionary<string, (TimeSpan Since, TimeSpan ProbedAt)> silent = new(StringComparer.Ordinal);
     private readonly Dictionary<string, TimeSpan> timeouts = new(StringComparer.Ordinal);
+    private TimeSpan repeatedAt;
+
+    public DecidedWrites Decided { get; } = new(ports, patience);
 
     public IReadOnlyCollection<string> Silent => silent.Keys;
 
@@ -49,6 +53,7 @@ internal sealed class Participants(IRoundPorts ports)
             }
 
             silent.Remove(group);
+            Decided.OnResolved(group, main.Counter.Open);
             if (main.Decisions.TryGetValue(group, out var decision) && decision.Value.Length > MaxKeptDecisionBytes)
             {
                 Forget(decision);
@@ -56,9 +61,16 @@ internal sealed class Participants(IRoundPorts ports)
         });
     }
 
-    /// <summary>Repeats the last command for each silent group. Call this regularly.</summary>
+    /// <summary>Repeats the last command for each group that is silent, or for which a decided write waits. Call this regularly.</summary>
     public void Probe()
     {
+        // A node that no longer leads group 0 still owes its answers, and any node may resolve a round.
+        if (ports.Now - repeatedAt >= MinTimeout)
+        {
+            repeatedAt = ports.Now;
+            Decided.GroupsAwaitedSince(ports.Now - MinTimeout).ToList().ForEach(Resolve);
+        }
+
         foreach (var (group, (since, probedAt)) in silent.ToArray())
         {
             if (ports.LedTerm is null || ports.Table.Named(group) is null)

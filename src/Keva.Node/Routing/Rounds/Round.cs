@@ -17,7 +17,7 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
 
     private readonly long number = ports.Main.Counter.Open;
     private readonly TimeSpan began = ports.Now;
-    private readonly List<(RoundRequest Request, string[] Groups)> requests = [];
+    private readonly OrderedDictionary<RoundRequest, string[]> requests = [];
     private readonly SortedDictionary<string, Ballot> ballots = new(StringComparer.Ordinal);
     private readonly SortedSet<string> skipped = new(StringComparer.Ordinal);
     private long bytes;
@@ -33,11 +33,11 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
     /// <summary>The requests that had no effect, and need another round.</summary>
     public List<RoundRequest> Postponed { get; } = [];
 
-    private RoundRequest? OnlyRequest => requests is [var (only, _)] ? only : null;
+    private RoundRequest? OnlyRequest => requests.Count == 1 ? requests.GetAt(0).Key : null;
 
     public bool HasCapacityFor(RoundRequest request) => IsEmpty
         || (!request.MustRunAlone
-            && !requests[0].Request.MustRunAlone
+            && !requests.GetAt(0).Key.MustRunAlone
             && bytes + request.Bytes <= Math.Min(maxBytes, MaxBatchBytes)
             && prefixes + request.Prefixes <= MaxPrefixes);
 
@@ -55,7 +55,7 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
             ballot.Shares.Add(share);
         }
 
-        requests.Add((request, [.. shares.Keys]));
+        requests.Add(request, [.. shares.Keys]);
         skipped.UnionWith(without);
         bytes += request.Bytes;
         prefixes += request.Prefixes;
@@ -87,7 +87,7 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
 
         // The votes count a prefix's keys before any session has ended, so sessions end last.
         RoundRequest[] ready =
-            [.. requests.Where(one => Admit(one.Request, one.Groups)).Select(one => one.Request).OrderBy(request => request.EndsSession)];
+            [.. requests.Where(one => Admit(one.Key, one.Value)).Select(one => one.Key).OrderBy(request => request.EndsSession)];
         if (ready.Length == 0)
         {
             Abort();
@@ -187,11 +187,12 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
         {
             // The leader of the first key shows a client that it can gain from reading the layout.
             var first = ballots.GetValueOrDefault(ports.Table.Layout.OwnerOf(request.Transaction.FirstKey.Span));
-            request.Answer(new WriteOutcome(TransactionRefusals.FailureOf(result), revision, false, default)
+            var answer = new WriteOutcome(TransactionRefusals.FailureOf(result), revision, false, default)
             {
                 Transaction = result,
                 SpaceLeader = first?.Leader ?? NodeId.None,
-            });
+            };
+            participants.Decided.Add(number, result.HasChanged ? requests[request] : [], request, answer);
         }
 
         foreach (var expiry in ready.Where(request => request.Expired is not null))

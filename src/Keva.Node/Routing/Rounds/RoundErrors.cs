@@ -28,6 +28,10 @@ internal static class RoundErrors
         + "Split it, or test revisions instead of values.",
         limit);
 
+    public static KevaFailure Unconfirmed(IReadOnlyList<string> groups) => new(
+        KevaError.OutcomeUnknown,
+        $"The write was decided, but no confirmation came in time from {NameList.JoinSpaces(groups)}. It takes effect there later.");
+
     public static KevaFailure Needs(string group) =>
         new(KevaError.NotReady, $"The request needs {NameList.JoinSpaces([group])}: it takes no writes now; nothing was done.");
 }

@@ -1,4 +1,6 @@
 using Keva.Node.Gateway;
+using Keva.Node.Health;
+using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Layouts;
 
@@ -107,7 +109,12 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
 
     private bool IsSkipped(Space? space, KeyRange range) => range.SkipsUnavailable && space is not null
         && (ReadPoint?.Groups.Contains(space.Name) == false
-            || stores.Main.View.EvaluateSpaces().Any(one => one.Group == space.Group && one.HasMajority == false));
+            || stores.Main.View.EvaluateSpaces().Any(one => one.Group == space.Group && !CanServe(one, range)));
+
+    // One replica is enough for a stale list.
+    private bool CanServe(SpaceHealth group, KeyRange range) => group.HasMajority != false
+        || (consistency == ReadConsistency.Stale && range.Revision == 0
+            && group.Replicas.Members.Any(member => member.Standing != MemberStanding.Silent));
 
     // Any replica that has reached the revision has the same keys at that revision, so usually no leader need confirm the read.
     private async Task<ListOutcome> AskAsync(Space? space, KeyRange range)

@@ -53,8 +53,9 @@ internal static class PageMerge
             Count = one.Count + other.Count,
             Skipped = [.. one.Skipped.Union(other.Skipped, StringComparer.Ordinal)],
 
-            // If the keys later come together, a watch from the lowest revision gets 410 instead of missing a change.
-            StoreRevision = Math.Min(one.StoreRevision, other.StoreRevision),
+            // If the keys later come together, a watch from the lowest revision gets 410 instead of missing a change. The page of a
+            // skipped group has no revision.
+            StoreRevision = new[] { one.StoreRevision, other.StoreRevision }.Where(revision => revision > 0).DefaultIfEmpty().Min(),
         };
     }
 }

@@ -31,6 +31,28 @@ public sealed class SpaceStories
         }
     });
 
+    [Fact]
+    public void A_stale_list_skips_only_the_groups_without_any_replica() => Story.Run(new(Nodes: 5), cluster =>
+    {
+        cluster.Leader.CreateSpace("a/");
+        cluster.Leader.Set("a/1", "x");
+        var revision = cluster.Leader.Set("main", "x");
+        var replicas = cluster.ReplicasOf("a/");
+        var witness = cluster.AllBut(replicas)[0];
+        cluster.Wait(TimeSpan.FromSeconds(2));
+
+        cluster.CrashAndDetect(replicas[0], replicas[1]);
+        cluster.WaitUntil("the space has no majority", () => witness.Spaces()[0].HasMajority == false);
+        Assert.Equal((2, 0), (List().Keys.Count, List().Skipped.Count));
+
+        replicas[2].Crash();
+        Assert.Equal((1, "a/"), (List().Keys.Count, Assert.Single(List().Skipped)));
+        Assert.InRange(List().StoreRevision, revision, long.MaxValue);
+
+        ListOutcome List() =>
+            witness.Call("a list", services => services.Keys.ListAsync(new KeyRange { SkipsUnavailable = true }, ReadConsistency.Stale));
+    });
+
     // Creating a space fails if its first election takes 15 s.
     [Fact]
     public void A_new_space_is_ready_before_the_election_timeout_and_can_be_deleted_at_once() => Story.Run(

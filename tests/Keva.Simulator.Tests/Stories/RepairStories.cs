@@ -1,7 +1,10 @@
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
+using Keva.Node.Placement.Removals;
+using Keva.Node.Placement.Repairs;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Tests.Scripting;
+using Keva.Store.Commands;
 using static Keva.Simulator.Tests.Scripting.ScriptedNode;
 
 namespace Keva.Simulator.Tests.Stories;
@@ -113,6 +116,39 @@ public sealed class RepairStories
         survivor.RestoreAlone(backup);
 
         Assert.InRange(survivor.Set("a/1", "z"), repaired + 1, long.MaxValue);
+    });
+
+    [Fact]
+    public void A_replica_that_is_set_aside_has_the_writes_of_its_last_decided_round() => Story.Run(new(Nodes: 5), cluster =>
+    {
+        cluster.Leader.CreateSpace("a/");
+        cluster.Leader.Set("a/1", "x");
+        var (backup, replicas) = (cluster.Leader.BackUp(), cluster.ReplicasOf("a/"));
+        var (survivor, witness) = (cluster.LeaderOfSpace("a/"), cluster.AllBut(replicas)[0]);
+        var file = ReplacedReplica.FileNameOf(witness.Process.Spaces.Table.All.Single().Group);
+        var spanning = new Transaction([], [TransactionStep.Set(Bytes("a/2"), default), TransactionStep.Set(Bytes("main"), default)], []);
+        cluster.Do(() => witness.Process.TryCall(store => store.TransactAsync(spanning), _ => { }));
+        cluster.WaitUntil("the round is decided", () => cluster.Running.Any(node => !node.Process.State!.Rounds.Decisions.IsEmpty));
+        cluster.Simulated.ChecksRules = false;
+        cluster.Crash(replicas);
+        survivor.Start();
+        witness.GetWhenServed("main");
+        cluster.Wait(TimeSpan.FromSeconds(30));
+        foreach (var lost in replicas.Except([survivor]))
+        {
+            var removal = new RemoveMember(lost.Name, OnlyIfFailed: true, Force: true) { AbandonsSpaces = true };
+            Assert.Null(cluster.Terminal.Remove(witness.Process, removal));
+        }
+
+        witness.Operate("keva restore --space", async services =>
+        {
+            using var reader = new BackupReader(new MemoryStream(backup), "the backup");
+            var description = await reader.BeginAsync(CancellationToken.None);
+            return await services.Recovery.RestoreAsync(Bytes("a/"), reader, description, force: true, CancellationToken.None);
+        });
+
+        cluster.WaitUntil("the replica is set aside", () => survivor.Machine.Files.ContainsKey(file));
+        Assert.True(survivor.Machine.Files[file].AsSpan().IndexOf("a/2"u8) >= 0, "the file has the key of the round");
     });
 
     // This story tests the simulator's own check of repairs.

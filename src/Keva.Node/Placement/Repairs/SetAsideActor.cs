@@ -57,7 +57,13 @@ internal sealed class SetAsideActor : ReceiveActor, IWithTimers
         {
             // A node that replays the repair after a restart has an empty replica, which must not overwrite the file.
             var stored = StoredReplica.Of(setup.Identity.Self, space, log, checkpoint);
-            if (stored.IsComplete && StoredGroup.Recover(log, stored.Checkpoint, stored.First) is { State.Count: > 0 } replica)
+            var replica = stored.IsComplete ? StoredGroup.Recover(log, stored.Checkpoint, stored.First) : null;
+            if (replica is not null)
+            {
+                StoredGroup.ResolveHold(space.Name, replica.State, setup.MainRounds(), setup.Clock.GetUtcNow());
+            }
+
+            if (replica is { State.Count: > 0 })
             {
                 Save(replica);
             }

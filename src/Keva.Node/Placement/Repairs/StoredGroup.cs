@@ -5,6 +5,7 @@ using Keva.Raft.Driver;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
+using Keva.Store.Rounds;
 
 namespace Keva.Node.Placement.Repairs;
 
@@ -84,6 +85,17 @@ internal sealed record StoredGroup(RecoveredServer Server, EntryId Checkpoint, l
         var refill = table.RefillOf(space);
         return await read(refill is null ? space : space with { HasMoved = true })
             ?? (refill?.Origin is { } origin ? await read(origin) : null);
+    }
+
+    /// <summary>Ends the hold of a replica that will never run again, so that its copy has the writes of a decided round.</summary>
+    /// <param name="main">The rounds in group 0.</param>
+    public static void ResolveHold(string name, StateMachine state, RoundState main, DateTimeOffset now)
+    {
+        if (state.Rounds.Hold is not null)
+        {
+            var resolution = main.ResolutionFor(name).ToTransaction() with { Time = now.ToUnixTimeMilliseconds() };
+            state.Apply(state.AppliedIndex + 1, state.AppliedTerm, resolution.Encode(default));
+        }
     }
 
     private static void Apply(RaftLog log, StateMachine state)

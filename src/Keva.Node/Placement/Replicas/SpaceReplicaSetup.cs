@@ -8,6 +8,7 @@ using Keva.Node.Hosting;
 using Keva.Node.Membership;
 using Keva.Node.Routing;
 using Keva.Raft;
+using Keva.Store.Rounds;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Placement.Replicas;
@@ -57,6 +58,9 @@ internal sealed record SpaceReplicaSetup(
     public Action<GroupId> DeleteCheckpoints { get; init; } = static _ => { };
 
     public required SaveFile SaveFile { get; init; }
+
+    /// <summary>Returns the rounds in this node's replica of group 0.</summary>
+    public required Func<RoundState> MainRounds { get; init; }
 
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
     public DateTimeOffset? LastWriteBeforeStart { get; init; }

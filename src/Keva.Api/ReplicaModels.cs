@@ -6,6 +6,7 @@ namespace Keva.Api;
 /// <param name="RecoveredFrom">The last entry of the survivor from which the cluster was recovered; null if it never was.</param>
 /// <param name="FormerMembers">The nodes that have replicas of spaces or parts, but are no longer members of the cluster.</param>
 /// <param name="FormerClusterIds">The ids that the cluster had before its recoveries.</param>
+/// <param name="Quarantine">Why the node is in quarantine; null if it is not.</param>
 internal sealed record ReplicasModel(
     string Node,
     string NodeId,
@@ -14,7 +15,8 @@ internal sealed record ReplicasModel(
     IReadOnlyList<StoredGroupModel> Groups,
     LogEntryModel? RecoveredFrom = null,
     IReadOnlyList<KnownMemberModel>? FormerMembers = null,
-    IReadOnlyList<string>? FormerClusterIds = null);
+    IReadOnlyList<string>? FormerClusterIds = null,
+    string? Quarantine = null);
 
 /// <param name="Joining">Whether the node only asks to join.</param>
 /// <param name="Silent">Whether the member does not answer.</param>

@@ -23,6 +23,14 @@ internal sealed record Quarantine(QuarantineReason Reason, string Name, string P
 
     public static Quarantine? Named(string? name) => All.FirstOrDefault(one => one.Name == name);
 
+    /// <summary>Reads the file of a verdict. A repair gives the cluster a new id, and so ends the quarantine.</summary>
+    public static Quarantine? InFile(string text, string clusterId) => All.FirstOrDefault(one => one.ToFile(clusterId) == text);
+
+    public string ToFile(string clusterId) => $"{Name} in cluster {clusterId}\n";
+
+    public Advice AdviceFor(string node) =>
+        Reason == QuarantineReason.OldDirectory ? Advice.Step(StepFor(node)) : Advice.Warning(StepFor(node));
+
     public string StepFor(string node) => Reason == QuarantineReason.OldDirectory
         ? $"stop {node}, move its directory away, and {Replace}"
         : $"keep the directory of {node}, which may have the only copy of some writes: stop the node, "

@@ -92,6 +92,7 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
         RepairStep.Adopt adopt => $"adopt {adopt.Node.Name}",
         RepairStep.Start start => $"start {start.Node.Name}",
         RepairStep.RepairOnNode there => $"stop {there.Node.Name}",
+        RepairStep.LeaveOut leaving => $"leave out {leaving.Node.Name}",
         RepairStep.RemoveLost lost => $"remove {string.Join(' ', lost.Members)}",
         _ => step.ToString(),
     };
@@ -157,6 +158,10 @@ internal sealed class RepairOperator(SimulatedCluster cluster, OperatorTerminal 
                 return true;
             case RepairStep.RepairOnNode { Node: var node }:
                 cluster.World.Execute(() => cluster.Crash(MachineOf(node)));
+                return true;
+            case RepairStep.LeaveOut { Node: var node }:
+                cluster.World.Execute(() => cluster.Crash(MachineOf(node)));
+                Forgotten.Add(MachineOf(node));
                 return true;
             case RepairStep.RestoreCluster:
                 RestoreCluster(random.Pick(cluster.Machines));

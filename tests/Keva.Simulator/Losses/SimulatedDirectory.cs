@@ -33,6 +33,8 @@ internal sealed class SimulatedDirectory(SimulatedCluster cluster, SimulatedMach
         return checkpoints;
     }
 
+    public string ReadQuarantine() => machine.OpenHistoryFiles().Quarantine;
+
     public bool HasCheckpoint(GroupId group) => group == GroupId.Zero || machine.HasCheckpointOf(group);
 
     public void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) =>

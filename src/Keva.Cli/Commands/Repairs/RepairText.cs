@@ -105,6 +105,9 @@ internal sealed class RepairText(string? backupPath)
         RepairStep.RepairOnNode { Node: var node, Seed: var seed } =>
             $"stop {node.Name}. On its machine, run: keva cluster repair --working-directory {DirectoryOf(node)}"
             + (seed is null ? "" : $" --address {seed.Self?.HttpAddress ?? "ADDRESS"}") + ". Then start the node as that command says",
+        RepairStep.LeaveOut { Node: var node } =>
+            $"leave out {node.Name}, which is in quarantine. {(node.IsRunning ? "Stop it, and keep" : "Keep")} its directory, which may "
+            + "have the only copy of some writes. To continue its history instead, stop all nodes, and name only that directory",
         RepairStep.RestoreCluster => "stop all nodes, and move their directories aside. Make the first node of a new cluster with: "
             + $"keva restore {Backup} --working-directory DIRECTORY --node-identity NAME. If one node cannot hold all keys, start an empty "
             + $"cluster instead, and run: keva restore {Backup} --spread",

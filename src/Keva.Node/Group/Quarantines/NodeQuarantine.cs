@@ -31,12 +31,12 @@ internal sealed class NodeQuarantine(HistoryFiles files, SaveFile saveFile, ILog
 
     public static NodeQuarantine InMemory() => new(HistoryFiles.None, static (_, _, completed) => completed(null), NullLogger.Instance);
 
-    /// <summary>Call this before any group starts. A repair gives the cluster a new id, and so ends the quarantine.</summary>
+    /// <summary>Call this before any group starts.</summary>
     public void Load(ClusterId own)
     {
         cluster = own;
         Commits.Load(own);
-        current = Quarantine.All.FirstOrDefault(one => files.Quarantine == TextOf(one));
+        current = Quarantine.InFile(files.Quarantine, own.ToString());
     }
 
     public void Enter(Quarantine verdict, GroupId group)
@@ -56,10 +56,8 @@ internal sealed class NodeQuarantine(HistoryFiles files, SaveFile saveFile, ILog
         {
             saveFile(
                 HistoryFiles.QuarantineName,
-                file => file.Write(Encoding.UTF8.GetBytes(TextOf(Current!))),
+                file => file.Write(Encoding.UTF8.GetBytes(Current!.ToFile(cluster.ToString()))),
                 problem => Volatile.Write(ref needsSaving, problem is null ? 0 : 1));
         }
     }
-
-    private string TextOf(Quarantine verdict) => $"{verdict.Name} in cluster {cluster}\n";
 }

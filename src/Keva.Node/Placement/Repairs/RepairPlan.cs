@@ -71,6 +71,9 @@ internal abstract record RepairStep
     /// <param name="Seed">The node of the recovered cluster; null if this node becomes that cluster.</param>
     public sealed record RepairOnNode(SurvivingNode Node, SurvivingNode? Seed) : Manual;
 
+    /// <summary>Stops a node in quarantine, and repeats the repair without it.</summary>
+    public sealed record LeaveOut(SurvivingNode Node) : Manual;
+
     /// <summary>Makes a new cluster from the backup.</summary>
     public sealed record RestoreCluster : Manual;
 

@@ -14,6 +14,9 @@ internal sealed class RepairPlanner
 {
     private readonly IReadOnlyList<SurvivingNode> nodes;
 
+    // The nodes in quarantine whose cluster has other survivors. Their logs cannot be compared with those of the others.
+    private readonly IReadOnlyList<SurvivingNode> leftOut;
+
     // The node whose group 0 the cluster continues: the leader, or else the node with the newest log. Null if no node has a log.
     private readonly SurvivingNode? basis;
     private readonly Layout? latest;
@@ -21,7 +24,10 @@ internal sealed class RepairPlanner
 
     public RepairPlanner(IEnumerable<SurvivingNode> survivors)
     {
-        nodes = [.. survivors.OrderBy(node => node.Name, StringComparer.Ordinal)];
+        SurvivingNode[] all = [.. survivors.OrderBy(node => node.Name, StringComparer.Ordinal)];
+        var intact = all.Where(node => node is { IsInQuarantine: false, Main: not null }).Select(node => node.ClusterId).ToArray();
+        leftOut = [.. all.Where(node => node.IsInQuarantine && intact.Contains(node.ClusterId, StringComparer.Ordinal))];
+        nodes = [.. all.Except(leftOut)];
 
         // A recovered node ranks above the nodes of its former cluster. Older releases recorded no former id, but their recoveries raised
         // the revisions by at least a step.
@@ -52,6 +58,14 @@ internal sealed class RepairPlanner
 
     /// <exception cref="ClusterRecoveryException">The nodes do not belong together, or nothing is left.</exception>
     public RepairPlan Plan(BackupInventory? backup)
+    {
+        var plan = PlanWithoutLeftOut(backup);
+
+        // No other step may come first: a recovery would end the quarantine, and the next run would use the node's replicas.
+        return leftOut.Count == 0 ? plan : plan with { Steps = [.. leftOut.Select(node => new RepairStep.LeaveOut(node))] };
+    }
+
+    private RepairPlan PlanWithoutLeftOut(BackupInventory? backup)
     {
         if (LacksMembers)
         {
@@ -86,8 +100,8 @@ internal sealed class RepairPlanner
 
     private static Layout? LayoutOf(ReplicaModel? replica) => LayoutCodec.DecodeRecord(replica?.Layout)?.Layout;
 
-    private static bool HasMajority(ReplicaModel replica, IEnumerable<SurvivingNode> present) =>
-        replica.Voters.Count > 0 && replica.Voters.All(set => set.Count(id => present.Any(node => node.Id == id)) > set.Count / 2);
+    private static bool HasMajority(ReplicaModel replica, IEnumerable<SurvivingNode> present) => replica.Voters.Count > 0
+        && replica.Voters.All(set => set.Count(id => present.Any(node => node.Id == id && !node.IsInQuarantine)) > set.Count / 2);
 
     private static GroupSource SourceFrom(string group, bool hasMajority, Copy best) =>
         new(group, hasMajority ? SourceKind.Majority : SourceKind.Replica, best.Node.Name, best.Replica.Keys, best.Replica.NewestAt);

@@ -114,6 +114,9 @@ internal sealed class ReplicaInventory(
         // A node that catches up with group 0 may have learned that a space was created, deleted or replaced.
         return directory.Table.HasSameGroups(hosted)
             ? new ReplicasModel(view.SelfName, view.Self.ToString(), view.ClusterId, [.. members], groups, recoveredFrom, former, formerIds)
+            {
+                Quarantine = view.Quarantine?.Name,
+            }
             : await DescribeAllAsync(readsDisk);
     }
 

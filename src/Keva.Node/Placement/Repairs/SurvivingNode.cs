@@ -17,6 +17,8 @@ internal sealed record SurvivingNode(ReplicasModel Replicas, string? Directory)
 
     public bool IsRunning => Directory is null;
 
+    public bool IsInQuarantine => Replicas.Quarantine is not null;
+
     /// <summary>The node's replica of group 0; null if the node has yet to join its cluster.</summary>
     public ReplicaModel? Main => Replicas.Groups is [var main, ..] ? main.Replica : null;
 

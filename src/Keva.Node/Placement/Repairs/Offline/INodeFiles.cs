@@ -23,6 +23,9 @@ internal interface IStoppedDirectory : INodeFiles, IDisposable
     /// <summary>When the node last wrote to its journal; null if that is not known.</summary>
     DateTimeOffset? LastWrite { get; }
 
+    /// <summary>The content of the file with the node's quarantine; empty if there is none.</summary>
+    string ReadQuarantine();
+
     bool HasCheckpoint(GroupId group);
 
     /// <inheritdoc cref="WorkingDirectory.FoundAnew"/>

@@ -1,6 +1,7 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
+using Keva.Node.Contracts;
 using Keva.Raft;
 
 namespace Keva.Node.Placement.Repairs.Offline;
@@ -22,6 +23,9 @@ internal sealed class StoppedDirectory(WorkingDirectory held, Func<string, IJour
     public StoppedJournal OpenJournal() => new(held.JournalPath, openJournal);
 
     public ICheckpointStore OpenCheckpoints(GroupId group) => SqliteCheckpointStore.Open(CheckpointPathOf(group));
+
+    public string ReadQuarantine() =>
+        System.IO.Path.Combine(Path, HistoryFiles.QuarantineName) is var file && File.Exists(file) ? File.ReadAllText(file) : "";
 
     public bool HasCheckpoint(GroupId group) => File.Exists(CheckpointPathOf(group));
 

@@ -4,6 +4,7 @@ using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Node.Copies;
+using Keva.Node.Health;
 using Keva.Node.Hosting;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Repairs;
@@ -113,12 +114,9 @@ public sealed class StoppedNode : IDisposable
     public async Task BackUpAsync(Stream target, DateTimeOffset time, CancellationToken cancellation)
     {
         var replicas = States.ToArray();
-
-        // The clients of a decided round have their answers, even if a replica still holds the keys.
-        foreach (var (name, state) in replicas.Where(replica => replica.State.Rounds.Hold is not null))
+        foreach (var (name, state) in replicas)
         {
-            var resolution = recovery.State.Rounds.ResolutionFor(name).ToTransaction() with { Time = time.ToUnixTimeMilliseconds() };
-            state.Apply(state.AppliedIndex + 1, state.AppliedTerm, resolution.Encode(default));
+            StoredGroup.ResolveHold(name, state, recovery.State.Rounds, time);
         }
 
         // The replicas may lag behind by different amounts, so the latest layout decides whose copy of a key counts.
@@ -217,6 +215,7 @@ public sealed class StoppedNode : IDisposable
         return new ReplicasModel(Survivor.Name, Survivor.Node.ToString(), Survivor.Cluster.ToString(), [.. members], groups, recoveredFrom)
         {
             FormerClusterIds = FormerClusters.Of(state, directory.Identity),
+            Quarantine = Quarantine.InFile(directory.ReadQuarantine(), Survivor.Cluster.ToString())?.Name,
         };
     }
 

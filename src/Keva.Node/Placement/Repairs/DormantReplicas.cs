@@ -24,6 +24,8 @@ namespace Keva.Node.Placement.Repairs;
 /// <param name="checkpoints">The checkpoint of group 0.</param>
 internal sealed class DormantReplicas(IReadOnlyActorRegistry actors, ICheckpointStore checkpoints, TimeProvider clock)
 {
+    private const string StillReading = "its data is still being read";
+
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>The table after all entries of group 0's log; null if no entry after the applied index can found a group.</summary>
@@ -38,7 +40,9 @@ internal sealed class DormantReplicas(IReadOnlyActorRegistry actors, ICheckpoint
 
         // A checkpoint that is read after the log was copied reaches at least to the log's start.
         var loading = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
-        checkpoints.Load(new CheckpointLoader(loading.SetResult));
+        using var timeout = clock.CreateTimer(
+            _ => loading.TrySetResult(new CheckpointRefused(StillReading)), state: null, ReadTimeout, Timeout.InfiniteTimeSpan);
+        checkpoints.Load(new CheckpointLoader(result => loading.TrySetResult(result)));
         var checkpoint = RequireLoaded(await loading.Task);
         return StoredGroup.Recover(log, checkpoint, ClusterConfiguration.Empty).State.Spaces;
     }
@@ -72,5 +76,5 @@ internal sealed class DormantReplicas(IReadOnlyActorRegistry actors, ICheckpoint
     private async Task<TAnswer> AskAsync<TActor, TAnswer>(object request)
         where TAnswer : class =>
         (actors.TryGet<TActor>(out var actor) ? await actor.AskWithinAsync<TAnswer>(request, ReadTimeout, clock) : null)
-        ?? throw new ClusterRecoveryException("its data is still being read");
+        ?? throw new ClusterRecoveryException(StillReading);
 }

@@ -112,6 +112,9 @@ public sealed class RaftCore : IRoleTransitions
     /// <inheritdoc cref="RaftState.AnswersProbes"/>
     internal Func<NodeId, bool?> AnswersProbes { get => state.AnswersProbes; init => state.AnswersProbes = value; }
 
+    /// <inheritdoc cref="RaftState.ComparesTerms"/>
+    internal Func<NodeId, bool> ComparesTerms { get => state.ComparesTerms; init => state.ComparesTerms = value; }
+
     /// <inheritdoc cref="RaftState.CommittedBeforeStart"/>
     internal EntryId CommittedBeforeStart { get => state.CommittedBeforeStart; init => state.CommittedBeforeStart = value; }
 
@@ -352,6 +355,14 @@ public sealed class RaftCore : IRoleTransitions
     }
 
     internal bool Hears(NodeId sender) => state.Quarantine is null && sender != Self;
+
+    /// <summary>Adds the term's identity to each message on which a follower relies, so that it notices a second leader.</summary>
+    internal RaftMessage WithTermIdentity(NodeId to, RaftMessage message) =>
+        role is LeaderRole leader && message.Term == state.Term
+        && message is AppendEntriesRequest or HeartbeatRequest or CommitNotice or InstallSnapshotRequest or ReadIndexResponse
+        && state.ComparesTerms(to)
+            ? message with { TermIdentity = leader.TermIdentity }
+            : message;
 
     /// <inheritdoc cref="IRoleTransitions.EnterQuarantine"/>
     internal void EnterQuarantine(QuarantineReason reason)

@@ -130,6 +130,9 @@ internal sealed class RaftState
     /// <summary>Says whether a leader answers a <see cref="HistoryProbe"/>; null if that is not known yet.</summary>
     public Func<NodeId, bool?> AnswersProbes { get; set; } = static _ => false;
 
+    /// <summary>Says whether a peer is known to read the identities of terms.</summary>
+    public Func<NodeId, bool> ComparesTerms { get; set; } = static _ => false;
+
     /// <summary>An entry that an earlier process knew to be committed. It counts only if the log contains it.</summary>
     public EntryId CommittedBeforeStart { get; set; }
 
@@ -195,6 +198,12 @@ internal sealed class RaftState
 
     /// <summary>Like the ids of reads, these numbers differ after each restart.</summary>
     public long NextProbeNumber() => ToWireReadId(++probes);
+
+    /// <summary>
+    /// Returns a random number other than 0. A virtual machine that is rolled back with its memory repeats its random numbers, so the time
+    /// is mixed in.
+    /// </summary>
+    public ulong NewTermIdentity() => (ulong)(firstWireReadId ^ Now.Ticks) | (1UL << 63);
 
     /// <summary>
     /// Whether this server may campaign: it is a voter, and its disk accepts writes. A server that is being removed may be the

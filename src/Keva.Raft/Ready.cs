@@ -1,3 +1,4 @@
+using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
 
@@ -23,7 +24,14 @@ public readonly record struct OutgoingMessage(NodeId To, RaftMessage Message, Du
 public readonly record struct ConfirmedRead(long ReadId, LogIndex ReadIndex);
 
 /// <summary>A chunk of a snapshot from the leader of the current term.</summary>
-public readonly record struct IncomingSnapshotChunk(NodeId From, InstallSnapshotRequest Request);
+public readonly record struct IncomingSnapshotChunk(NodeId From, InstallSnapshotRequest Request)
+{
+    /// <summary>The leader's recent terms; null if they are unknown.</summary>
+    internal TermHistory? Terms { get; init; }
+
+    /// <inheritdoc cref="HistoryCheck.IsCommitConfirmed"/>
+    internal bool IsChecked { get; init; }
+}
 
 /// <summary>
 /// What the driver must do for the core. First, the driver turns <see cref="HardState"/> and the log's unwritten entries into numbered

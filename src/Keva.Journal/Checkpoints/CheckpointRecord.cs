@@ -1,4 +1,5 @@
 using Keva.Raft;
+using Keva.Raft.History;
 using Keva.Raft.Membership;
 
 namespace Keva.Journal.Checkpoints;
@@ -37,7 +38,11 @@ public readonly record struct CheckpointChange(ReadOnlyMemory<byte> Key, Checkpo
 /// <param name="Revision">The revision of the store after that entry.</param>
 /// <param name="StateHash">The hash of the state after that entry.</param>
 /// <param name="Configuration">The Raft configuration at that entry.</param>
-public sealed record CheckpointMetadata(EntryId Applied, long Revision, UInt128 StateHash, ClusterConfiguration Configuration);
+public sealed record CheckpointMetadata(EntryId Applied, long Revision, UInt128 StateHash, ClusterConfiguration Configuration)
+{
+    /// <summary>The recent terms. They end before <see cref="Applied"/> if an older release has written the checkpoint since.</summary>
+    internal TermHistory Terms { get; init; } = TermHistory.Empty;
+}
 
 /// <summary>A part of a snapshot: consecutive records in the order of their keys.</summary>
 /// <param name="Number">The number of the chunk, counted from 0.</param>

@@ -128,7 +128,10 @@ internal sealed class CheckpointFile : IDisposable
             new EntryId(new LogIndex(select.Integer(0)), new Term(select.Integer(1))),
             select.Integer(2),
             hash,
-            configuration);
+            configuration)
+        {
+            Terms = CheckpointTermTable.Read(database, path),
+        };
         var totals = new CheckpointTotals(select.Integer(5), select.Integer(6));
         return CheckpointChecksum.Compute(metadata, totals) == select.Integer(7)
             ? (metadata, totals)
@@ -203,6 +206,7 @@ internal sealed class CheckpointFile : IDisposable
         replace.Bind(7, totals.ChecksumSum);
         replace.Bind(8, CheckpointChecksum.Compute(metadata, totals));
         replace.Run();
+        CheckpointTermTable.Write(database, metadata.Terms);
     }
 
     /// <summary>

@@ -62,6 +62,13 @@ internal static partial class NodeLog
     [LoggerMessage(240, LogLevel.Error, "Raft group {Group} has put this node into quarantine: {Explanation}")]
     public static partial void Quarantined(ILogger logger, uint group, string explanation);
 
+    [LoggerMessage(
+        241,
+        LogLevel.Information,
+        "The snapshot has replaced data that this node could not compare with the leader's history. "
+        + "That matters only if a node has run on an old copy of its directory")]
+    public static partial void HistoryNotCompared(ILogger logger);
+
     [LoggerMessage(300, LogLevel.Information, "Connected to {Name} at {Address}")]
     public static partial void PeerUp(ILogger logger, string name, string address);
 

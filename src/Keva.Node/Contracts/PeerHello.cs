@@ -126,6 +126,9 @@ public enum NodeAbilities : ulong
     /// <summary>As a leader, the node reports a commit at once to a follower that asks for it.</summary>
     AwaitedCommits = 16384,
 
+    /// <summary>The node reads the identity of the term in a leader's messages. As a leader, it names its recent terms.</summary>
+    TermIdentities = 262144,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

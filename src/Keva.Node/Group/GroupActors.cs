@@ -58,6 +58,7 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
         var configuration = checkpoint.Configuration ?? log.StartConfiguration ?? first();
         var applied = new EntryId(new LogIndex(checkpoint.State.AppliedIndex), new Term(checkpoint.State.AppliedTerm));
         var server = Recovery.Combine(log, applied, configuration);
+        server.Log.RecallTerms(checkpoint.Terms);
         NodeLog.Recovered(logger, checkpoint.State.Count, applied.Index.Value, log.Entries.Count, server.HardState.Term.Value);
 
         // A new journal does not contain the configuration with which its log begins. So return a LogReset, which makes Raft write this

@@ -1,3 +1,4 @@
+using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
@@ -108,7 +109,14 @@ public interface IClientPort
 }
 
 /// <summary>Describes a snapshot: the last entry that it contains, and the configuration at that entry.</summary>
-public sealed record SnapshotDescription(EntryId LastEntry, ClusterConfiguration Configuration);
+public sealed record SnapshotDescription(EntryId LastEntry, ClusterConfiguration Configuration)
+{
+    /// <summary>For a received snapshot: the terms of its history, as far as the leader has named them.</summary>
+    internal TermHistory Terms { get; init; } = TermHistory.Empty;
+
+    /// <summary>Whether the received snapshot replaces committed entries that may belong to another history.</summary>
+    internal bool ReplacesUncheckedHistory { get; init; }
+}
 
 /// <summary>The leader of a term, as far as this server knows; <see cref="NodeId.None"/> if it does not know one.</summary>
 public readonly record struct Leadership(Term Term, NodeId Leader);

@@ -394,7 +394,7 @@ public sealed class RaftDriver
         }
     }
 
-    private void Send(NodeId to, RaftMessage message) => ports.Peers.Send(to, group, message);
+    private void Send(NodeId to, RaftMessage message) => ports.Peers.Send(to, group, core.WithTermIdentity(to, message));
 
     private void NotifyClients(Ready ready)
     {

@@ -13,8 +13,9 @@ internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISna
 
     public void ReceiveChunks(Ready ready)
     {
-        foreach (var (from, request) in ready.SnapshotChunks)
+        foreach (var chunk in ready.SnapshotChunks)
         {
+            var (from, request) = chunk;
             if (request.Term != core.Term || !request.Snapshot.IsAtLeastAsUpToDateAs(core.Log.Forgotten))
             {
                 // The chunk is from another term, or the snapshot is older than the log that this server deleted when it was removed from
@@ -27,7 +28,7 @@ internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISna
             {
                 AnswerInstalled(from, request.Snapshot);
             }
-            else if (receiver.OnChunk(from, request) is { } answer)
+            else if (receiver.OnChunk(chunk) is { } answer)
             {
                 writes.SendWhenHardStateIsDurable(from, answer);
             }
@@ -63,6 +64,7 @@ internal sealed class SnapshotInstaller(RaftCore core, PersistQueue writes, ISna
         var (sender, snapshot) = receiver.OnInstalled();
         var reset = new LogReset(snapshot.LastEntry, snapshot.Configuration);
         core.FinishSnapshotInstall(reset);
+        core.Log.RecallTerms(snapshot.Terms);
         writes.Write(core.HardState, reset, null);
         writes.Flush();
         writes.Deliver(

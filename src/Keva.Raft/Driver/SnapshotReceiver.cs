@@ -1,3 +1,4 @@
+using Keva.Raft.History;
 using Keva.Raft.Messages;
 
 namespace Keva.Raft.Driver;
@@ -32,8 +33,10 @@ internal sealed class SnapshotReceiver(ISnapshotPort port, Func<NodeId, long> wi
     public EntryId? LastEntry => snapshot?.LastEntry;
 
     /// <summary>Returns the answer to send at once; null if the answer comes later or none is needed.</summary>
-    public InstallSnapshotResponse? OnChunk(NodeId from, InstallSnapshotRequest request)
+    public InstallSnapshotResponse? OnChunk(IncomingSnapshotChunk chunk)
     {
+        var (from, request) = chunk;
+
         // In one term, a leader always divides the same snapshot into the same chunks. Another leader may divide it differently, and the
         // chunks of two leaders must not be mixed.
         var isSame = snapshot?.LastEntry == request.Snapshot && sender == from && term == request.Term;
@@ -58,7 +61,7 @@ internal sealed class SnapshotReceiver(ISnapshotPort port, Func<NodeId, long> wi
         if (request.ChunkNumber == 0)
         {
             // The sender has started over and no longer knows which chunks are stored here. So discard them and start over, too.
-            Begin(from, request);
+            Begin(chunk);
         }
         else if (!isSame)
         {
@@ -143,11 +146,16 @@ internal sealed class SnapshotReceiver(ISnapshotPort port, Func<NodeId, long> wi
         port.WriteChunk(nextChunk, chunk.Data);
     }
 
-    private void Begin(NodeId from, InstallSnapshotRequest request)
+    private void Begin(IncomingSnapshotChunk first)
     {
         Reset();
-        snapshot = new SnapshotDescription(request.Snapshot, request.Configuration);
-        sender = from;
+        var request = first.Request;
+        snapshot = new SnapshotDescription(request.Snapshot, request.Configuration)
+        {
+            Terms = first.Terms?.Through(request.Snapshot) ?? TermHistory.Empty,
+            ReplacesUncheckedHistory = !first.IsChecked,
+        };
+        sender = first.From;
         term = request.Term;
         port.BeginReceive(snapshot);
     }

@@ -4,7 +4,8 @@ namespace Keva.Raft.History;
 
 /// <summary>
 /// Checks that a follower's history fits the history of its leader. Raft guarantees that, unless a server runs on an old copy of its data.
-/// A message that contradicts the log only makes the follower refuse this leader's data. A verdict needs the answer to a probe.
+/// So the follower takes nothing from a leader until that leader has answered a probe. A message that contradicts the log only makes the
+/// follower refuse this leader's data. A verdict needs the answer to a probe.
 /// </summary>
 internal sealed class HistoryCheck(RaftState state)
 {
@@ -12,13 +13,43 @@ internal sealed class HistoryCheck(RaftState state)
     private long? probe = state.NextProbeNumber();
     private int ticksUntilProbe;
     private bool isVerified;
+    private ulong leaderIdentity;
     private QuarantineReason? suspicion;
     private LogIndex disputedHash;
 
     public bool IsContradicted => suspicion is not null;
 
-    /// <summary>Whether the follower may rely on what it cannot check against its log. An older leader answers no probe.</summary>
+    /// <summary>Whether the follower may append, commit and read as the leader says. An older leader answers no probe.</summary>
     public bool TrustsLeader => !IsContradicted && (isVerified || state.AnswersProbes(state.Leader) == false);
+
+    /// <summary>The terms in the leader's answer; empty if the leader runs an older release.</summary>
+    public TermHistory LeaderTerms { get; private set; } = TermHistory.Empty;
+
+    /// <summary>Whether the leader's history certainly contains all that this follower has committed.</summary>
+    public bool IsCommitConfirmed
+    {
+        get
+        {
+            var (index, term) = state.KnownCommitted;
+            var isSameLeader = state.Log.Terms.IdentityOf(term) is not 0 and var identity && identity == LeaderTerms.IdentityOf(term);
+            return index == LogIndex.Zero || (isSameLeader && (term == state.Term || LeaderTerms.TermAt(index) == term));
+        }
+    }
+
+    /// <summary>
+    /// An answer holds only for the leader that gave it. A node that was rolled back can win the same term again while this follower is
+    /// paused. Returns whether the leader may have changed.
+    /// </summary>
+    public bool OnTermIdentity(ulong identity)
+    {
+        if (identity == leaderIdentity)
+        {
+            return false;
+        }
+
+        (leaderIdentity, isVerified, probe, ticksUntilProbe) = (identity, false, state.NextProbeNumber(), 0);
+        return true;
+    }
 
     public void Tick() => ticksUntilProbe = Math.Max(0, ticksUntilProbe - 1);
 
@@ -27,7 +58,10 @@ internal sealed class HistoryCheck(RaftState state)
         if (probe is { } number && ticksUntilProbe == 0 && state.AnswersProbes(state.Leader) == true)
         {
             ticksUntilProbe = state.Options.HeartbeatTicks;
-            state.Send(state.Leader, new HistoryProbe(state.Term, number, state.KnownCommitted, disputedHash));
+            state.Send(state.Leader, new HistoryProbe(state.Term, number, state.KnownCommitted, disputedHash)
+            {
+                WantsTerms = state.ComparesTerms(state.Leader),
+            });
         }
     }
 
@@ -78,6 +112,13 @@ internal sealed class HistoryCheck(RaftState state)
         {
             state.Ignore("the answer belongs to an earlier probe");
             return null;
+        }
+
+        // Two leaders in one term are proof by themselves. Uncommitted entries count, too: their commit may only be unknown here.
+        LeaderTerms = answer.Terms;
+        if (state.Log.Terms.ConflictsWith(LeaderTerms))
+        {
+            return QuarantineReason.HistoryDiffers;
         }
 
         suspicion = FindingOf(answer);

@@ -35,7 +35,10 @@ internal sealed class HistoryWitness(RaftState state, ProgressTracker followers)
         var isConfirmed = probe.DisputedHash > LogIndex.Zero
             && Majority.Count(state.Configuration, id => id == state.Self || Agrees(id, probe.DisputedHash)) == VoteResult.Won;
         var lacksCommitted = state.Log.Excludes(probe.Committed);
-        state.Send(from, new HistoryAnswer(state.Term, probe.Number, acknowledged, lacksCommitted, isConfirmed, IsEstablished));
+        state.Send(from, new HistoryAnswer(state.Term, probe.Number, acknowledged, lacksCommitted, isConfirmed, IsEstablished)
+        {
+            Terms = probe.WantsTerms ? state.Log.Terms.Through(state.Log.LastEntry) : TermHistory.Empty,
+        });
     }
 
     private bool Agrees(NodeId id, LogIndex since) =>

@@ -3,7 +3,10 @@ namespace Keva.Raft.Log;
 /// <summary>The purpose of an entry.</summary>
 public enum EntryKind : byte
 {
-    /// <summary>Does nothing. A new leader commits such an entry in order to commit all earlier entries, too (§3.6.2, §6.4).</summary>
+    /// <summary>
+    /// Does nothing. A new leader commits such an entry in order to commit all earlier entries, too (§3.6.2, §6.4). The payload is the
+    /// identity of the term; older releases leave it empty.
+    /// </summary>
     NoOperation = 0,
 
     /// <summary>A command for the state machine. Raft does not look at the payload.</summary>

@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Keva.Raft.History;
+
 namespace Keva.Raft.Log;
 
 /// <summary>
@@ -14,10 +17,6 @@ public sealed class RaftLog
     // followers that keep up with the leader. For a follower that lags further behind, the log builds a new batch.
     private const int RememberedBatches = 8;
 
-    private const int RememberedTerms = 1024;
-
-    // The first known entry of each term that this process has trimmed, ascending.
-    private readonly List<EntryId> trimmedTerms = [];
     private readonly List<LogEntry> entries = [];
     private readonly Queue<EntryBatch> recentBatches = new();
     private readonly List<PendingBatch> pending = [];
@@ -43,6 +42,7 @@ public sealed class RaftLog
         CommitIndex = applied;
         AppliedIndex = applied;
         DurableIndex = LastIndex;
+        RecallTerms(TermHistory.Empty);
     }
 
     /// <summary>The entry directly before the first one in this log. Zero in a new log.</summary>
@@ -78,6 +78,9 @@ public sealed class RaftLog
     /// <summary>The total size of the appended batches that are not durable yet.</summary>
     public long PendingBytes { get; private set; }
 
+    /// <summary>The recent terms. The last span does not grow with each entry, so read it with <see cref="TermHistory.Through"/>.</summary>
+    internal TermHistory Terms { get; private set; } = TermHistory.Empty;
+
     private int Count => entries.Count - head;
 
     /// <summary>
@@ -107,13 +110,18 @@ public sealed class RaftLog
 
     public bool Contains(EntryId id) => TermAt(id.Index) == id.Term;
 
-    /// <summary>Like <see cref="TermAt"/>, but also for the entries that were trimmed since this server started.</summary>
-    internal Term? KnownTermAt(LogIndex index) =>
-        index < Start.Index && trimmedTerms.Count > 0 && index >= trimmedTerms[0].Index ? TrimmedTermAt(index) : TermAt(index);
+    /// <summary>Like <see cref="TermAt"/>, but also for trimmed entries of recent terms.</summary>
+    internal Term? KnownTermAt(LogIndex index) => index < Start.Index ? Terms.Through(Start).TermAt(index) : TermAt(index);
 
     /// <summary>Whether the entry is certainly no part of this server's history, trimmed entries included.</summary>
-    internal bool Excludes(EntryId id) =>
-        id.Index > LastIndex || (KnownTermAt(id.Index) is { } term ? term != id.Term : id.Term > Start.Term);
+    internal bool Excludes(EntryId id) => id.Index < Start.Index ? Terms.Through(Start).Excludes(id) : !Contains(id);
+
+    /// <summary>Takes the terms of the trimmed entries from a checkpoint or a snapshot.</summary>
+    internal void RecallTerms(TermHistory trimmed)
+    {
+        Terms = trimmed.Through(Start);
+        NoteTerms(Start, CollectionsMarshal.AsSpan(entries)[head..]);
+    }
 
     public LogEntry this[LogIndex index]
     {
@@ -153,10 +161,8 @@ public sealed class RaftLog
             RemoveFrom(batch.First.Index);
         }
 
-        foreach (ref readonly var entry in batch.Entries)
-        {
-            entries.Add(entry);
-        }
+        NoteTerms(LastEntry, batch.Entries);
+        entries.AddRange(batch.Entries);
 
         RetainedBytes += batch.Size;
         UnappliedBytes += batch.Size;
@@ -288,10 +294,8 @@ public sealed class RaftLog
 
         var start = At(index).Id;
         var trimmed = (int)(index - Start.Index);
-        RememberTerm(Start);
         for (var i = head; i < head + trimmed; i++)
         {
-            RememberTerm(entries[i].Id);
             RetainedBytes -= entries[i].Size;
             entries[i] = default;
         }
@@ -333,7 +337,6 @@ public sealed class RaftLog
     {
         Invariant.Check(snapshot.Index > CommitIndex, "a snapshot replaces only a log that lags behind it");
         entries.Clear();
-        trimmedTerms.Clear();
         recentBatches.Clear();
         pending.Clear();
         PendingBytes = 0;
@@ -344,6 +347,7 @@ public sealed class RaftLog
         CommitIndex = snapshot.Index;
         AppliedIndex = snapshot.Index;
         DurableIndex = snapshot.Index;
+        RecallTerms(TermHistory.Empty);
     }
 
     private void RemoveFrom(LogIndex index)
@@ -357,6 +361,7 @@ public sealed class RaftLog
         }
 
         entries.RemoveRange(position, entries.Count - position);
+        Terms = Terms.Through(LastEntry);
         recentBatches.Clear();
         DurableIndex = LogIndex.Min(DurableIndex, index.Previous());
         foreach (var batch in pending)
@@ -377,16 +382,18 @@ public sealed class RaftLog
         recentBatches.Enqueue(batch);
     }
 
-    private void RememberTerm(EntryId trimmed)
+    private void NoteTerms(EntryId previous, ReadOnlySpan<LogEntry> following)
     {
-        if (trimmedTerms.Count == 0 || trimmedTerms[^1].Term != trimmed.Term)
+        foreach (ref readonly var entry in following)
         {
-            trimmedTerms.Add(trimmed);
-            trimmedTerms.RemoveRange(0, Math.Max(0, trimmedTerms.Count - RememberedTerms));
+            if (entry.Term != previous.Term)
+            {
+                Terms = Terms.Begin(previous, entry);
+            }
+
+            previous = entry.Id;
         }
     }
-
-    private Term TrimmedTermAt(LogIndex index) => trimmedTerms.FindLast(first => first.Index <= index).Term;
 
     private int Position(LogIndex index) => head + (int)(index - Start.Index) - 1;
 

@@ -11,6 +11,9 @@ internal sealed class FollowerRole : Role
     private int ticksSinceContact;
     private int ticksSinceReadRequest;
 
+    // The latest request that came before the answer to the probe. If it were dropped, each election would take a heartbeat longer.
+    private AppendEntriesRequest? uncheckedRequest;
+
     public FollowerRole(RaftState state, IRoleTransitions changes)
         : base(state, changes)
     {
@@ -26,9 +29,6 @@ internal sealed class FollowerRole : Role
     // While a client's read is waiting, the follower keeps asking the leader for a read index. So the follower must then wake up for every
     // tick.
     public override int TicksUntilDue => State.LocalReads.IsEmpty ? Math.Max(1, electionTimeout - ticksSinceContact) : 1;
-
-    // Whether an index from the leader means the same entry here. A log that ends in this term needs no probe for that.
-    private bool IsLogOfLeader => history.TrustsLeader || (!history.IsContradicted && State.Log.LastEntry.Term == State.Term);
 
     public override void Tick()
     {
@@ -86,12 +86,12 @@ internal sealed class FollowerRole : Role
 
     public override void On(NodeId from, AppendEntriesRequest message)
     {
-        OnLeaderContact(from);
+        OnLeaderContact(from, message);
         history.OnEntries(message);
         var log = State.Log;
-        if (history.IsContradicted || (message.Previous.Index < log.CommitIndex && !history.TrustsLeader))
+        uncheckedRequest = history.TrustsLeader ? null : message;
+        if (uncheckedRequest is not null)
         {
-            State.Ignore("the leader may have another history");
             return;
         }
 
@@ -133,13 +133,13 @@ internal sealed class FollowerRole : Role
 
     public override void On(NodeId from, CommitNotice message)
     {
-        OnLeaderContact(from);
+        OnLeaderContact(from, message);
         FollowCommit(message.CommitIndex);
     }
 
     public override void On(NodeId from, HeartbeatRequest message)
     {
-        OnLeaderContact(from);
+        OnLeaderContact(from, message);
         history.OnStateHash(message.StateHash);
         FollowCommit(message.CommitIndex);
         State.Send(from, new HeartbeatResponse(
@@ -148,28 +148,41 @@ internal sealed class FollowerRole : Role
 
     public override void On(NodeId from, InstallSnapshotRequest message)
     {
-        OnLeaderContact(from);
+        OnLeaderContact(from, message);
         history.OnEntry(message.Snapshot);
-
-        // A snapshot would replace committed entries without any comparison.
-        if (history.TrustsLeader || State.KnownCommitted == EntryId.Zero)
+        if (history.TrustsLeader)
         {
-            State.Receive(new IncomingSnapshotChunk(from, message));
+            State.Receive(new IncomingSnapshotChunk(from, message) { Terms = history.LeaderTerms, IsChecked = history.IsCommitConfirmed });
         }
     }
 
     public override void On(NodeId from, HistoryAnswer message)
     {
+        var wasTrusted = history.TrustsLeader;
         if (history.OnAnswer(message) is { } verdict)
         {
             Changes.EnterQuarantine(verdict);
+        }
+        else if (history.TrustsLeader && !wasTrusted)
+        {
+            RequestReadIndexes();
+            if (uncheckedRequest is { } request)
+            {
+                On(from, request);
+            }
         }
     }
 
     public override void On(NodeId from, ReadIndexResponse message)
     {
+        if (!message.Confirmed)
+        {
+            return;
+        }
+
+        Identify(message);
         var readId = State.FromWireReadId(message.ReadId);
-        if (message.Confirmed && IsLogOfLeader && State.LocalReads.Remove(readId))
+        if (history.TrustsLeader && State.LocalReads.Remove(readId))
         {
             State.Confirm(new ConfirmedRead(readId, message.ReadIndex));
         }
@@ -183,7 +196,7 @@ internal sealed class FollowerRole : Role
         }
     }
 
-    private void OnLeaderContact(NodeId leader)
+    private void OnLeaderContact(NodeId leader, RaftMessage message)
     {
         ticksSinceContact = 0;
         State.OnLeaderContact();
@@ -193,7 +206,16 @@ internal sealed class FollowerRole : Role
             RequestReadIndexes();
         }
 
+        Identify(message);
         history.ProbeIfDue();
+    }
+
+    private void Identify(RaftMessage fromLeader)
+    {
+        if (history.OnTermIdentity(fromLeader.TermIdentity))
+        {
+            uncheckedRequest = null;
+        }
     }
 
     // A leader announces a commit index only up to the last entry that this follower has acknowledged. But an old directory may have
@@ -201,7 +223,7 @@ internal sealed class FollowerRole : Role
     private void FollowCommit(LogIndex commitIndex)
     {
         history.OnCommitIndex(commitIndex);
-        if (!IsLogOfLeader)
+        if (!history.TrustsLeader)
         {
             return;
         }

@@ -41,8 +41,8 @@ internal sealed class LeaderRole : Role
         followers.OnConfigurationChanged();
 
         // §6.4 and §3.6.2: a leader does not know how far the log is committed before it has committed an entry of its own term.
-        termStartIndex = state.Log.LastIndex.Next();
-        Append([new LogEntry(termStartIndex, state.Term, EntryKind.NoOperation, ReadOnlyMemory<byte>.Empty)]);
+        (termStartIndex, TermIdentity) = (state.Log.LastIndex.Next(), state.NewTermIdentity());
+        Append([TermHistory.FirstEntry(new EntryId(termStartIndex, state.Term), TermIdentity)]);
         foreach (var id in followers.ByNode.Keys)
         {
             // No server can answer reads until this entry is committed, so notify every follower of the commit at once.
@@ -58,6 +58,8 @@ internal sealed class LeaderRole : Role
     }
 
     public override RoleKind Kind => RoleKind.Leader;
+
+    public ulong TermIdentity { get; }
 
     // Always true, because this server is the leader itself. A leader that loses its quorum soon steps down (§6.2).
     public override bool HasLeaderContact => true;

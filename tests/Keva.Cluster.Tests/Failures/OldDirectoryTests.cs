@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Cluster.Tests.Harness;
+using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Failures;
@@ -60,6 +61,65 @@ public sealed class OldDirectoryTests(ITestOutputHelper output)
         Assert.Contains("the value of lost", await File.ReadAllTextAsync(backup), StringComparison.Ordinal);
         await ReplaceAsync(intact, old);
     }
+
+    [FactOnLinux]
+    public async Task A_node_does_not_join_a_history_that_has_used_its_term_again()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        var lagging = await cluster.LeaderAsync();
+        var (old, intact) = (cluster.AllBut(lagging)[0], cluster.AllBut(lagging)[1]);
+        old.Pause();
+        Copy(old);
+        await lagging.KillAsync();
+        old.Resume();
+        await Eventually.BecomesTrueAsync(async () => (await intact.Client.SetAsync("key", "first")).IsSuccess, "there is a leader");
+        await WriteAsync(intact, "key", noticedBy: intact);
+        await Task.WhenAll(intact.KillAsync(), old.KillAsync());
+        RollBack(old);
+        lagging.Start();
+        await Task.WhenAll(old.WaitUntilReadyAsync(), lagging.WaitUntilReadyAsync());
+        for (var write = 0; write < 20; write++)
+        {
+            Assert.True((await old.Client.SetAsync("other", "second")).IsSuccess);
+        }
+
+        intact.Start();
+
+        await AwaitAdviceAsync(intact, old, "history_differs", $"keep the directory of {intact.Name}");
+    }
+
+    [FactIfCommit(Releases.Neighbour)]
+    public async Task Going_back_to_the_neighbouring_release_and_forward_again_causes_no_quarantine()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(
+            output, settings: ["raft.retained-log-entries=10", "journal.checkpoint-interval=200ms"]);
+        var leader = await cluster.LeaderAsync();
+        var node = cluster.AllBut(leader)[0];
+        await node.StopAsync();
+        await Eventually.BecomesTrueAsync(
+            async () => (await leader.Client.SetAsync("key", new string('v', 10_000))).IsSuccess
+                && await CommitIndexAsync(leader) > 100 && await RetainedEntriesAsync(leader) < 50,
+            "the leader trims its log");
+
+        foreach (var program in new[] { await Releases.ProgramOfAsync(Releases.Neighbour), null })
+        {
+            node.Program = program;
+            node.Start();
+            await node.WaitUntilReadyAsync();
+            await node.WaitForLogAsync("Installed the snapshot");
+            await Eventually.BecomesTrueAsync(
+                async () => (await node.OperateAsync("cluster", "transfer", node.Name)).ExitCode == 0, "it leads");
+            await WriteAsync(node, "key", noticedBy: node);
+            await Task.WhenAll(cluster.Nodes.Select(one => one.WaitUntilReadyAsync()));
+            await node.StopAsync();
+        }
+
+        Assert.DoesNotContain(cluster.Nodes, one => one.Log.Contains("quarantine", StringComparison.Ordinal));
+    }
+
+    private static async Task<long> RetainedEntriesAsync(NodeUnderTest node) => long.Parse(
+        (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text.Split("\nkeva_server_log_entries ")[1].Split('\n')[0],
+        CultureInfo.InvariantCulture);
 
     private static void Copy(NodeUnderTest node)
     {

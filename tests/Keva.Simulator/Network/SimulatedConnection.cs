@@ -55,6 +55,11 @@ internal sealed class SimulatedConnection(
             return false;
         }
 
+        if (Cluster.Histories is { } histories)
+        {
+            Cluster.Guard(() => histories.OnSent(from, AcceptedBy!, group, message));
+        }
+
         if (group == GroupId.Zero)
         {
             Cluster.OnSent(from, AcceptedBy!.Id, message);

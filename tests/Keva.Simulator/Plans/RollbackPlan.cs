@@ -3,7 +3,8 @@ namespace Keva.Simulator.Plans;
 /// <summary>The plan of a run in which machines return with old copies of their disks.</summary>
 /// <param name="IsInSpace">Whether the copies lack only writes of a space, instead of writes of the main group.</param>
 /// <param name="HasRareCheckpoints">Whether a crashed node has its last writes only in its journal, as with the default settings.</param>
-internal sealed record RollbackPlan(bool IsInSpace, bool HasRareCheckpoints)
+/// <param name="CopiesInElection">Whether the copy is taken around an election, instead of in a settled cluster.</param>
+internal sealed record RollbackPlan(bool IsInSpace, bool HasRareCheckpoints, bool CopiesInElection)
 {
     private const int Period = 48;
 
@@ -12,5 +13,6 @@ internal sealed record RollbackPlan(bool IsInSpace, bool HasRareCheckpoints)
 
     public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(OwnsSeed);
 
-    public static RollbackPlan Of(int seed) => new(IsInSpace: seed / Period % 2 == 1, HasRareCheckpoints: seed / Period % 4 < 2);
+    public static RollbackPlan Of(int seed) =>
+        new(IsInSpace: seed / Period % 2 == 1, HasRareCheckpoints: seed / Period % 4 < 2, CopiesInElection: seed / Period % 16 >= 4);
 }

@@ -66,6 +66,10 @@ internal static class SeedRun
         {
             new LossRun(cluster, loss, random).Run();
         }
+        else if (cluster.Plan.Rollback is { CopiesInElection: true } split)
+        {
+            new SplitHistoryRun(cluster, split, random).Run();
+        }
         else if (cluster.Plan.Rollback is { } rollback)
         {
             new RollbackRun(cluster, rollback, random).Run();

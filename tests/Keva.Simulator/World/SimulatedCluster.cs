@@ -170,6 +170,9 @@ internal sealed class SimulatedCluster
     /// </summary>
     public bool ChecksRules { get; set; } = true;
 
+    /// <summary>Null unless a rollback has split the history. From then on, a quarantine may hit either side.</summary>
+    public HistoryRules? Histories { get; set; }
+
     /// <summary>The machine that nodes are told to join; null for any member.</summary>
     public SimulatedMachine? JoinTarget { get; set; }
 

@@ -1,6 +1,8 @@
 using Keva.Journal;
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Sqlite;
+using Keva.Raft;
+using Keva.Raft.History;
 using Keva.Tests.Journal.Support;
 
 namespace Keva.Tests.Journal;
@@ -22,6 +24,23 @@ public sealed class SqliteCheckpointStoreTests : CheckpointStoreContract
 
         Assert.True(SpinWait.SpinUntil(() => new FileInfo(harness.CheckpointPath + "-wal").Length == 0, TimeSpan.FromMinutes(1)));
         Assert.Equal((byte)'3', Assert.Single(harness.Load().Records).Value.Span[^1]);
+    }
+
+    [Fact]
+    public void The_terms_survive_a_write_without_terms_but_not_a_snapshot()
+    {
+        using var harness = new SqliteCheckpointHarness();
+        harness.Open();
+        var terms = TermHistory.Empty.Begin(EntryId.Zero, TermHistory.FirstEntry(At(1).Applied, identity: 7));
+        Assert.Null(harness.Write(At(1) with { Terms = terms }, Put("a", "1")));
+        Assert.Null(harness.Write(At(2), Put("a", "2")));
+        harness.Reopen();
+        Assert.Equal(terms, harness.Load().Metadata!.Terms);
+
+        using var incoming = harness.BeginReceive();
+        Assert.Null(harness.Install(incoming, At(9)));
+
+        Assert.Equal(TermHistory.Empty, harness.Load().Metadata!.Terms);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Keva.Journal;
 using Keva.Node.Gateway;
 using Keva.Raft;
 using Keva.Raft.Driver;
+using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Store;
@@ -14,7 +15,11 @@ namespace Keva.Node.State;
 /// Apply these committed entries, which follow the last applied one. The sender gets <see cref="Consensus.EntriesApplied"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ApplyEntries(EntryBatch Entries);
+public sealed record ApplyEntries(EntryBatch Entries)
+{
+    /// <summary>The terms of the log, for the next checkpoint.</summary>
+    internal TermHistory Terms { get; init; } = TermHistory.Empty;
+}
 
 /// <summary>Sent to the gateway: the results of commands from this node's clients, and the last applied entry.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

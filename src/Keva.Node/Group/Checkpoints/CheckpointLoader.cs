@@ -3,6 +3,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.State;
+using Keva.Raft.History;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Checkpoints;
@@ -11,7 +12,11 @@ namespace Keva.Node.State;
 
 /// <summary>The state in the checkpoint. If there is no checkpoint, the state is empty and there is no configuration.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? Configuration);
+public sealed record CheckpointLoaded(StateMachine State, ClusterConfiguration? Configuration)
+{
+    /// <inheritdoc cref="CheckpointMetadata.Terms"/>
+    internal TermHistory Terms { get; init; } = TermHistory.Empty;
+}
 
 /// <summary>The checkpoint cannot be used. The message says why and what to do.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -50,7 +55,7 @@ internal sealed class CheckpointLoader(Action<object> report) : ICheckpointLoad
 
         var result = loader.Complete();
         report(result.StateMachine is { } state
-            ? new CheckpointLoaded(state, metadata!.Configuration)
+            ? new CheckpointLoaded(state, metadata!.Configuration) { Terms = metadata.Terms }
             : new CheckpointRefused(
                 $"the checkpoint is damaged: {result.Detail} Check the disk. Then {NodeReplacement.Advice}"));
     }

@@ -4,6 +4,7 @@ using Keva.Node.Base;
 using Keva.Node.Consensus;
 using Keva.Node.State;
 using Keva.Raft;
+using Keva.Raft.History;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Checkpoints;
@@ -31,6 +32,9 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
 
     /// <summary>The last applied Raft configuration, which each checkpoint stores with the state.</summary>
     public ClusterConfiguration Configuration { get; set; } = setup.Configuration;
+
+    /// <summary>The terms of the log. A checkpoint stores those of its own entries, because later entries may not be committed.</summary>
+    public TermHistory Terms { get; set; } = TermHistory.Empty;
 
     public long CheckpointedIndex => lag.Checkpointed;
 
@@ -198,9 +202,10 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
             past = schedule.IsPostponed ? history.TakeNone() : history.TakeDelta(taken.Metadata.Revision);
         }
 
+        var metadata = CheckpointRecords.Describe(taken.Metadata, members);
         setup.Checkpoints.Write(
             () => CheckpointRecords.ChangesOf(taken, past),
-            CheckpointRecords.Describe(taken.Metadata, members),
+            metadata with { Terms = Terms.Through(metadata.Applied) },
             problem => store.Tell(new CheckpointWritten(problem), ActorRefs.NoSender));
     }
 }

@@ -86,13 +86,14 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             IsLastResort = member => health.IsClockOff(member) || handover!.HasFitterRival(member),
             HoldsReads = () => admission!.IsExpiring,
             AnswersProbes = peer => Can(peer, NodeAbilities.HistoryCheck),
+            ComparesTerms = peer => Can(peer, NodeAbilities.TermIdentities) == true,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
         quarantine = new QuarantineMonitor(setup.Quarantine, setup.Group, core);
         ShareVerdict();
         stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
         stamper.Recover(core.Log);
-        ports = new RaftActorPorts(collaborators, Self, OnChangeEnded) { Complete = Complete };
+        ports = new RaftActorPorts(collaborators, Self, core.Log, OnChangeEnded) { Complete = Complete };
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamper.PrefaceOf,

@@ -16,7 +16,8 @@ namespace Keva.Node.Consensus;
 public sealed record RaftCollaborators(IActorRef Journal, IActorRef Store, IActorRef Snapshots, IActorRef Gateway, IActorRef Membership);
 
 /// <summary>Turns the driver's requests into messages to the actors that carry them out.</summary>
-internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, Action<long, ConfigurationRefusal, string> changeEnded)
+internal sealed class RaftActorPorts(
+    RaftCollaborators actors, IActorRef self, RaftLog log, Action<long, ConfigurationRefusal, string> changeEnded)
     : IJournalPort, IPeerPort, IStateMachinePort, ISnapshotPort, IClientPort, IMembershipPort
 {
     /// <summary>For each node that can be reached, the actor that sends messages to it.</summary>
@@ -40,7 +41,7 @@ internal sealed class RaftActorPorts(RaftCollaborators actors, IActorRef self, A
         }
     }
 
-    public void Apply(EntryBatch entries) => actors.Store.Tell(new ApplyEntries(entries), self);
+    public void Apply(EntryBatch entries) => actors.Store.Tell(new ApplyEntries(entries) { Terms = log.Terms }, self);
 
     public void AskStore(object request) => actors.Store.Tell(request, self);
 

@@ -71,7 +71,7 @@ internal sealed class IncomingSnapshot(SnapshotDescription description)
             return false;
         }
 
-        Metadata = CheckpointRecords.Describe(header, Description.Configuration);
+        Metadata = CheckpointRecords.Describe(header, Description.Configuration) with { Terms = Description.Terms };
         loader = new StateMachineLoader(header) { OnlyVerifies = true };
         return true;
     }

@@ -293,9 +293,13 @@ public sealed class SnapshotActor : ReceiveActor
     private void OnLoaded(CheckpointLoaded message)
     {
         NodeLog.SnapshotInstalled(logger, message.State.AppliedIndex, message.State.Count);
+        if (incoming!.Description.ReplacesUncheckedHistory)
+        {
+            NodeLog.HistoryNotCompared(logger);
+        }
 
         // The store reports to the consensus actor. So the node cannot become ready while it still shows its old spaces and size.
-        store.Tell(new ReplaceState(message.State, incoming!.Description.Configuration), consensus);
+        store.Tell(new ReplaceState(message.State, incoming.Description.Configuration), consensus);
         DiscardIncoming();
     }
 

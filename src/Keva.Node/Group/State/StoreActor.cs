@@ -161,6 +161,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void OnApply(ApplyEntries message)
     {
         consensus = Sender;
+        checkpoints.Terms = message.Terms;
         var own = new List<ApplyResult>();
         var changes = new List<KeyChange>();
         var hasExpired = false;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Keva.Raft;
+using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Tests.Fuzzing.Engine;
@@ -24,6 +25,7 @@ internal static class RaftTargets
             Covers = ["ClusterConfigurationCodec.TryDecode"],
             Generate = LargeConfiguration,
         },
+        new FuzzTarget("terms of a history", ReadTerms, TermsCorpus) { Covers = ["TermHistory.Decode"] },
         new FuzzTarget("node id", ReadNodeId, () => ["00000000000000c1"u8.ToArray(), "ffffffffffffffff"u8.ToArray(), "0x1"u8.ToArray()])
         {
             Covers = ["NodeId.TryParse"],
@@ -107,6 +109,30 @@ internal static class RaftTargets
 
         FuzzCheck.Same(input, ClusterConfigurationCodec.Encode(configuration).Span, "a configuration has one form");
         return FuzzOutcome.AcceptedAs(configuration.IsJoint ? "joint" : configuration.Members.IsEmpty ? "empty" : "");
+    }
+
+    private static IEnumerable<byte[]> TermsCorpus() =>
+    [
+        TermHistory.Empty.Encode(),
+        TermHistory.Empty.Begin(new(new LogIndex(4), new Term(2)), TermHistory.FirstEntry(new(new LogIndex(5), new Term(3)), 7)).Encode(),
+    ];
+
+    private static FuzzOutcome ReadTerms(byte[] input, FuzzMeter meter)
+    {
+        TermHistory? terms;
+        using (meter.Measure())
+        {
+            terms = TermHistory.Decode(input);
+        }
+
+        if (terms is null)
+        {
+            return FuzzOutcome.Refused("");
+        }
+
+        FuzzCheck.Same(input, terms.Encode(), "a history has one form");
+        FuzzCheck.That(TermHistory.Decode(terms.Through(new(new LogIndex(5), new Term(3))).Encode()) is not null, "it stays valid");
+        return FuzzOutcome.Accepted;
     }
 
     private static FuzzOutcome ReadNodeId(byte[] input, FuzzMeter meter)

@@ -4,6 +4,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Journal.Sqlite;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.State;
+using Keva.Raft.History;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Tests.Fuzzing.Engine;
@@ -51,7 +52,7 @@ internal static class SqliteTargets
         {
             Covers =
             [
-                "CheckpointFile.ReadMetadata", "CheckpointFile.Read", "CheckpointReader.Record",
+                "CheckpointFile.ReadMetadata", "CheckpointFile.Read", "CheckpointReader.Record", "CheckpointTermTable.Read",
                 "CheckpointLoader.Records", "StateMachineLoader.Add",
             ],
             Generate = random => random.Bytes(1 + random.Few(5) * OperationBytes),
@@ -107,7 +108,8 @@ internal static class SqliteTargets
         using (var file = CheckpointFile.OpenForWriting(path))
         {
             var changes = state.From(default).Select(record => new CheckpointChange(record.Key, CheckpointRecords.From(record))).ToArray();
-            file.Write(changes, CheckpointRecords.Describe(state.Describe(), Samples.ConfigurationOf(1)));
+            var metadata = CheckpointRecords.Describe(state.Describe(), Samples.ConfigurationOf(1));
+            file.Write(changes, metadata with { Terms = TermHistory.Empty.Through(metadata.Applied) });
         }
 
         return File.ReadAllBytes(path);

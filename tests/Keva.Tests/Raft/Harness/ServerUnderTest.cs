@@ -244,6 +244,9 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
     /// <summary>If false, the server takes its leaders for nodes of an older release.</summary>
     public bool ProbesLeaders { get; init; }
 
+    /// <summary>If true, the server takes its peers for nodes that know no identities of terms.</summary>
+    public bool HasOlderPeers { get; set; }
+
     private RaftDriver Start()
     {
         var recovered = Recovery.Combine(Disk.Recover(), Machine.Checkpoint, Configuration);
@@ -251,6 +254,7 @@ internal sealed class ServerUnderTest : IJournalPort, IPeerPort, IClientPort, IM
         {
             IsLastResort = id => id == LastChoice,
             AnswersProbes = _ => ProbesLeaders,
+            ComparesTerms = _ => ProbesLeaders && !HasOlderPeers,
         };
         return new RaftDriver(GroupId.Zero, options, core, new RaftPorts(this, this, Machine, Machine, this, this), recovered.Reset);
     }

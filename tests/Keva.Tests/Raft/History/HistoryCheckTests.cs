@@ -128,14 +128,65 @@ public sealed class HistoryCheckTests
         Assert.Single(servers, server => server.Driver.IsLeader);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    public void A_follower_takes_nothing_from_a_second_leader_of_its_term(int secondLeader, bool hasRestarted)
+    {
+        var (first, intact) = (Server(1, "1:a").Elect(), Server(3, "1:a"));
+        Run(first.Propose("x"), intact);
+        intact = hasRestarted ? intact.Restart() : intact.Tick(secondLeader == 1 ? 0 : 50);
+        var (second, lagging) = (Server(secondLeader, "1:a").Tick().Restart().Elect(), Server(3 - secondLeader, "1:a"));
+        Run(second.Propose("y", "z"), lagging);
+        intact.Read();
+
+        Run(second, lagging, intact);
+
+        Assert.Equal([null, null, QuarantineReason.HistoryDiffers], Verdicts(second, lagging, intact));
+        Assert.Equal(("1:a 2:- 2:x", 0), (intact.LogText, intact.Reads.Count));
+    }
+
+    [Fact]
+    public void A_follower_appends_the_first_entries_of_a_leader_as_soon_as_its_probe_is_answered()
+    {
+        var (leader, follower) = (Server(1, "1:a").Elect(), Server(2, "1:a"));
+        follower.Receive(1, leader.SingleSent<AppendEntriesRequest>(to: 2));
+        Assert.Equal("1:a", follower.LogText);
+
+        follower.Receive(1, leader.Receive(2, follower.SingleSent<HistoryProbe>()).SingleSent<HistoryAnswer>());
+
+        Assert.Equal(new LogIndex(2), follower.SingleSent<AppendEntriesAccepted>().MatchIndex);
+    }
+
+    [Fact]
+    public void Peers_of_an_older_release_get_none_of_the_new_fields()
+    {
+        var (leader, follower) = (Server(1, "1:a"), Server(2, "1:a"));
+        (leader.HasOlderPeers, follower.HasOlderPeers) = (true, true);
+
+        follower.Receive(1, leader.Elect().SingleSent<AppendEntriesRequest>(to: 2));
+        leader.Receive(2, follower.SingleSent<HistoryProbe>());
+
+        Assert.False(follower.SingleSent<HistoryProbe>().WantsTerms);
+        Assert.Empty(leader.SingleSent<HistoryAnswer>().Terms.Encode());
+        Assert.All(leader.Sent, sent => Assert.Equal(0UL, sent.Message.TermIdentity));
+    }
+
     private static ServerUnderTest Server(int number, string log)
     {
         var options = ServerUnderTest.Options with { RetainedLogEntries = 0 };
         return new(number, ServerSetup.InTerm(1, log) with { Options = options, ElectionDelay = number }) { ProbesLeaders = true };
     }
 
-    private static ServerUnderTest Intact(int number) =>
-        Server(number, "1:a 1:x 1:y 1:z").Receive(1, new CommitNotice(new Term(1), new LogIndex(4))).Forget();
+    private static ServerUnderTest Intact(int number)
+    {
+        var commit = new CommitNotice(new Term(1), new LogIndex(4));
+        var server = Server(number, "1:a 1:x 1:y 1:z").Receive(1, commit);
+        var answer = new HistoryAnswer(commit.Term, server.SingleSent<HistoryProbe>().Number, EntryId.Zero, false, false, true);
+        return server.Receive(1, answer).Receive(1, commit).Forget();
+    }
 
     private static QuarantineReason?[] Verdicts(params ServerUnderTest[] servers) => [.. servers.Select(server => server.Core.Quarantine)];
 

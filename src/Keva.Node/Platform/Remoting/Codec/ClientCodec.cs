@@ -24,13 +24,17 @@ internal static class ClientCodec
         ReadId = message.ReadId,
         ReadIndex = message.ReadIndex.Value,
         Confirmed = message.Confirmed,
+        TermIdentity = message.TermIdentity,
     };
 
     public static ReadIndexResponse FromWire(Wire.ReadIndexResponse wire, ref FieldChecks checks) => new(
         checks.PositiveTerm(wire.Term),
         checks.Number(wire.ReadId, "the read's number"),
         checks.Index(wire.ReadIndex, "the read index"),
-        wire.Confirmed);
+        wire.Confirmed)
+    {
+        TermIdentity = wire.TermIdentity,
+    };
 
     public static Wire.RevisionReading ToWire(RevisionReading message) => new() { Revision = message.Revision };
 

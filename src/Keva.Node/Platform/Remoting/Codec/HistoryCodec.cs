@@ -1,4 +1,6 @@
+using Google.Protobuf;
 using Keva.Raft;
+using Keva.Raft.History;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Platform.Remoting.Codec;
@@ -13,6 +15,7 @@ internal static class HistoryCodec
         CommittedIndex = message.Committed.Index.Value,
         CommittedTerm = message.Committed.Term.Value,
         DisputedHashIndex = message.DisputedHash.Value,
+        WantsTerms = message.WantsTerms,
     };
 
     public static HistoryProbe FromWire(Wire.HistoryProbe wire, ref FieldChecks checks)
@@ -22,7 +25,10 @@ internal static class HistoryCodec
             term,
             wire.Number,
             checks.Entry(wire.CommittedIndex, wire.CommittedTerm, term, "the committed entry"),
-            checks.Index(wire.DisputedHashIndex, "the state hash's index"));
+            checks.Index(wire.DisputedHashIndex, "the state hash's index"))
+        {
+            WantsTerms = wire.WantsTerms,
+        };
     }
 
     public static Wire.HistoryAnswer ToWire(HistoryAnswer message) => new()
@@ -34,17 +40,22 @@ internal static class HistoryCodec
         LacksCommitted = message.LacksCommitted,
         IsHashConfirmed = message.IsHashConfirmed,
         IsEstablished = message.IsEstablished,
+        Terms = UnsafeByteOperations.UnsafeWrap(message.Terms.Encode()),
     };
 
-    public static HistoryAnswer FromWire(Wire.HistoryAnswer wire, ref FieldChecks checks) => new(
-        checks.PositiveTerm(wire.Term),
-        wire.Number,
-        new EntryId(
+    public static HistoryAnswer FromWire(Wire.HistoryAnswer wire, ref FieldChecks checks)
+    {
+        var term = checks.PositiveTerm(wire.Term);
+        var acknowledged = new EntryId(
             checks.Index(wire.AcknowledgedIndex, "the acknowledged index"),
-            new Term(checks.Number(wire.AcknowledgedTerm, "the acknowledged term"))),
-        wire.LacksCommitted,
-        wire.IsHashConfirmed,
-        wire.IsEstablished);
+            new Term(checks.Number(wire.AcknowledgedTerm, "the acknowledged term")));
+        var terms = TermHistory.Decode(wire.Terms.Span);
+        checks.Require(terms is not null && terms.LastTerm <= term, "the list of terms is malformed");
+        return new HistoryAnswer(term, wire.Number, acknowledged, wire.LacksCommitted, wire.IsHashConfirmed, wire.IsEstablished)
+        {
+            Terms = terms ?? TermHistory.Empty,
+        };
+    }
 
     public static Wire.QuarantineNotice ToWire(QuarantineNotice message) => new() { Reason = (uint)message.Reason };
 

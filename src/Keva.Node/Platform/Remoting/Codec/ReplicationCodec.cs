@@ -16,6 +16,7 @@ internal static class ReplicationCodec
         HashHigh = (ulong)(message.StateHash.Hash >> 64),
         HashLow = (ulong)message.StateHash.Hash,
         Reading = message.Reading,
+        TermIdentity = message.TermIdentity,
     };
 
     public static HeartbeatRequest FromWire(Wire.HeartbeatRequest wire, ref FieldChecks checks) => new(
@@ -25,6 +26,7 @@ internal static class ReplicationCodec
         checks.StateHash(wire.HashIndex, wire.HashHigh, wire.HashLow))
     {
         Reading = checks.Reading(wire.Reading),
+        TermIdentity = wire.TermIdentity,
     };
 
     public static Wire.HeartbeatResponse ToWire(HeartbeatResponse message) => new()
@@ -55,11 +57,15 @@ internal static class ReplicationCodec
     {
         Term = message.Term.Value,
         CommitIndex = message.CommitIndex.Value,
+        TermIdentity = message.TermIdentity,
     };
 
     public static CommitNotice FromWire(Wire.CommitNotice wire, ref FieldChecks checks) => new(
         checks.PositiveTerm(wire.Term),
-        checks.Index(wire.CommitIndex, "the commit index"));
+        checks.Index(wire.CommitIndex, "the commit index"))
+    {
+        TermIdentity = wire.TermIdentity,
+    };
 
     public static (Wire.AppendEntriesRequest Head, ReadOnlyMemory<byte> Tail) ToWire(AppendEntriesRequest message) => (
         new Wire.AppendEntriesRequest
@@ -68,6 +74,7 @@ internal static class ReplicationCodec
             PreviousIndex = message.Previous.Index.Value,
             PreviousTerm = message.Previous.Term.Value,
             CommitIndex = message.CommitIndex.Value,
+            TermIdentity = message.TermIdentity,
         },
         message.Entries.IsEmpty ? default : message.Entries.Encoded);
 
@@ -82,7 +89,10 @@ internal static class ReplicationCodec
             CheckEntries(entries, previous, term, ref checks);
         }
 
-        return new AppendEntriesRequest(term, previous, entries, checks.Index(wire.CommitIndex, "the commit index"));
+        return new AppendEntriesRequest(term, previous, entries, checks.Index(wire.CommitIndex, "the commit index"))
+        {
+            TermIdentity = wire.TermIdentity,
+        };
     }
 
     public static Wire.AppendEntriesAccepted ToWire(AppendEntriesAccepted message) => new()

@@ -16,6 +16,7 @@ internal static class SnapshotCodec
             Configuration = UnsafeByteOperations.UnsafeWrap(ClusterConfigurationCodec.Encode(message.Configuration)),
             ChunkNumber = message.ChunkNumber,
             IsLast = message.IsLast,
+            TermIdentity = message.TermIdentity,
         },
         message.Data);
 
@@ -29,7 +30,10 @@ internal static class SnapshotCodec
             checks.Configuration(wire.Configuration.Span),
             checks.Number(wire.ChunkNumber, "the chunk's number"),
             tail,
-            wire.IsLast);
+            wire.IsLast)
+        {
+            TermIdentity = wire.TermIdentity,
+        };
     }
 
     public static Wire.InstallSnapshotResponse ToWire(InstallSnapshotResponse message) => new()

@@ -185,7 +185,7 @@ public sealed class FramingTests
     [InlineData(3_000_000)]
     public void A_tail_field_of_any_length_is_split_from_the_message_head(int length)
     {
-        var snapshot = (InstallSnapshotRequest)Samples.Messages.Single(sample => sample.Message is InstallSnapshotRequest).Message;
+        var snapshot = (InstallSnapshotRequest)Samples.Messages.First(sample => sample.Message is InstallSnapshotRequest).Message;
         var body = Samples.BodyOf(snapshot with { Data = new byte[length] });
 
         Assert.True(TailField.TrySplit(body, out var head, out var tail));

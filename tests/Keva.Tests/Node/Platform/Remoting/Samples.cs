@@ -2,6 +2,7 @@ using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
 using Keva.Raft;
+using Keva.Raft.History;
 using Keva.Raft.Log;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
@@ -93,6 +94,17 @@ internal static class Samples
         ("HistoryProbe", new HistoryProbe(new Term(7), 9, new EntryId(new LogIndex(40), new Term(6)), new LogIndex(32))),
         ("HistoryAnswer", new HistoryAnswer(
             new Term(7), 9, new EntryId(new LogIndex(40), new Term(6)), LacksCommitted: true, IsHashConfirmed: true, IsEstablished: true)),
+        ("HistoryProbe for terms", new HistoryProbe(new Term(7), 9, Id(40, 6), LogIndex.Zero) { WantsTerms = true }),
+        ("HistoryAnswer with terms", new HistoryAnswer(new Term(7), 9, Id(40, 6), false, false, IsEstablished: true)
+        {
+            Terms = TermHistory.Empty.Begin(Id(41, 6), TermHistory.FirstEntry(Id(42, 7), identity: 0xabcd)),
+        }),
+        ("AppendEntriesRequest with identity", new AppendEntriesRequest(new Term(7), Id(40, 6), Entries(), default) { TermIdentity = 5 }),
+        ("CommitNotice with identity", new CommitNotice(new Term(7), new LogIndex(43)) { TermIdentity = 5 }),
+        ("HeartbeatRequest with identity", new HeartbeatRequest(new Term(7), default, 1, StateHashMark.None) { TermIdentity = 5 }),
+        ("InstallSnapshotRequest with identity",
+            new InstallSnapshotRequest(new Term(7), Id(40, 6), Configuration, 2, "chunk"u8.ToArray(), IsLast: true) { TermIdentity = 5 }),
+        ("ReadIndexResponse with identity", new ReadIndexResponse(new Term(7), 12, new LogIndex(43), Confirmed: true) { TermIdentity = 5 }),
         ("QuarantineNotice", new QuarantineNotice(QuarantineReason.HistoryDiffers)),
     ];
 

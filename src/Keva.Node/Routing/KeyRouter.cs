@@ -90,6 +90,10 @@ internal sealed class KeyRouter(
             : KeyWatch.Refused(GroupStores.StillLoading),
         watch => watch.Error);
 
+    /// <summary>Reads a transaction's idempotency record, which is in the group of the first key.</summary>
+    public Task<ReadOutcome> FindAnswerAsync(Transaction transaction) =>
+        stores.GetKeyAsync(Groups.SpaceOf(transaction), SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Linearizable);
+
     private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
 
     private async Task<T> WatchAsync<T>(Func<Task<T>> inOneOrder, Func<Task<T>> byGroup, Func<T, KevaFailure?> errorOf)

@@ -10,6 +10,7 @@ using Keva.Node.Service.Access;
 using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;
 using Keva.Node.Service.Operations;
+using Keva.Node.Service.Sessions;
 
 namespace Keva.Node.Service;
 
@@ -41,6 +42,7 @@ internal sealed class ServiceLayer
             Rules = setup.Rules,
             LockRequests = new LockRequests(setup.Clock),
             Clock = setup.Clock,
+            AwaitMembers = () => new ReplicaBarrier(setup.Views, setup.Spaces, setup.Actors, setup.Clock).WaitAsync(),
         };
     }
 
@@ -85,6 +87,11 @@ internal sealed class ServiceLayer
             Statistics = setup.Statistics.Gateway,
             Coordinator = new CoordinatorClient(FindSpaces, setup.Views, setup.AnswerTimeout, setup.Clock, setup.Statistics.Gateway.Rounds),
         };
-        return new CheckedStore(router, setup.Rules) { Upgrade = upgrade, Deletions = deletions };
+        return new CheckedStore(router, setup.Rules)
+        {
+            Upgrade = upgrade,
+            Deletions = deletions,
+            Revoked = new RevokedSessions(groups.Main, router.FindAnswerAsync),
+        };
     }
 }

@@ -42,6 +42,9 @@ internal sealed record Services
     /// </summary>
     public Func<UInt128> NewId { get; init; } = static () => BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
 
+    /// <summary>Waits until all healthy members have applied what group 0 has committed.</summary>
+    public Func<Task> AwaitMembers { get; init; } = static () => Task.CompletedTask;
+
     /// <summary>Whether a node that does not lead forwards the writes of sessions and locks.</summary>
     public WriteRouting Routing { get; init; }
 
@@ -53,7 +56,7 @@ internal sealed record Services
 
     public LockService Locks => new(Keys, Routing, Rules, LockRequests, Clock);
 
-    public LockDirectory LockDirectory => new(UnguardedKeys ?? Keys, Routing, Token);
+    public LockDirectory LockDirectory => new(UnguardedKeys ?? Keys, Routing, Token, AwaitMembers);
 
     private AccessToken? Token { get; init; }
 

@@ -8,6 +8,7 @@ namespace Keva.Simulator.Ranges;
 internal sealed class RevokedHolder(SimulatedCluster cluster, ServiceCaller caller)
 {
     private static readonly byte[] Name = "stuck"u8.ToArray();
+    private static readonly byte[] OtherName = "other"u8.ToArray();
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(3);
     private static readonly SessionOutcome NoAnswer = new() { Error = new KevaFailure(KevaError.OutcomeUnknown, "no answer") };
 
@@ -33,6 +34,9 @@ internal sealed class RevokedHolder(SimulatedCluster cluster, ServiceCaller call
             && await caller.CallAsync(services => services.LockDirectory.RevokeAsync(Name, held.Fence), NoAnswer.Error) is null)
         {
             Require(!await RenewAsync(session), "a revoked session gets no renewal", $"the holder of the fence {held.Fence} got one");
+            var again = await caller.CallAsync(
+                services => services.Locks.AcquireAsync(OtherName, session, TimeSpan.Zero), new LockOutcome { Error = NoAnswer.Error });
+            Require(again.Error is not null, "a revoked session gets no lock", $"a revoked session got the fence {again.Fence}");
         }
     }
 

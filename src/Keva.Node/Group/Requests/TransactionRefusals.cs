@@ -23,6 +23,9 @@ internal static class TransactionRefusals
         $"The cluster has {StoreLimits.MostSessions} sessions and leases already. For more, all members must be running release 0.5 or "
         + "later; nothing was done.");
 
+    public static KevaFailure TooManyOfSession { get; } =
+        new(KevaError.Busy, $"The session has {StoreLimits.MostOfSession} keys and locks already; nothing was done.");
+
     public static KevaFailure SpaceOverlaps { get; } =
         new(KevaError.PreconditionFailed, "Another space contains some of these keys already; nothing was done.");
 
@@ -43,8 +46,7 @@ internal static class TransactionRefusals
         TransactionRefusal.NoSession =>
             new KevaFailure(KevaError.NoSession, "There is no such session, or it has ended; nothing was done."),
         TransactionRefusal.TooManySessions => TooManySessions,
-        TransactionRefusal.TooManyOfSession =>
-            new KevaFailure(KevaError.Busy, $"The session has {StoreLimits.MostOfSession} keys and locks already; nothing was done."),
+        TransactionRefusal.TooManyOfSession => TooManyOfSession,
         TransactionRefusal.TooManyAnswers => new KevaFailure(
             KevaError.Busy,
             "The cluster keeps too many answers for idempotency keys; nothing was done. It deletes each answer after ten minutes. "

@@ -3,6 +3,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing;
 using Keva.Node.Service.Access;
+using Keva.Node.Service.Sessions;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -16,6 +17,8 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
     public ClusterUpgrade? Upgrade { get; init; }
 
     public DeletionLog? Deletions { get; init; }
+
+    public RevokedSessions? Revoked { get; init; }
 
     public ClusterView View => store.View;
 
@@ -32,9 +35,14 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             return RefuseAsync(failure);
         }
 
-        var write = TransactCheckedAsync(transaction, routing);
+        var write = Revoked is not null && RevokedSessions.MayRefuse(transaction)
+            ? TransactUnlessRevokedAsync(transaction, routing)
+            : TransactCheckedAsync(transaction, routing);
         return Deletions?.ObserveAsync(transaction, write) ?? write;
     }
+
+    private async Task<WriteOutcome> TransactUnlessRevokedAsync(Transaction transaction, WriteRouting routing) =>
+        await (await Revoked!.CheckAsync(transaction) is { } failure ? RefuseAsync(failure) : TransactCheckedAsync(transaction, routing));
 
     private Task<WriteOutcome> TransactCheckedAsync(Transaction transaction, WriteRouting routing)
     {

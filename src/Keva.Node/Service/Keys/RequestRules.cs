@@ -116,7 +116,7 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         return step.Kind switch
         {
             StepKind.Set when SystemKeys.IsSessionDetail(key, out var owner) =>
-                step.Session == owner && step.Value.Length <= MaxHolderNameBytes,
+                (step.Session == UInt128.Zero ? step.TimeToLive > 0 : step.Session == owner) && step.Value.Length <= MaxHolderNameBytes,
             StepKind.Set => step.Session == UInt128.Zero && (isSession ? IsTimeToLive(step.Value.Span) : SystemKeys.IsToken(key)),
             StepKind.Touch => isSession,
             StepKind.Delete => isSession || SystemKeys.IsToken(key) || SystemKeys.IsAnswer(key) || SystemKeys.IsQueue(key, out _),

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Api;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
 using Keva.Node.Platform.Security;
 using Keva.Node.Remoting;
 using Keva.Node.Service.Access;
@@ -12,13 +13,17 @@ namespace Keva.Node.Service.Locks;
 /// <summary>Shows who holds and awaits locks, and revokes holders. No session id leaves this class.</summary>
 /// <param name="store">The store with all rights: the queues are sorted by the length of their names, so no right covers a range.</param>
 /// <param name="token">The client's token; null for all rights.</param>
-internal sealed class LockDirectory(IKeyValueStore store, WriteRouting routing, AccessToken? token)
+/// <param name="awaitMembers">See <see cref="Services.AwaitMembers"/>.</param>
+internal sealed class LockDirectory(IKeyValueStore store, WriteRouting routing, AccessToken? token, Func<Task> awaitMembers)
 {
     public const int MaxLocksPerPage = 200;
     public const int MaxNamedWaiters = 10;
 
     // This many reads fit into a transaction, however small the limits on keys and values are.
     private const int MaxReadsPerTransaction = 800;
+
+    // A session lives at most a day, but each election gives it its full time again.
+    private const long LooseMarkMilliseconds = 30 * TimeSpan.MillisecondsPerDay;
 
     private static readonly KevaFailure NotHeld = new(KevaError.NotFound, "Nobody holds the lock.");
     private static readonly KevaFailure OtherFence = new(KevaError.NotFound, "Nobody holds the lock with this fence; nothing was done.");
@@ -39,8 +44,8 @@ internal sealed class LockDirectory(IKeyValueStore store, WriteRouting routing, 
     }
 
     /// <summary>
-    /// Makes all further renewals of the holder's session fail. The session keeps the time that its last renewal has promised, so the
-    /// holder can still trust its own clock.
+    /// Makes all further renewals, locks and keys of the holder's session fail. The session keeps the time that its last renewal has
+    /// promised, so the holder can still trust its own clock.
     /// </summary>
     public async Task<KevaFailure?> RevokeAsync(byte[] name, long fence)
     {
@@ -60,9 +65,24 @@ internal sealed class LockDirectory(IKeyValueStore store, WriteRouting routing, 
             return first.Error ?? OtherFence;
         }
 
-        var mark = TransactionStep.Set(SystemKeys.Revocation(holder.Session), default) with { Session = holder.Session };
-        var marked = await store.TransactAsync(new Transaction([Condition.IsFirst(holder.Key)], [mark], []), routing);
-        return marked.Error ?? (marked.Transaction!.Succeeded ? null : OtherFence);
+        var mark = TransactionStep.Set(SystemKeys.Revocation(holder.Session), default);
+        var marked = await MarkAsync(mark with { Session = holder.Session });
+        if (marked.Error == TransactionRefusals.TooManyOfSession)
+        {
+            // The session's quota is used up, so the mark cannot end with the session.
+            marked = await MarkAsync(mark with { TimeToLive = LooseMarkMilliseconds });
+        }
+
+        if (marked is not { Error: null, Transaction.Succeeded: true })
+        {
+            return marked.Error ?? OtherFence;
+        }
+
+        await awaitMembers();
+        return null;
+
+        Task<WriteOutcome> MarkAsync(TransactionStep step) =>
+            store.TransactAsync(new Transaction([Condition.IsFirst(holder.Key)], [step], []), routing);
     }
 
     private static KevaFailure? ValidateMembers(ClusterView view)

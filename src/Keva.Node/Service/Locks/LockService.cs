@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Service.Keys;
+using Keva.Node.Service.Sessions;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -25,6 +26,8 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
 
     private static readonly KevaFailure Taken = new(KevaError.Locked, "Another session holds the lock.");
+
+    private static readonly KevaFailure Revoked = new(KevaError.NoSession, "An operator has revoked the session, so it gets no lock.");
 
     private static readonly LockOutcome Stopping = new()
     {
@@ -80,7 +83,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
             if (AreSame(entry.Key, first.Key)
                 || (left > TimeSpan.Zero && await BecomesFirstAsync(queue, entry, joined.Revision, left, cancellation)))
             {
-                return new LockOutcome { Fence = entry.CreateRevision };
+                return await GrantAsync(entry);
             }
 
             if (await GiveUpAsync(queue, entry, request, staysQueued) is { } outcome)
@@ -127,6 +130,12 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     }
 
     private static bool AreSame(ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other) => one.Span.SequenceEqual(other.Span);
+
+    // This node has applied the entry that made the session first, and so each earlier revocation. The session stays in the queue until it
+    // ends, because it may have held this very lock before the revocation.
+    private async Task<LockOutcome> GrantAsync(KeyValueRecord entry) => await RevokedSessions.IsRevokedAsync(store, entry.Lifetime.Session)
+        ? new LockOutcome { Error = Revoked }
+        : new LockOutcome { Fence = entry.CreateRevision };
 
     // Waits until the session is first in the queue. This node's copy of the queue is enough, even if it is stale: the first session in a
     // queue stays first until it leaves. Returns false if the wait ends before the session's turn comes, or if the session's entry in the
@@ -224,7 +233,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
                     $"It is not known whether the session still waits for the lock ({error.Message}); "
                     + "ask again with the same session, or end it."),
             },
-            { Transaction.Succeeded: true } => new LockOutcome { Fence = entry.CreateRevision },
+            { Transaction.Succeeded: true } => await GrantAsync(entry),
             { Transaction.Steps: [var own, _] } when own.IsNone => null,
             _ => new LockOutcome
             {

@@ -1,0 +1,39 @@
+using Keva.Node.Gateway;
+using Keva.Store;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Service.Sessions;
+
+/// <summary>
+/// Keeps a revoked session from gaining keys and locks. The state machine cannot do that without a new command version, so each node asks
+/// its own copy of group 0. A revocation waits until all healthy nodes have it.
+/// </summary>
+/// <param name="findAnswer">Reads the idempotency record of a transaction.</param>
+internal sealed class RevokedSessions(IKeyValueStore store, Func<Transaction, Task<ReadOutcome>> findAnswer)
+{
+    public static readonly KevaFailure Refusal = new(KevaError.NoSession, "An operator has revoked the session; nothing was done.");
+
+    public static bool MayRefuse(Transaction transaction) => transaction.Then.Any(Binds) || transaction.Else.Any(Binds);
+
+    public static async Task<bool> IsRevokedAsync(IKeyValueStore store, UInt128 session) =>
+        (await store.GetAsync(SystemKeys.Revocation(session), ReadConsistency.Stale)).Found;
+
+    /// <summary>Returns null if the transaction may run.</summary>
+    public async Task<KevaFailure?> CheckAsync(Transaction transaction)
+    {
+        foreach (var session in transaction.Then.Concat(transaction.Else).Where(Binds).Select(step => step.Session).Distinct())
+        {
+            if (await IsRevokedAsync(store, session))
+            {
+                // The retry of a write from before the revocation must get its first answer.
+                var answer = transaction.IdempotencyKey.IsEmpty ? default : await findAnswer(transaction);
+                return answer.Found ? null : answer.Error ?? Refusal;
+            }
+        }
+
+        return null;
+    }
+
+    private static bool Binds(TransactionStep step) =>
+        step.Session != UInt128.Zero && step.Kind != StepKind.Leave && !SystemKeys.IsSessionDetail(step.Key.Span, out _);
+}

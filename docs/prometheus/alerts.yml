@@ -211,13 +211,13 @@ groups:
           summary: "The scheduled backups of {{ $labels.instance }} fail"
           action: "keva cluster status says why. Most often, the backup directory is full or missing."
 
-      # Each backup has the whole cluster, so one recent backup on any node is enough.
+      # Each backup has the whole cluster, so one recent backup on any node is enough. A node without a complete backup has no age.
       - alert: KevaBackupOld
-        expr: min(keva_backup_age_seconds) > 2 * max(keva_backup_interval_seconds)
+        expr: max(keva_backup_interval_seconds) unless (min(keva_backup_age_seconds) <= 2 * max(keva_backup_interval_seconds))
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: "The cluster's last good backup is {{ $value | humanizeDuration }} old"
+          summary: "The cluster has no complete backup from the last two intervals of {{ $value | humanizeDuration }}"
           action: "Take a backup with keva backup. Then read the warnings of keva cluster status."
 
       # A node never waits for the reader of its log.

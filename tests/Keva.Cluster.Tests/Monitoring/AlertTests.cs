@@ -98,6 +98,13 @@ public sealed class AlertTests(ITestOutputHelper output)
                   - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
                     eval_time: 40m
                     exp_samples: [{ labels: '{alertname="KevaBackupOld"}', value: 1 }]
+              - name: no node has ever completed a backup
+                interval: 1m
+                input_series: [{ series: 'keva_backup_interval_seconds{instance="a"}', values: 600+0x40 }]
+                promql_expr_test:
+                  - expr: group by (alertname) (ALERTS{alertname=~"KevaBackup.*",alertstate="firing"})
+                    eval_time: 20m
+                    exp_samples: [{ labels: '{alertname="KevaBackupOld"}', value: 1 }]
             """);
         var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
 

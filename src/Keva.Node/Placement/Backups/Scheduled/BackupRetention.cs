@@ -5,14 +5,15 @@ internal static class BackupRetention
 {
     public static long NextNumber(IEnumerable<BackupName> existing) => existing.Select(name => name.Number).DefaultIfEmpty().Max() + 1;
 
-    /// <summary>Returns the files that precede the newest <paramref name="keep"/> complete backups, oldest first.</summary>
-    /// <param name="earlier">The owner's files from before the new backup.</param>
-    /// <param name="written">The new backup. If it is partial, it replaces nothing.</param>
-    public static IReadOnlyList<BackupName> Expired(IReadOnlyList<BackupName> earlier, BackupName written, int keep)
+    /// <summary>
+    /// Returns the files beyond the <paramref name="keep"/> most valuable ones, oldest first. The newest complete backup always stays. Next
+    /// comes a later partial one, which has the latest keys of most groups. The other complete backups follow, and the other partial ones.
+    /// </summary>
+    public static IReadOnlyList<BackupName> Expired(IEnumerable<BackupName> files, int keep)
     {
-        var complete = earlier.Append(written).Where(name => name.IsComplete).OrderByDescending(name => name.Number);
-        return written.IsComplete && complete.ElementAtOrDefault(keep - 1) is { } oldestKept
-            ? [.. earlier.Where(name => name.Number < oldestKept.Number).OrderBy(name => name.Number)]
-            : [];
+        BackupName[] newestFirst = [.. files.Where(name => name.Extension != BackupName.Unfinished).OrderByDescending(name => name.Number)];
+        var complete = newestFirst.Where(name => name.IsComplete).ToArray();
+        var byValue = complete.Take(1).Union(newestFirst.Take(1)).Union(complete).Union(newestFirst);
+        return [.. byValue.Skip(keep).OrderBy(name => name.Number)];
     }
 }

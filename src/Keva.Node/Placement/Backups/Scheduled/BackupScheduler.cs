@@ -119,9 +119,11 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         if (missing.Length == 0 || schedule.AcceptsPartial(begun))
         {
             name = missing.Length == 0 ? name : name with { Extension = BackupName.Partial };
-            await WriteAsync(name, opening, view, cancellation);
+            await WriteAsync(name, BackupRetention.Expired(earlier, settings.Keep), opening, view, cancellation);
             schedule = schedule.OnWritten(name, begun);
-            await directory.DeleteAsync(BackupRetention.Expired(earlier, name, settings.Keep), stopping.Token);
+
+            // With keep = 1, a partial backup stays beside the complete one until the next attempt.
+            await directory.DeleteAsync(BackupRetention.Expired([.. earlier, name], settings.Keep).Except([name]), stopping.Token);
         }
         else
         {
@@ -135,7 +137,9 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
     }
 
     /// <summary>Closes the snapshot before the check, because an open snapshot makes the checkpoint's write-ahead log grow.</summary>
-    private async Task WriteAsync(BackupName name, BackupOpening opening, ClusterView view, CancellationToken cancellation)
+    /// <param name="expired">The files to delete first. Otherwise a directory that is full would stay full.</param>
+    private async Task WriteAsync(
+        BackupName name, IReadOnlyList<BackupName> expired, BackupOpening opening, ClusterView view, CancellationToken cancellation)
     {
         var path = directory.PathOf(name);
         var description = opening.Describe(view, name.Time);
@@ -144,6 +148,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
             directory, name, bytes => reserve.Refuse(bytes, ports.QueryJournalDisk(), DiskSpace.FreeBytesFor(path)), clock);
         using (var snapshot = opening.Snapshot!)
         {
+            await directory.DeleteAsync(expired, cancellation);
             await BackupTransfer.RunAsync(
                 snapshot, description, (bytes, timeLeft) => file.AppendAsync(bytes, timeLeft, cancellation), clock, cancellation);
         }

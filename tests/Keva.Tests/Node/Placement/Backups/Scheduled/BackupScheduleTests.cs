@@ -55,8 +55,10 @@ public sealed class BackupScheduleTests
 
                 var before = node.Files.ToArray();
                 node.Run(random.Next(1, 600));
-                Assert.Equal(node.Written.Where(name => name.IsComplete).TakeLast(Keep), node.Files.Where(name => name.IsComplete));
-                Assert.True(!(node.IsDiskFull || node.LacksGroup) || before.All(node.Files.Contains), $"seed {seed} has deleted a file");
+                Assert.Empty(node.Written.Where(name => name.IsComplete).TakeLast(Keep - 1).Except(node.Files));
+                Assert.Empty(node.Written.TakeLast(1).Except(node.Files));
+                Assert.InRange(node.Files.Count, 0, Keep);
+                Assert.True(!node.IsDiskFull || before.All(node.Files.Contains), $"seed {seed} has deleted a file");
             }
 
             (node.IsDiskFull, node.LacksGroup) = (false, false);
@@ -173,8 +175,8 @@ public sealed class BackupScheduleTests
             {
                 var extension = LacksGroup ? BackupName.Partial : BackupName.Complete;
                 var name = new BackupName(Owner, BackupRetention.NextNumber(Files), WallClock, extension);
-                Files.RemoveAll(BackupRetention.Expired(Files, name, Keep).Contains);
                 Files.Add(name);
+                Files.RemoveAll(BackupRetention.Expired(Files, Keep).Contains);
                 Written.Add(name);
                 Schedule = Schedule.OnWritten(name, Now);
             }

@@ -25,6 +25,7 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
     private string[] keys = ["a", "b", "c"];
     private BackupSpace[]? groups;
     private long freeBytes = 2 * LowDiskBytes;
+    private int roomInFiles = int.MaxValue;
     private string first = "";
 
     public BackupSchedulerTests() => scheduler = new BackupScheduler(
@@ -88,6 +89,30 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
         await NextTurnAsync();
         await AssertFailedAsync("cache/");
         Assert.Single(Files("*.partial"));
+
+        groups = null;
+        await AssertRecoversAsync();
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30)]
+    public async Task With_room_for_one_more_file_complete_backups_resume_after_a_long_outage_of_a_group(int partialsOfOlderRelease)
+    {
+        roomInFiles = 2;
+        for (var number = 2; number < 2 + partialsOfOlderRelease; number++)
+        {
+            await File.WriteAllTextAsync(directory.File($"host1-00000000000000aa-{number:000000}-19700101T000000Z.partial"), "x");
+        }
+
+        groups = [new("cache/", 1, 0, 0, IsMissing: true)];
+        await NextTurnAsync();
+        for (var interval = 0; interval < 10; interval++)
+        {
+            await NextTurnAsync();
+            await AssertFailedAsync("cache/");
+            Assert.Single(Files("*.partial"));
+        }
 
         groups = null;
         await AssertRecoversAsync();
@@ -182,6 +207,8 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
             diskAnswers.Wait();
         }
 
-        return new DiskUsage(freeBytes, freeBytes, JournalBytes: 0, CheckpointBytes: 0);
+        return Files("*").Length > roomInFiles
+            ? throw new IOException("No space left on device")
+            : new DiskUsage(freeBytes, freeBytes, JournalBytes: 0, CheckpointBytes: 0);
     }
 }

@@ -74,6 +74,9 @@ public sealed class KevaLock : IKevaLock
     /// </summary>
     public TimeSpan TimeLeft => session.TimeLeft;
 
+    /// <inheritdoc cref="KevaSession.PromisedTime"/>
+    internal TimeSpan PromisedTime => session.PromisedTime;
+
     /// <summary>Releases the lock.</summary>
     public ValueTask DisposeAsync() => session.DisposeAsync();
 

@@ -33,6 +33,7 @@ public sealed class KevaSession : IKevaSession
     private readonly Task renewing;
     private long renewed;
     private int isDisposed;
+    private volatile bool isRevoked;
 
     private KevaSession(Requester requester, TimeProvider clock, string id, TimeSpan timeToLive, TimeSpan renewal, long asked)
     {
@@ -62,6 +63,9 @@ public sealed class KevaSession : IKevaSession
     /// the machine resumes after a suspension, this value is correct immediately, whereas <see cref="LostToken"/> may be cancelled late.
     /// </summary>
     public TimeSpan TimeLeft => LostToken.IsCancellationRequested ? TimeSpan.Zero : TimeLeftSince(Interlocked.Read(ref renewed));
+
+    /// <summary>Like <see cref="TimeLeft"/>, but a revoked session keeps the time that its last renewal has promised.</summary>
+    internal TimeSpan PromisedTime => TimeLeft is var left && isRevoked ? TimeLeftSince(Interlocked.Read(ref renewed)) : left;
 
     /// <summary>Sets a key that disappears when the session ends.</summary>
     /// <returns>The revision of the change.</returns>
@@ -182,6 +186,9 @@ public sealed class KevaSession : IKevaSession
                     .ConfigureAwait(false);
                 if (answer.Status == 404 && !ended.IsCancellationRequested)
                 {
+                    // Only the message tells a revoked session from one that has ended.
+                    isRevoked = answer.Body.Span.IndexOf("revoked"u8) >= 0;
+
                     // The callbacks of this token may dispose of the session, and disposing waits for this method. So this method must not
                     // wait for the callbacks.
                     _ = lost.CancelAsync();

@@ -40,6 +40,9 @@ internal sealed class JobClaim : IAsyncDisposable
     /// <summary>Cancelled as soon as another worker may have claimed the job.</summary>
     public CancellationToken LostToken { get; }
 
+    /// <summary>A handler calls this if its work is done, and it only waits before it returns.</summary>
+    public Action LetNextJobStart { get; set; } = static () => { };
+
     public bool HasTriedToFinish { get; private set; }
 
     public bool IsFinished { get; private set; }

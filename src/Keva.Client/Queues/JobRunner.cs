@@ -20,7 +20,8 @@ internal sealed class JobRunner(WorkerContext context, Func<JobClaim, Cancellati
 
     private QueueKeys Keys => context.Keys;
 
-    public async Task<JobOutcome> RunAsync(ListedJob job, CancellationToken stop)
+    /// <param name="letNextJobStart">See <see cref="JobClaim.LetNextJobStart"/>.</param>
+    public async Task<JobOutcome> RunAsync(ListedJob job, Action letNextJobStart, CancellationToken stop)
     {
         JobClaim? claim = null;
         try
@@ -32,6 +33,7 @@ internal sealed class JobRunner(WorkerContext context, Func<JobClaim, Cancellati
                 return new JobOutcome(LostRace: true, job.WasClaimed ? context.Options.ClaimTime / 3 : PauseAfterRace);
             }
 
+            claim.LetNextJobStart = letNextJobStart;
             var isExhausted = claim.Attempt > context.Options.MaxAttempts;
             await (isExhausted ? MoveToDeadLettersAsync(claim, NoResult) : AttemptAsync(claim, stop)).ConfigureAwait(false);
         }

@@ -53,9 +53,9 @@ internal sealed class QueueScanner(WorkerContext context)
             }
         }
 
-        // Most of the time, not even the first delayed job is due.
-        var delayed = await FindFreeAsync(context.Keys.Delayed, firstLimit: 1).ConfigureAwait(false);
+        // A failed job moves from the first list to the second, so this order misses none. Usually not even the first delayed job is due.
         var ready = await FindFreeAsync(context.Keys.Jobs, firstLimit: wanted).ConfigureAwait(false);
+        var delayed = await FindFreeAsync(context.Keys.Delayed, firstLimit: 1).ConfigureAwait(false);
         scan.Free = [.. delayed.Concat(ready).OrderBy(static job => job.SortKey, StringComparer.Ordinal).Take(wanted)];
         listsValues = scan.Free.All(static job => job.Stored.Size <= MaxListedValueBytes);
         return scan;

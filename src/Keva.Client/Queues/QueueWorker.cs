@@ -8,8 +8,13 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
     private readonly JobRunner runner = new(context, handler);
     private readonly Dictionary<string, Task<JobOutcome>> running = new(StringComparer.Ordinal);
 
+    // One task for each job that counts towards the concurrency.
+    private readonly List<Task> busy = [];
+
     /// <summary>Whether to stop once the queue has no jobs, not even delayed or running ones.</summary>
     public bool StopsWhenEmpty { get; init; }
+
+    public bool HasFoundQueueEmpty { get; private set; }
 
     public async Task RunAsync(CancellationToken cancellation)
     {
@@ -47,7 +52,7 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
             await ProbeAsync(stop).ConfigureAwait(false);
             while (true)
             {
-                await WaitForRunningJobsAsync(atMost: context.Options.Concurrency - 1, stop).ConfigureAwait(false);
+                await WaitForJobsAsync(() => busy.Count < context.Options.Concurrency, stop).ConfigureAwait(false);
                 if (picker.Take() is { } job)
                 {
                     await StartAsync(job, stop).ConfigureAwait(false);
@@ -57,7 +62,8 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
                 watch.Reset();
                 var scan = await scanner.ScanAsync(picker.Wanted, running.Keys, stop).ConfigureAwait(false);
                 picker.Refill(scan.Free);
-                if (StopsWhenEmpty && scan.IsEmpty && running.Count == 0)
+                HasFoundQueueEmpty = scan.IsEmpty && running.Count == 0;
+                if (StopsWhenEmpty && HasFoundQueueEmpty)
                 {
                     return true;
                 }
@@ -88,34 +94,38 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
         var runsAlone = job.WasClaimed && job.NextAttempt == context.Options.MaxAttempts;
         if (runsAlone)
         {
-            await WaitForRunningJobsAsync(atMost: 0, stop).ConfigureAwait(false);
+            await WaitForJobsAsync(() => running.Count == 0, stop).ConfigureAwait(false);
         }
 
-        running.Add(job.Id, Task.Run(() => runner.RunAsync(job, stop), CancellationToken.None));
+        var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var attempt = Task.Run(() => runner.RunAsync(job, () => idle.TrySetResult(), stop), CancellationToken.None);
+        running.Add(job.Id, attempt);
+        busy.Add(Task.WhenAny(attempt, idle.Task));
         if (runsAlone)
         {
-            await WaitForRunningJobsAsync(atMost: 0, stop).ConfigureAwait(false);
+            await WaitForJobsAsync(() => running.Count == 0, stop).ConfigureAwait(false);
         }
     }
 
     /// <summary>Also takes the outcomes of the jobs that have ended.</summary>
-    private async Task WaitForRunningJobsAsync(int atMost, CancellationToken stop)
+    private async Task WaitForJobsAsync(Func<bool> until, CancellationToken stop)
     {
         while (true)
         {
             stop.ThrowIfCancellationRequested();
+            busy.RemoveAll(static job => job.IsCompleted);
             foreach (var (id, task) in running.Where(static job => job.Value.IsCompleted))
             {
                 running.Remove(id);
                 OnOutcome(id, await task.ConfigureAwait(false));
             }
 
-            if (running.Count <= atMost)
+            if (until())
             {
                 return;
             }
 
-            await Task.WhenAny(running.Values).ConfigureAwait(false);
+            await Task.WhenAny(busy.Count > 0 ? busy : running.Values).ConfigureAwait(false);
         }
     }
 

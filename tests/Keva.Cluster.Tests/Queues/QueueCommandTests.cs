@@ -49,7 +49,7 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
 
         worker.Send(UnixSignal.Terminate);
 
-        Assert.Equal(0, (await worker.WaitForEndAsync()).ExitCode);
+        Assert.Equal(1, (await worker.WaitForEndAsync()).ExitCode);
         Assert.False(UnixSignals.Runs(int.Parse(worker.Output, CultureInfo.InvariantCulture)));
         Assert.Equal("200000\n", (await KevaProcess.RunAsync(Work("wc -c"))).Output);
     }

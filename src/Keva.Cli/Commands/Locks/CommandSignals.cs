@@ -40,12 +40,14 @@ internal sealed class CommandSignals : IDisposable
 
     /// <summary>Starts the user's command. From then on, signals are forwarded to that command.</summary>
     /// <exception cref="OperationCanceledException">A signal arrived before the command could start.</exception>
-    public Process Start(ProcessStartInfo start)
+    public UserCommand Start(ProcessStartInfo start, CommandWatchdog watchdog)
     {
         lock (gate)
         {
             stop.Token.ThrowIfCancellationRequested();
-            return command = Process.Start(start)!;
+            var started = new UserCommand(start, watchdog);
+            command = started.Process;
+            return started;
         }
     }
 

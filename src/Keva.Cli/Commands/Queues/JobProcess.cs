@@ -7,20 +7,53 @@ using Keva.Client.Queues;
 namespace Keva.Cli.Commands.Queues;
 
 /// <summary>Runs the user's command for one job at a time.</summary>
-internal sealed class JobProcess(string[] command) : IDisposable
+/// <param name="stop">Cancelled if the worker stops.</param>
+internal sealed class JobProcess(string[] words, CancellationToken stop) : IDisposable
 {
-    private static readonly TimeSpan KillDelay = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    // Ctrl-C and systemd signal both the command and this program, in any order. The command may then exit with any code, without having
+    // done its job. So an exit code counts only if no stop follows within this time. The next job runs meanwhile.
+    private static readonly TimeSpan StopDelay = TimeSpan.FromMilliseconds(200);
 
     // A background process of the command may keep the standard error open for ever.
     private static readonly TimeSpan ErrorsTimeout = TimeSpan.FromSeconds(1);
 
     private readonly CommandWatchdog watchdog = new();
 
+    // Taken while a command runs, or while its descendants are ended.
+    private readonly SemaphoreSlim turn = new(1);
+
+    /// <param name="cancellation">Cancelled if the worker stops, or has lost its claim.</param>
     /// <exception cref="JobFailedException">The command's exit code is not 0.</exception>
     public async Task RunAsync(JobClaim claim, CancellationToken cancellation)
     {
-        var start = new ProcessStartInfo(command[0], command[1..])
+        var limits = new CommandLimits(cancellation) { WasCutShort = _ => cancellation.IsCancellationRequested };
+        var errors = new ErrorTail();
+        using var command = await RunInTurnAsync(claim, errors, limits);
+        claim.LetNextJobStart();
+        await Task.Delay(StopDelay, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stop.IsCancellationRequested)
+        {
+            await EndDescendantsAsync(command);
+            throw new OperationCanceledException(stop);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        if (command.Process.ExitCode is not 0 and var exitCode)
+        {
+            throw new JobFailedException(
+                string.Create(CultureInfo.InvariantCulture, $"The command exited with {exitCode}. {errors.LastLine}").TrimEnd());
+        }
+    }
+
+    public void Dispose()
+    {
+        watchdog.Dispose();
+        turn.Dispose();
+    }
+
+    private async Task<UserCommand> RunInTurnAsync(JobClaim claim, ErrorTail errors, CommandLimits limits)
+    {
+        var start = new ProcessStartInfo(words[0], words[1..])
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
@@ -28,36 +61,34 @@ internal sealed class JobProcess(string[] command) : IDisposable
         };
         start.Environment["KEVA_JOB_ID"] = claim.Id;
         start.Environment["KEVA_JOB_ATTEMPT"] = claim.Attempt.ToString(CultureInfo.InvariantCulture);
-        ProcessTree.AdoptOrphans();
-        using var process = Process.Start(start)!;
-        watchdog.Watch([process.Id], KillDelay);
-        var tree = new ProcessTree(process, watchdog.ProcessId);
-        var errors = new ErrorTail();
-        var copying = errors.CopyAsync(process.StandardError.BaseStream);
-        _ = FeedAsync(process.StandardInput.BaseStream, claim.Entry.Value);
-
-        await process.WaitForExitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        // A command may exit with 0 after SIGTERM, without having done its job.
-        var isInterrupted = cancellation.IsCancellationRequested;
-        if (isInterrupted)
+        await turn.WaitAsync(limits.Stop);
+        try
         {
-            await EndAsync(tree);
-            await process.WaitForExitAsync(CancellationToken.None);
+            var command = new UserCommand(start, watchdog);
+            var copying = errors.CopyAsync(command.Process.StandardError.BaseStream);
+            _ = FeedAsync(command.Process.StandardInput.BaseStream, claim.Entry.Value);
+            await command.WaitAsync(limits);
+            await copying.WaitAsync(ErrorsTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return command;
         }
-
-        watchdog.Watch([], TimeSpan.Zero);
-        tree.ReapOrphans();
-        await copying.WaitAsync(ErrorsTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (isInterrupted || process.ExitCode != 0)
+        finally
         {
-            cancellation.ThrowIfCancellationRequested();
-            throw new JobFailedException(
-                string.Create(CultureInfo.InvariantCulture, $"The command exited with {process.ExitCode}. {errors.LastLine}").TrimEnd());
+            turn.Release();
         }
     }
 
-    public void Dispose() => watchdog.Dispose();
+    private async Task EndDescendantsAsync(UserCommand command)
+    {
+        await turn.WaitAsync(CancellationToken.None);
+        try
+        {
+            await command.WaitAsync(new CommandLimits(stop) { WasCutShort = static _ => true });
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
 
     private static async Task FeedAsync(Stream input, ReadOnlyMemory<byte> job)
     {
@@ -72,18 +103,6 @@ internal sealed class JobProcess(string[] command) : IDisposable
         {
             // The command need not read its input.
         }
-    }
-
-    private static async Task EndAsync(ProcessTree tree)
-    {
-        tree.Terminate();
-        var began = Stopwatch.GetTimestamp();
-        while (!tree.HasExited && Stopwatch.GetElapsedTime(began) < KillDelay)
-        {
-            await Task.Delay(PollInterval);
-        }
-
-        tree.Kill();
     }
 
     /// <summary>Passes the command's standard error on, and keeps its end for the dead letter.</summary>

@@ -12,8 +12,8 @@ internal static class QueueWorkCommand
     private const string Description = """
         Runs your command for one job after the other. The command gets the job on its standard input, and the environment variables
         KEVA_JOB_ID and KEVA_JOB_ATTEMPT. Exit code 0 finishes the job. After any other exit code, the job is retried, and finally
-        becomes a dead letter. If keva is stopped or loses its claim on the job, the command gets SIGTERM, and SIGKILL 4 s later. A job
-        may run more than once.
+        becomes a dead letter. If keva is stopped or loses its claim on the job, the command gets SIGTERM, and SIGKILL 4 s later. A stop
+        neither finishes a job nor counts as an attempt. A job may run more than once.
 
         Example:
           keva queue work mail --until-empty -- cat
@@ -41,7 +41,10 @@ internal static class QueueWorkCommand
             HelpName = "time",
             Description = "how long a job stays claimed if this worker dies (default: 15s)",
         };
-        var untilEmpty = new Option<bool>("--until-empty") { Description = "exit when no job is left, not even a delayed one" };
+        var untilEmpty = new Option<bool>("--until-empty")
+        {
+            Description = "exit when no job is left, not even a delayed one; after an earlier stop, exit with 1",
+        };
         var node = new NodeOptions(printsNothing: true);
         var work = new Command("work", Description) { name, command, attempts, retryDelay, claimTime, untilEmpty };
         node.AddTo(work);
@@ -94,9 +97,16 @@ internal static class QueueWorkCommand
         await using var keva = new KevaClient(connection.ForCluster(RequestTimeout));
         using var cannotRun = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var signals = new StopSignals(cannotRun.Token);
-        using var process = new JobProcess(command);
+        using var process = new JobProcess(command, signals.Token);
         var context = new WorkerContext(keva, keys, options, TimeProvider.System);
-        await new QueueWorker(context, HandleAsync) { StopsWhenEmpty = untilEmpty }.RunAsync(signals.Token);
+        var worker = new QueueWorker(context, HandleAsync) { StopsWhenEmpty = untilEmpty };
+        await worker.RunAsync(signals.Token);
+        if (untilEmpty && !worker.HasFoundQueueEmpty && !cannotRun.IsCancellationRequested)
+        {
+            Terminal.Error("the worker was stopped before the queue was empty");
+            return ExitCode.Failure;
+        }
+
         return cannotRun.IsCancellationRequested ? ExitCode.Failure : ExitCode.Ok;
 
         async Task HandleAsync(JobClaim claim, CancellationToken interrupted)

@@ -5,8 +5,8 @@ using System.Globalization;
 namespace Keva.Cli.Commands.UserCommands;
 
 /// <summary>
-/// Ends the user's command if <c>keva lock</c> is killed, for example by <c>kill -9</c> or for lack of memory. The command must not keep
-/// running, because nothing renews the lock any more. The guard is a shell process that reads from a pipe, to which this program writes.
+/// Ends the user's command if this program is killed, for example by <c>kill -9</c> or for lack of memory. The command must not keep
+/// running, because nothing renews its lock or claim. The guard is a shell process that reads from a pipe, to which this program writes.
 /// When this program ends, the operating system closes the pipe, and the guard then ends the command. If the system has no shell, the
 /// command runs without a guard.
 /// </summary>

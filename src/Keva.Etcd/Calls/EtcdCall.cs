@@ -37,6 +37,9 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// <summary>The services with the rights of the call. They have all rights if the cluster or the method needs no token.</summary>
     public Services Services { get; set; } = node.Services;
 
+    /// <summary>Whether the call has turned out to be a read.</summary>
+    public bool OnlyReads { get; set; }
+
     /// <summary>Whether the call must last until the client has read the answer.</summary>
     public bool HasLongAnswer => answerBytes > 0;
 

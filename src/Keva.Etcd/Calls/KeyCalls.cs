@@ -35,6 +35,7 @@ internal static class KeyCalls
     public static async Task<TxnAnswer> TransactAsync(EtcdCall call, TxnRequest request)
     {
         var transaction = RequestMapper.TransactionOf(request);
+        call.OnlyReads = transaction.OnlyReads;
         var (header, result) = await call.RunAsync(transaction, RequestMapper.IsSerializable(request));
         return AnswerMapper.ToTxn(header, transaction, result);
     }

@@ -18,6 +18,9 @@ internal abstract class EtcdMethod(string service, string name, string? jsonPath
 
     public bool NeedsToken { get; init; } = true;
 
+    /// <summary>Whether no call of this method changes a key or a lease.</summary>
+    public bool OnlyReads { get; } = name is "Range" or "LeaseTimeToLive" or "LeaseLeases" or "Leader" or "Observe";
+
     public abstract bool IsStream { get; }
 
     protected string Service => FullNameOf(service);

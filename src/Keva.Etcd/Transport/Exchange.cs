@@ -85,7 +85,7 @@ internal sealed class Exchange : IDisposable
 
             // The client has chosen its deadline, so a timeout is no error of the node.
             var status = EtcdErrors.HttpStatusOf(code == StatusCode.DeadlineExceeded ? StatusCode.Cancelled : code);
-            Call.Node.Metrics?.Answered(Http.Request.Method, route, status, began);
+            Call.Node.Metrics?.Answered(Http.Request.Method, route, status, began, Call.OnlyReads || Method?.OnlyReads == true);
             if (trace is not null)
             {
                 RequestTrace.Answered(trace, Http.Request.Method, route, status);

@@ -14,7 +14,7 @@ namespace Keva.Node.Fronts.Http.Dashboard;
 internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry telemetry, TimeProvider clock, Func<ClusterView> view)
     : IDashboardSource
 {
-    private readonly TrafficMeter traffic = new(telemetry.Meter, clock);
+    private readonly TrafficMeter traffic = new(telemetry.Requests, clock);
 
     public DashboardSample Capture() => new(
         clock.GetUtcNow(),

@@ -1,40 +1,28 @@
-using System.Diagnostics.Metrics;
-using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Node.Fronts.Http.Dashboard;
 
-/// <summary>
-/// Counts this node's requests by latency until disposed. The latencies come from the histogram that the gateway records for
-/// <c>/metrics</c>.
-/// </summary>
+/// <summary>Counts the requests for keys, sessions and locks by their latency, until it is disposed.</summary>
 internal sealed class TrafficMeter : IDisposable
 {
+    // Whole folders, so that a new route counts, too.
+    private static readonly string[] DataRoutes =
+        ["/v1/storage/", "/v1/sessions", "/v1/locks", "/etcdserverpb.KV/", "/etcdserverpb.Lease/", "/v3lockpb.", "/v3electionpb."];
+
+    private readonly RequestMetrics requests;
     private readonly TimeProvider clock;
-    private readonly MeterListener listener;
     private LatencyBuckets reads = new();
     private LatencyBuckets writes = new();
     private long failed;
     private long since;
 
-    /// <param name="meter">The meter of this node. The same process may run other nodes, and each has its own meter.</param>
     /// <param name="clock">Measures the intervals.</param>
-    public TrafficMeter(Meter meter, TimeProvider clock)
+    public TrafficMeter(RequestMetrics requests, TimeProvider clock)
     {
+        this.requests = requests;
         this.clock = clock;
         since = clock.GetTimestamp();
-        listener = new MeterListener
-        {
-            InstrumentPublished = (instrument, listening) =>
-            {
-                if (instrument.Name == RequestMetrics.DurationName && ReferenceEquals(instrument.Meter, meter))
-                {
-                    listening.EnableMeasurementEvents(instrument);
-                }
-            },
-        };
-        listener.SetMeasurementEventCallback<double>((_, seconds, tags, _) => Count(seconds, tags));
-        listener.Start();
+        requests.Observe(Count);
     }
 
     /// <summary>Returns the counts since the last call. A request that ends during this call may be missed.</summary>
@@ -50,41 +38,32 @@ internal sealed class TrafficMeter : IDisposable
             Interlocked.Exchange(ref failed, 0));
     }
 
-    public void Dispose() => listener.Dispose();
+    public void Dispose() => requests.StopObserving(Count);
 
-    private void Count(double seconds, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    private static bool IsForData(string method, string route)
     {
-        var method = TagOf(tags, "method");
-        var counted = TagOf(tags, "route") switch
+        foreach (var folder in DataRoutes)
         {
-            StorageEndpoint.Route => method is "GET" or "HEAD" ? reads : writes,
-            "/" when method == "POST" => writes,
-            "/etcdserverpb.KV/Range" => reads,
-            "/etcdserverpb.KV/Put" or "/etcdserverpb.KV/DeleteRange" or "/etcdserverpb.KV/Txn" => writes,
-            _ => null,
-        };
-        if (counted is not null)
-        {
-            counted.Add(seconds);
-            if (IsFailure(TagOf(tags, "code")))
+            if (route.StartsWith(folder, StringComparison.Ordinal))
             {
-                Interlocked.Increment(ref failed);
-            }
-        }
-    }
-
-    private static string? TagOf(ReadOnlySpan<KeyValuePair<string, object?>> tags, string name)
-    {
-        foreach (var tag in tags)
-        {
-            if (tag.Key == name)
-            {
-                return tag.Value as string;
+                return true;
             }
         }
 
-        return null;
+        return route == "/" && method == "POST";
     }
 
-    private static bool IsFailure(string? code) => code is not null && (code == "429" || code.StartsWith('5'));
+    private void Count(AnsweredRequest request)
+    {
+        if (!IsForData(request.Method, request.Route))
+        {
+            return;
+        }
+
+        (request.OnlyReads || request.Method is "GET" or "HEAD" ? reads : writes).Add(request.Seconds);
+        if (request.Status is 429 or >= 500)
+        {
+            Interlocked.Increment(ref failed);
+        }
+    }
 }

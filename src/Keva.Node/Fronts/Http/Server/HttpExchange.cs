@@ -97,6 +97,9 @@ public sealed class HttpExchange
     /// <summary>The path of the route that serves the request, with a name in braces for each variable part.</summary>
     internal string Route { get; set; } = RequestMetrics.NoRoute;
 
+    /// <summary>Whether a POST has turned out to be a read.</summary>
+    internal bool OnlyReads { get; set; }
+
     public IHeaderDictionary RequestHeaders => request.Headers;
 
     public IHeaderDictionary ResponseHeaders => response.Headers;
@@ -135,6 +138,7 @@ public sealed class HttpExchange
         requests.Begin();
         Number++;
         Route = RequestMetrics.NoRoute;
+        OnlyReads = false;
         metrics?.Started();
         this.features = features;
         request = features.GetRequiredFeature<IHttpRequestFeature>();
@@ -190,7 +194,7 @@ public sealed class HttpExchange
         if (!isAnswered)
         {
             isAnswered = true;
-            metrics?.Answered(Method, Route, status, startedAt);
+            metrics?.Answered(Method, Route, status, startedAt, OnlyReads);
             if (trace is not null)
             {
                 RequestTrace.Answered(trace, Method, Route, status);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
@@ -13,8 +14,7 @@ namespace Keva.Node.Gateway.Http;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestMetrics
 {
-    /// <summary>The histogram's name.</summary>
-    internal const string DurationName = "keva_http_request_duration_seconds";
+    private const string DurationName = "keva_http_request_duration_seconds";
 
     /// <summary>The route label for a request whose path matches no route.</summary>
     internal const string NoRoute = "none";
@@ -30,6 +30,7 @@ public sealed class RequestMetrics
 
     private readonly Histogram<double> duration;
     private readonly StripedCounter inFlight = new();
+    private ImmutableArray<Action<AnsweredRequest>> observers = [];
     private long rejected;
 
     /// <param name="meter">Creates the instruments.</param>
@@ -51,6 +52,12 @@ public sealed class RequestMetrics
             description: "Connections of users that were closed before a request: too many, or no TLS agreed on.");
     }
 
+    /// <summary>Calls the observer for each further answer, on the request's thread.</summary>
+    internal void Observe(Action<AnsweredRequest> observer) => ImmutableInterlocked.Update(ref observers, all => all.Add(observer));
+
+    internal void StopObserving(Action<AnsweredRequest> observer) =>
+        ImmutableInterlocked.Update(ref observers, all => all.Remove(observer));
+
     /// <summary>Counts a connection that was closed before its first request.</summary>
     internal void Rejected() => Interlocked.Increment(ref rejected);
 
@@ -58,12 +65,19 @@ public sealed class RequestMetrics
 
     internal void Ended() => inFlight.Add(-1);
 
-    internal void Answered(string method, string route, int status, long startedAt)
+    /// <param name="onlyReads">Whether the request has turned out to be a read, whatever its method says.</param>
+    internal void Answered(string method, string route, int status, long startedAt, bool onlyReads = false)
     {
+        var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+        foreach (var observer in observers)
+        {
+            observer(new AnsweredRequest(method, route, onlyReads, status, seconds));
+        }
+
         if (duration.Enabled)
         {
             duration.Record(
-                Stopwatch.GetElapsedTime(startedAt).TotalSeconds,
+                seconds,
                 new KeyValuePair<string, object?>("method", MethodLabel(method)),
                 new KeyValuePair<string, object?>("route", route),
                 new KeyValuePair<string, object?>("code", Codes[Math.Clamp(status - MinStatus, 0, Codes.Length - 1)]));
@@ -83,3 +97,5 @@ public sealed class RequestMetrics
         _ => "other",
     };
 }
+
+internal readonly record struct AnsweredRequest(string Method, string Route, bool OnlyReads, int Status, double Seconds);

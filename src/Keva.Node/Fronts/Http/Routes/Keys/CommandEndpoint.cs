@@ -37,6 +37,7 @@ internal sealed class CommandEndpoint(KevaHttpOptions options)
         if (failure is null
             && JsonCommandParser.TryParse(body.Bytes, options.MaxKeyBytes, options.MaxValueBytes, out var command, out failure))
         {
+            exchange.OnlyReads = command.Verb is CommandVerb.Get or CommandVerb.List;
             await ExecuteAsync(exchange, command, consistency);
             return;
         }

@@ -38,6 +38,7 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
             return failure;
         }
 
+        exchange.OnlyReads = transaction.IsConditionalRead;
         if (exchange.RequestHeaders.ContainsKey(KevaHeaders.After) && !transaction.IsConditionalRead
             && !AfterHeader.TryApply(exchange) && await AfterHeader.ApplyAsync(exchange) is { } refusal)
         {

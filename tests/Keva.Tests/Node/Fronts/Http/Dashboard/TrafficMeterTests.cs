@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Keva.Node.Fronts.Http.Dashboard;
+using Keva.Node.Gateway.Http;
 
 namespace Keva.Tests.Node.Fronts.Http.Dashboard;
 
@@ -9,37 +11,37 @@ public sealed class TrafficMeterTests : IDisposable
 
     private readonly Meter meter = new("Keva");
     private readonly ManualTime time = new();
-    private readonly Histogram<double> durations;
+    private readonly RequestMetrics requests;
 
-    public TrafficMeterTests() => durations = meter.CreateHistogram<double>("keva_http_request_duration_seconds");
+    public TrafficMeterTests() => requests = new RequestMetrics(meter);
 
     public void Dispose() => meter.Dispose();
 
     [Fact]
     public void Key_requests_are_counted_by_kind_and_outcome()
     {
-        using var traffic = new TrafficMeter(meter, time);
-        Record(0.0005, "GET", Key, "200");
-        Record(0.0005, "HEAD", Key, "204");
-        Record(0.004, "PUT", Key, "200");
-        Record(0.004, "DELETE", Key, "503");
-        Record(0.004, "POST", "/", "429");
-        Record(0.1, "GET", "/metrics", "200");
-        Record(0.1, "GET", "/", "200");
+        using var traffic = new TrafficMeter(requests, time);
+        Record("GET", Key, 200);
+        Record("HEAD", Key, 204);
+        Record("PUT", Key, 200);
+        Record("DELETE", Key, 503);
+        Record("POST", "/", 429);
+        Record("GET", "/metrics", 200);
+        Record("GET", "/", 200);
         time.Advance(TimeSpan.FromSeconds(2));
 
         var taken = traffic.Take();
 
         Assert.Equal((TimeSpan.FromSeconds(2), 2L), (taken.Interval, taken.Failed));
-        Assert.Equal(2, Assert.Single(taken.Reads).Count);
-        Assert.Equal(3, Assert.Single(taken.Writes).Count);
+        Assert.Equal(2, taken.Reads.Sum(bucket => bucket.Count));
+        Assert.Equal(3, taken.Writes.Sum(bucket => bucket.Count));
     }
 
     [Fact]
     public void Take_resets_the_counters()
     {
-        using var traffic = new TrafficMeter(meter, time);
-        Record(0.001, "GET", Key, "500");
+        using var traffic = new TrafficMeter(requests, time);
+        Record("GET", Key, 500);
         traffic.Take();
 
         var taken = traffic.Take();
@@ -47,23 +49,35 @@ public sealed class TrafficMeterTests : IDisposable
         Assert.Equal((0L, 0, TimeSpan.Zero), (taken.Failed, taken.Reads.Count, taken.Interval));
     }
 
-    [Fact]
-    public void Requests_to_another_node_in_the_same_process_are_not_counted()
+    [Theory]
+    [InlineData("POST", "/v1/storage/txn", false, 0, 1)]
+    [InlineData("POST", "/v1/storage/txn", true, 1, 0)]
+    [InlineData("GET", "/v1/storage/keys", false, 1, 0)]
+    [InlineData("PUT", "/v1/sessions/{id}", false, 0, 1)]
+    [InlineData("PUT", "/v1/locks/{name}", false, 0, 1)]
+    [InlineData("POST", "/etcdserverpb.KV/Range", true, 1, 0)]
+    [InlineData("POST", "/etcdserverpb.Lease/LeaseGrant", false, 0, 1)]
+    [InlineData("POST", "/v3lockpb.Lock/Lock", false, 0, 1)]
+    [InlineData("POST", "/etcdserverpb.Maintenance/Status", false, 0, 0)]
+    [InlineData("GET", "/v1/cluster", false, 0, 0)]
+    public void Every_request_of_an_application_counts(string method, string route, bool onlyReads, int reads, int writes)
     {
-        using var traffic = new TrafficMeter(meter, time);
-        using var other = new Meter("Keva");
-        other.CreateHistogram<double>("keva_http_request_duration_seconds")
-            .Record(1, new("method", "GET"), new("route", Key), new KeyValuePair<string, object?>("code", "200"));
+        using var traffic = new TrafficMeter(requests, time);
+        requests.Answered(method, route, 200, Stopwatch.GetTimestamp(), onlyReads);
 
-        Assert.Empty(traffic.Take().Reads);
+        var taken = traffic.Take();
+
+        Assert.Equal((reads, writes), (taken.Reads.Count, taken.Writes.Count));
     }
 
     [Fact]
     public void A_disposed_traffic_meter_stops_listening()
     {
-        new TrafficMeter(meter, time).Dispose();
+        var traffic = new TrafficMeter(requests, time);
+        traffic.Dispose();
+        Record("GET", Key, 200);
 
-        Assert.False(durations.Enabled);
+        Assert.Empty(traffic.Take().Reads);
     }
 
     [Theory]
@@ -98,6 +112,5 @@ public sealed class TrafficMeterTests : IDisposable
         Assert.Equal(1, Assert.Single(buckets.Counts()).Count);
     }
 
-    private void Record(double seconds, string method, string route, string code) =>
-        durations.Record(seconds, new("method", method), new("route", route), new KeyValuePair<string, object?>("code", code));
+    private void Record(string method, string route, int status) => requests.Answered(method, route, status, Stopwatch.GetTimestamp());
 }

@@ -10,6 +10,7 @@ namespace Keva.Api;
 /// <param name="BrokenLinks">Pairs of members that cannot reach each other.</param>
 /// <param name="Spaces">Null for a space, for a cluster without spaces, and if the node has an older release.</param>
 /// <param name="CertificateUnusable">True if the answering node has an unusable certificate; otherwise null.</param>
+/// <param name="ToDoKinds">For each item of <paramref name="ToDo"/>: step, warning or remark. Null for a space.</param>
 internal sealed record HealthModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? JudgedBy,
     int Voters,
@@ -23,7 +24,8 @@ internal sealed record HealthModel(
     IReadOnlyList<string> Problems,
     IReadOnlyList<string> ToDo,
     SpaceSummary? Spaces = null,
-    bool? CertificateUnusable = null);
+    bool? CertificateUnusable = null,
+    IReadOnlyList<string>? ToDoKinds = null);
 
 /// <summary>The answer to <c>GET /health/live</c> and <c>GET /health/ready</c>.</summary>
 internal sealed record ProbeModel(string Status);

@@ -11,7 +11,11 @@ namespace Keva.Node.Health;
 /// </summary>
 internal sealed class HealthAdvice(OverallHealth overall)
 {
+    public const string Replacement = "replace its node: start it under the same name with an empty directory and --join";
+
     private const int MinToSurviveOne = 3;
+
+    private static readonly Advice StopNoNode = Advice.Warning("until then, stop no node");
 
     private readonly ClusterHealth health = overall.Main;
     private readonly SpaceSummary spaces = overall.Spaces;
@@ -44,9 +48,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     /// <summary>
     /// Advice for the operator, the most urgent first. If there is a leader, the last item says which nodes, or how many, can safely be
-    /// stopped. The dashboard's advice.js tells warnings from steps by their first words.
+    /// stopped.
     /// </summary>
-    public IEnumerable<string> Steps
+    public IEnumerable<Advice> Items
     {
         get
         {
@@ -59,16 +63,22 @@ internal sealed class HealthAdvice(OverallHealth overall)
             {
                 return
                 [
-                    "keep all directories: too many voters are in quarantine. Stop all nodes, copy their directories, "
-                    + "and run keva cluster repair with only the directories whose history should continue",
+                    Advice.Warning("keep all directories: too many voters are in quarantine"),
+                    Advice.Step(
+                        "stop all nodes, copy their directories, and run keva cluster repair with only the directories whose history "
+                        + "should continue"),
                 ];
             }
 
             return health.HasLeader
-                ? [.. QuarantineRemedies(), .. CertificateRemedies(), .. Remedies(), DescribeSafeStops()]
-                : [.. QuarantineRemedies(), .. CertificateRemedies(), .. DiskRemedies(), .. LeaderRemedies()];
+                ? [.. QuarantineRemedies(), .. StepsOf(CertificateRemedies(), Remedies()), .. SpaceAdvice.RepairsOf(spaces),
+                    .. StepsOf(MinorRemedies()), DescribeSafeStops()]
+                : [.. QuarantineRemedies(), .. StepsOf(CertificateRemedies(), DiskRemedies()), .. LeaderRemedies()];
         }
     }
+
+    /// <summary>The texts of the <see cref="Items"/>.</summary>
+    public IEnumerable<string> Steps => Items.Select(advice => advice.Text);
 
     // A node without a leader knows nothing about the other nodes. So this text gives the number of running voters only if the caller has
     // asked each node directly, as 'keva cluster status' does.
@@ -96,17 +106,19 @@ internal sealed class HealthAdvice(OverallHealth overall)
             .Order(StringComparer.Ordinal),
     ];
 
-    private string DescribeSafeStops() => health switch
+    private static IEnumerable<Advice> StepsOf(params IEnumerable<string>[] texts) => texts.SelectMany(some => some).Select(Advice.Step);
+
+    private Advice DescribeSafeStops() => health switch
     {
-        { HasMajority: not true } or { UnusableCertificates: not [] } => "until then, stop no node",
-        _ when overall.Spare > 0 && !Problems.Any() => $"safe: stopping any {Count(overall.Spare)} at a time",
-        { Spare: 0 } when !Problems.Any() =>
+        { HasMajority: not true } or { UnusableCertificates: not [] } => StopNoNode,
+        _ when overall.Spare > 0 && !Problems.Any() => Advice.Remark($"safe: stopping any {Count(overall.Spare)} at a time"),
+        { Spare: 0 } when !Problems.Any() => Advice.Remark(
             $"any failure stops writes: add nodes until there are {MinToSurviveOne} voters "
-            + $"(keva start --join {health.Members[0].Address})",
-        _ when (overall.Spare <= 0 || overall.Detours.Count > 0) && RequiredNodes is { Length: > 0 } needed =>
+            + $"(keva start --join {health.Members[0].Address})"),
+        _ when (overall.Spare <= 0 || overall.Detours.Count > 0) && RequiredNodes is { Length: > 0 } needed => Advice.Warning(
             $"{(Problems.Any() ? "until then" : "while replicas move")}, do not stop {List(needed, "or")}"
-            + (health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1 ? "; stop the others only one at a time" : ""),
-        _ => $"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped",
+            + (health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1 ? "; stop the others only one at a time" : "")),
+        _ => Advice.Warning($"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped"),
     };
 
     private IEnumerable<string> Remedies()
@@ -124,14 +136,17 @@ internal sealed class HealthAdvice(OverallHealth overall)
             yield return $"start {List(gone)} again with {Verb(gone, "its directory", "their directories")}, "
                 + "and kill a process that hangs first; "
                 + $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead"
-                + (spaces.WithoutQuorum > spaces.Lost ? "" : $"; if a disk is lost for good: keva cluster down {gone[0]}");
+                + (spaces.WithoutQuorum > spaces.Lost ? "" : $"; if a disk is lost for good, {Replacement}");
         }
 
-        foreach (var remedy in DiskRemedies().Concat(FitnessRemedies()).Concat(SpaceAdvice.RepairsOf(spaces)))
+        foreach (var remedy in DiskRemedies().Concat(FitnessRemedies()))
         {
             yield return remedy;
         }
+    }
 
+    private IEnumerable<string> MinorRemedies()
+    {
         if (Names(member => member.Fitness.Fault is null
             && member is { Standing: MemberStanding.LagsBehind } or { Standing: MemberStanding.Unknown, Answered: not false })
             is { Length: > 0 } behind)
@@ -177,7 +192,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     private static bool IsRunning(MemberHealth member) => member.Standing != MemberStanding.Silent;
 
-    private IEnumerable<string> QuarantineRemedies() => Quarantined.Select(member => member.Quarantine!.StepFor(member.Name));
+    private IEnumerable<Advice> QuarantineRemedies() => Quarantined.Select(member => member.Quarantine!.AdviceFor(member.Name));
 
     private IEnumerable<string> CertificateRemedies()
     {
@@ -203,34 +218,37 @@ internal sealed class HealthAdvice(OverallHealth overall)
         }
     }
 
-    private IEnumerable<string> LeaderRemedies()
+    private IEnumerable<Advice> LeaderRemedies()
     {
         var running = Running;
         var silent = Names(member => member.Answered == false || (member.Answered is null && member.Standing == MemberStanding.Silent));
         if (running.Length >= health.Quorum)
         {
-            yield return $"{List(running)} run, but cannot agree on a leader: "
-                + "unless one leads within seconds, look at the network between the nodes, on keva_port";
-            yield return "until then, stop no node";
+            yield return Advice.Step(
+                $"{List(running)} run, but cannot agree on a leader: "
+                + "unless one leads within seconds, look at the network between the nodes, on keva_port");
+            yield return StopNoNode;
+            yield break;
         }
-        else if (running.Length > 0)
+
+        if (running.Length > 0)
         {
-            yield return $"start {List(silent)} again, with the directories they had; "
-                + "reads with ?consistency=stale work meanwhile (keva kv get --stale)";
-            yield return "only if they are lost for good: keva cluster repair";
+            yield return Advice.Step(
+                $"start {List(silent)} again, with the directories they had; "
+                + "reads with ?consistency=stale work meanwhile (keva kv get --stale)");
+            yield return Advice.Step("only if they are lost for good: keva cluster repair");
+            yield break;
         }
-        else if (Quarantined.Length > 0)
-        {
-            yield return "keva cluster status asks all nodes, and says more";
-        }
-        else
+
+        if (Quarantined.Length == 0)
         {
             // Without a leader, this node knows only which nodes it does not hear from. It cannot tell whether those nodes are down.
-            yield return silent.Length == 0
+            yield return Advice.Step(silent.Length == 0
                 ? "wait for an election, which takes a second or two"
-                : $"see whether {List(silent)} {Verb(silent, "runs", "run")}; if so, look at the network between the nodes, on keva_port";
-            yield return "keva cluster status asks all nodes, and says more";
+                : $"see whether {List(silent)} {Verb(silent, "runs", "run")}; if so, look at the network between the nodes, on keva_port");
         }
+
+        yield return Advice.Step("keva cluster status asks all nodes, and says more");
     }
 
     private string[] Voters(MemberStanding standing) => Names(member => member.Standing == standing);

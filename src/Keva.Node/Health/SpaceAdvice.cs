@@ -69,27 +69,30 @@ internal static class SpaceAdvice
     public static IEnumerable<string> StepsFor(SpaceHealth space) =>
     [
         .. space.Missing.Select(member => member.Quarantine?.StepFor(member.Name) ?? $"start {member.Name} again with its directory"),
-        .. RepairsOf(SpaceSummaries.Summarize([space])),
+        .. RepairsOf(SpaceSummaries.Summarize([space])).Select(advice => advice.Text),
         "before you stop a node, see keva cluster status",
     ];
 
     /// <summary>What to do about the spaces that serve nothing. Starting a missing node is not among these steps.</summary>
-    public static IEnumerable<string> RepairsOf(SpaceSummary spaces)
+    public static IEnumerable<Advice> RepairsOf(SpaceSummary spaces)
     {
         if (spaces.WithoutQuorum > spaces.Lost && spaces.Missing.Count > 0)
         {
-            yield return $"keep the data of {NameList.Join(spaces.Missing)}: a {spaces.Noun} without a quorum may have its last writes "
-                + "only there. Only if the data is lost for good: keva cluster repair";
+            yield return Advice.Warning(
+                $"keep the data of {NameList.Join(spaces.Missing)}: a {spaces.Noun} without a quorum may have its last writes only there");
+            yield return Advice.Step("only if the data is lost for good: keva cluster repair");
         }
 
         if (spaces.Lost > 0)
         {
-            yield return "some groups are lost. Name all surviving directories and your newest backup, and run: keva cluster repair";
+            yield return Advice.Step(
+                "some groups are lost. Name all surviving directories and your newest backup, and run: keva cluster repair");
         }
 
         if (spaces.Restoring > 0)
         {
-            yield return $"if no rebuild or restore is under way, restore the {spaces.Noun}s that wait: keva restore FILE --space PREFIX";
+            yield return Advice.Step(
+                $"if no rebuild or restore is under way, restore the {spaces.Noun}s that wait: keva restore FILE --space PREFIX");
         }
     }
 }

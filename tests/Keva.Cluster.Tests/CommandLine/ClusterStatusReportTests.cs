@@ -235,6 +235,19 @@ public sealed class ClusterStatusReportTests
     }
 
     [Fact]
+    public void For_a_dead_node_status_advises_a_replacement_once()
+    {
+        WarningModel[] warnings = [new("member_down", null, "host3 does not answer", "hint"), new("quorum_at_risk", null, "risk", "hint")];
+        var answers = ((string[])["host1", "host2"])
+            .Select(name => Answer(name, WithHealth(name, leader: "host2", silent: "host3")) with { Warnings = warnings });
+
+        var text = new ClusterStatusText(ReportOf(WithHealth("host1", "host2", silent: "host3"), answers.Append(Silent("host3")))).ToText();
+
+        Assert.Contains("if a disk is lost for good, replace its node", text, StringComparison.Ordinal);
+        Assert.EndsWith("host1, host2 warn: host3 does not answer\nhost1, host2 warn: risk", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Warnings_are_shown_with_the_reporting_node()
     {
         var answers = Answers("host1", "host2", "host3").ToArray();

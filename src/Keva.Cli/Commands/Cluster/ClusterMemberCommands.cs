@@ -38,6 +38,9 @@ internal static class ClusterMemberCommands
     private const string DownDescription = """
         Removes a member that has failed. If the member still answers, the command refuses to remove it.
 
+        The cluster then has one voter less. If only the node's disk is lost, replace the node instead: start it under the same name
+        with an empty directory and --join.
+
         If a space could lose its majority for good, the command refuses, and names the space. Start the failed nodes with their
         directories instead. If their data is lost for good, add --force, and run 'keva space rebuild' afterwards.
 

@@ -165,6 +165,9 @@ internal sealed class ClusterStatusReport
             _ => "none yet",
         };
 
+    /// <summary>Whether <see cref="Advice"/> deals with members or groups that do not serve.</summary>
+    public bool HasProblems => advice.Problems.Any();
+
     /// <summary>What the operator should do and should not do, with the most urgent advice first.</summary>
     public IEnumerable<string> Advice
     {

@@ -141,7 +141,8 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             var since = same.First().Since is { } time
                 ? string.Create(CultureInfo.InvariantCulture, $" (since {time:yyyy-MM-ddTHH:mm:ss.FFFFFFFK})")
                 : "";
-            var hint = same.Key.Hint is null ? "" : $". {same.Key.Hint}";
+            var isAdvised = report.HasProblems && same.First().Code is "member_down" or "quorum_at_risk";
+            var hint = same.Key.Hint is null || isAdvised ? "" : $". {same.Key.Hint}";
             yield return ($"{nodes}: {same.Key.Text.TrimEnd('.')}{since}{hint}", TerminalTable.Warning);
         }
     }

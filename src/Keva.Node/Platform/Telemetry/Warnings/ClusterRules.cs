@@ -34,7 +34,7 @@ internal sealed class MissingMemberRule : IWarningRule
             : new Finding(
                 $"{string.Join(", ", missing)} {(missing.Count == 1 ? "does" : "do")} not answer; {measurements.View.Health}.",
                 "Check that the process runs and does not hang, and that other nodes reach its keva_port. "
-                + "A node that comes back catches up by itself. If a node is lost for good, remove it with keva cluster down.");
+                + $"A node that comes back catches up by itself. If a disk is lost for good, {HealthAdvice.Replacement}.");
     }
 }
 

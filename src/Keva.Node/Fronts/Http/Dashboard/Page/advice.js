@@ -1,16 +1,13 @@
 // Arranges the nodes' advice (HealthAdvice.cs) for a reader in a hurry: first what would do harm, then one step per line.
 
-// Nodes of all releases send their advice as plain clauses. A clause that matches neither pattern becomes a step, so none gets lost.
-const warning = /^(until then|while replicas move|of the others|stop the others|keep )/;
-const remark = /^(safe:|any failure stops writes)/;
-
 /** @returns summary, warnings and steps, all as sentences */
-export function adviceOf({ sentence, to_do: toDo }) {
-  const clauses = toDo.flatMap((item) => item.split(/[;.] /));
+export function adviceOf({ sentence, to_do: toDo, to_do_kinds: kinds = [] }) {
+  // Nodes up to 1.0.0 name no kinds. Their advice becomes steps, so none gets lost.
+  const clausesOf = (kind) => toDo.filter((_, index) => (kinds[index] ?? 'step') === kind).flatMap((item) => item.split(/[;.] /));
   return {
-    summary: [sentence, ...clauses.filter((clause) => remark.test(clause))].map(asSentence).join(' '),
-    warnings: clauses.filter((clause) => warning.test(clause)).map((clause) => asSentence(clause.replace(/^until then/, 'for now'))),
-    steps: clauses.filter((clause) => !warning.test(clause) && !remark.test(clause)).map(asSentence),
+    summary: [sentence, ...clausesOf('remark')].map(asSentence).join(' '),
+    warnings: clausesOf('warning').map((clause) => asSentence(clause.replace(/^until then/, 'for now'))),
+    steps: clausesOf('step').map(asSentence),
   };
 }
 

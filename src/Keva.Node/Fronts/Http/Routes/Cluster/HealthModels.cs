@@ -11,11 +11,13 @@ internal static class HealthModels
     public static HealthModel ToModel(OverallHealth overall)
     {
         var advice = new HealthAdvice(overall);
+        var items = advice.Items.ToArray();
         return ToGroupModel(overall.Main, overall.Spare, overall.Main.HasMajority, overall.MayStop) with
         {
             Sentence = advice.Summary,
             Problems = [.. advice.Problems],
-            ToDo = [.. advice.Steps],
+            ToDo = [.. items.Select(item => item.Text)],
+            ToDoKinds = [.. items.Select(item => item.Kind)],
             Spaces = overall.Spaces.Count > 0 ? overall.Spaces : null,
             CertificateUnusable = overall.Main.UnusableCertificates is [] ? null : true,
         };

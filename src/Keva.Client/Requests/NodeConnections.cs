@@ -162,7 +162,7 @@ internal sealed class NodeConnections : IDisposable
             headers.TryAddWithoutValidation("Keva-Groups", "all");
         }
 
-        if (request is { IsBatchOfWrites: true, Group: not null } or { IsBatchOfWrites: false, BatchSize: > 0 })
+        if (request.BatchSize > 0)
         {
             headers.TryAddWithoutValidation("Keva-Batch", "true");
         }

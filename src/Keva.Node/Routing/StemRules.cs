@@ -13,6 +13,12 @@ namespace Keva.Node.Routing;
 /// </summary>
 internal static class StemRules
 {
+    private static readonly KevaFailure TakenForBatch = new(
+        KevaError.BadRequest,
+        "The keys are not together, and the request has the form of an older .NET client's batch: it only sets keys, and its "
+        + "Idempotency-Key is a GUID, a dot and a number. Nothing was done. To send a transaction, begin the body with \"if\":[], and use "
+        + "a new Idempotency-Key.");
+
     /// <summary>Why no single group may run the transaction; null if the group of its first key may.</summary>
     public static KevaFailure? Validate(Layout layout, Transaction transaction)
     {
@@ -38,6 +44,11 @@ internal static class StemRules
         if (!isSpread && FindStrayKey(Wanted(layout), transaction) is null)
         {
             return TransactionRefusals.Elsewhere;
+        }
+
+        if (transaction.TakesNoRound)
+        {
+            return TakenForBatch;
         }
 
         var excerpt = KeyGroups.Excerpt(stray.Key);

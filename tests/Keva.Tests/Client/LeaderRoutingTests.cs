@@ -22,7 +22,7 @@ public sealed class LeaderRoutingTests : IDisposable
         await using var keva = await ConnectAsync();
 
         await AtOnceAsync(key => keva.SetAsync(key, "1"));
-        Assert.DoesNotContain(nodes.Requests, seen => seen.IsBatch);
+        Assert.All(nodes.Requests, seen => Assert.Equal(seen.Method == HttpMethod.Post, seen.IsBatch));
         await AtOnceAsync(key => keva.GetAsync(key));
 
         await keva.LatestDiscovery;
@@ -233,7 +233,7 @@ public sealed class LeaderRoutingTests : IDisposable
 
         Assert.All(await AtOnceAsync(key => keva.SetAsync(key, "1")), revision => Assert.Equal(7, revision));
 
-        Assert.All(nodes.Requests, seen => Assert.Equal(("door", false), (seen.Host, seen.IsBatch)));
+        Assert.All(nodes.Requests, seen => Assert.Equal(("door", seen.Method == HttpMethod.Post), (seen.Host, seen.IsBatch)));
         Assert.Equal(1, nodes.Searches);
     }
 

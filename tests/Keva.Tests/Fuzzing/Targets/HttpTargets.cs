@@ -43,10 +43,10 @@ internal static class HttpTargets
             Limits = new FuzzLimits { BytesPerByte = 256 },
             Tries = 15_000,
         },
-        new FuzzTarget("HTTP idempotency key of a batch", MatchBatch, () => Texts("0123456789abcdef0123456789abcdef.1234567890", "sale-1"))
+        new FuzzTarget("HTTP idempotency key of a batch", MatchBatch, () => Texts("0123456789ab4def8123456789abcdef.1234567890", "sale-1"))
         {
-            Covers = ["UnmarkedBatch.Matches"],
-            Tokens = Tokens("0", "9", "a", "."),
+            Covers = ["UnmarkedBatch.Matches", "UnmarkedBatch.IsKeyOfClient"],
+            Tokens = Tokens("0", "4", "9", "a", "."),
         },
         new FuzzTarget("HTTP key", ReadKey, () => Texts("hello", "%D0%BA%D0%BB%D1%8E%D1%87", "a%2Fb/../c+d", "%252F", "%00", "a%", "#"))
         {
@@ -386,12 +386,13 @@ internal static class HttpTargets
         bool matches;
         using (meter.Measure())
         {
-            matches = UnmarkedBatch.Matches("""{"then":[{"cmd":"set"}]}"""u8, input);
+            matches = UnmarkedBatch.IsKeyOfClient(input);
         }
 
         var isOfClient = Encoding.Latin1.GetString(input).Split('.') is [{ Length: 32 } client, { Length: > 0 } number]
             && client.All(char.IsAsciiHexDigitLower)
-            && number.All(char.IsAsciiDigit);
+            && Guid.ParseExact(client, "N") is { Version: 4, Variant: >= 8 and <= 11 }
+            && number.All(char.IsAsciiDigit) && number[0] != '0';
         FuzzCheck.That(matches == isOfClient, "only the keys of the .NET client match");
         return matches ? FuzzOutcome.Accepted : FuzzOutcome.Refused("another client");
     }

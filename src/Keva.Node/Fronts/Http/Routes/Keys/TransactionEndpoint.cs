@@ -46,11 +46,12 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         }
 
         var idempotencyKey = IdempotencyKeys.ReadKey(exchange.RequestHeaders);
+        var isBatch = exchange.RequestHeaders[KevaHeaders.Batch] == "true";
         transaction = transaction with
         {
             IdempotencyKey = idempotencyKey,
-            TakesNoRound = UnmarkedBatch.Matches(body.Bytes, idempotencyKey.Span),
-            IsBatch = exchange.RequestHeaders[KevaHeaders.Batch] == "true",
+            TakesNoRound = !isBatch && UnmarkedBatch.Matches(body.Bytes, transaction, idempotencyKey.Span),
+            IsBatch = isBatch,
         };
         var outcome = await exchange.Store.TransactAsync(transaction, routing);
         exchange.SetSpaceLeader(outcome.SpaceLeader);

@@ -39,6 +39,7 @@ internal sealed class SocketAssociation : AssociationHandle
     private readonly DisassociateInfo endInfo;
     private readonly SendQueue queue = new();
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Protects the change from one connection to the next, and the order of attachments.
     private readonly Lock gate = new();
@@ -91,6 +92,9 @@ internal sealed class SocketAssociation : AssociationHandle
 
     /// <summary>Completes when Akka.Remote has taken the association. From then on, Akka is notified when the association ends.</summary>
     public Task Taken => ReadHandlerSource.Task;
+
+    /// <summary>Completes with the peer's first payload, which ends Akka's own handshake. Until then, Akka sends no message.</summary>
+    public Task Answered => answered.Task;
 
     /// <summary>Completes when the association has ended and all its resources are released.</summary>
     public Task<AssociationEnd> Ended { get; }
@@ -320,6 +324,8 @@ internal sealed class SocketAssociation : AssociationHandle
                 {
                     listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame.Body)));
                 }
+
+                answered.TrySetResult();
             }
         }
         catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))

@@ -162,32 +162,31 @@ internal sealed class OutboundConnection : IPeerConnection
 
     private async Task<string> ConnectAndRunAsync()
     {
-        var (end, remote) = await ConnectAndRunAsync(known: null);
+        var (end, reported) = await ConnectAndRunAsync(known: null);
 
         // If the peer has restarted and Akka still remembers the peer's previous actor system, Akka closes the connections to the peer. It
         // closes even those that were opened after the restart. So try once more.
-        return end.IsReleased && !closing.IsCancellationRequested ? (await ConnectAndRunAsync(remote)).End.Reason : end.Reason;
+        return end.IsReleased && !closing.IsCancellationRequested ? (await ConnectAndRunAsync(reported)).End.Reason : end.Reason;
     }
 
     /// <param name="known">The peer that answered before; null if no connection has been reported yet.</param>
-    private async Task<(AssociationEnd End, PeerHello Remote)> ConnectAndRunAsync(PeerHello? known)
+    private async Task<(AssociationEnd End, PeerHello? Reported)> ConnectAndRunAsync(PeerHello? known)
     {
         var association = await links.OpenAsync(address, name, handshake, connection => Offer(connection, known), closing.Token);
         var remote = association.Remote;
         await using var registration = closing.Token.Register(() => association.Close("closed by this node"));
         var receiver = findReceiver(lane.AddressOf(remote));
-        if (await IsTakenAsync(association, receiver))
-        {
-            var readsBundles = remote.Abilities.HasFlag(NodeAbilities.Bundles);
-            peer = new Peer(association, receiver, association.Version, traffic.Of(remote.Name), readsBundles);
-            if (known is null)
-            {
-                events.OnConnected(remote);
-            }
-        }
-        else
+        if (!await IsAssociatedAsync(association, receiver))
         {
             association.Close($"{address} was greeted, but nothing can be sent to it");
+            return (await association.Ended, known);
+        }
+
+        var readsBundles = remote.Abilities.HasFlag(NodeAbilities.Bundles);
+        peer = new Peer(association, receiver, association.Version, traffic.Of(remote.Name), readsBundles);
+        if (known is null)
+        {
+            events.OnConnected(remote);
         }
 
         return (await association.Ended, remote);
@@ -206,7 +205,10 @@ internal sealed class OutboundConnection : IPeerConnection
         return lane.Offer(connection);
     }
 
-    private async Task<bool> IsTakenAsync(SocketAssociation association, IActorRef receiver)
+    /// <summary>
+    /// Waits for the end of Akka's handshake. Akka itself would wait for 15 s, and meanwhile hold back the peer's connections to this node.
+    /// </summary>
+    private async Task<bool> IsAssociatedAsync(SocketAssociation association, IActorRef receiver)
     {
         using var deadline = new CancellationTokenSource(options.Settings.HandshakeTimeout);
         while (!association.Taken.IsCompleted && !association.Ended.IsCompleted && !deadline.IsCancellationRequested)
@@ -215,7 +217,8 @@ internal sealed class OutboundConnection : IPeerConnection
             await Task.WhenAny(association.Taken, association.Ended, Task.Delay(RetryInterval, deadline.Token));
         }
 
-        return association.Taken.IsCompletedSuccessfully;
+        await Task.WhenAny(association.Answered, association.Ended, Task.Delay(Timeout.InfiniteTimeSpan, deadline.Token));
+        return association.Answered.IsCompleted;
     }
 
     private void OnWritten(long bytes) => Interlocked.Add(ref bytesInAkka, -bytes);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Keva.Node.Platform.Remoting.Framing;
 using Keva.Node.Remoting;
 
 namespace Keva.Tests.Node.Platform.Remoting;
@@ -42,6 +43,16 @@ internal sealed class NonReadingServer : IDisposable
     {
         var accepted = await server.AcceptAsync();
         await accepted.SendAsync(Samples.GreetingOf(Samples.Formed, PeerLane.Control));
+        await accepted.SendAsync(Samples.FrameOf(FrameType.Payload, HandshakeOfAkka()));
         return accepted;
+    }
+
+    // Akka's protobuf message: an instruction with the command ASSOCIATE, this peer's address, and the id 1.
+    private static byte[] HandshakeOfAkka()
+    {
+        byte[] address = [.. Field(1, [.. "keva"u8]), .. Field(2, [.. "host1-1111111111111111"u8]), 0x18, 1, .. Field(4, [.. "raft"u8])];
+        return Field(2, [0x08, 1, .. Field(2, [.. Field(1, address), 0x11, 1, 0, 0, 0, 0, 0, 0, 0])]);
+
+        static byte[] Field(int number, byte[] content) => [(byte)((number << 3) | 2), (byte)content.Length, .. content];
     }
 }

@@ -337,6 +337,22 @@ public sealed class RemotePeerNetworkTests
     }
 
     [Fact]
+    public async Task A_peer_that_greets_but_never_ends_the_handshake_of_Akka_does_not_count_as_connected()
+    {
+        using var server = new SilentServer();
+        await using var client = new TestNetwork(
+            TestNetwork.OptionsWith(settings => settings with { HandshakeTimeout = TimeSpan.FromSeconds(2) }));
+        var events = new RecordingEvents();
+        client.Connect(server.Address, PeerLane.Control, Samples.HelloOf(Samples.Host2), events);
+        using var peer = await server.AcceptAsync();
+
+        await peer.SendAsync(Samples.GreetingOf(Samples.Formed, PeerLane.Control));
+
+        await events.Closed;
+        Assert.False(events.HasConnected);
+    }
+
+    [Fact]
     public async Task Closed_connections_are_released()
     {
         await using var server = Serve(new RecordingPeers(Samples.Formed));

@@ -65,7 +65,14 @@ internal sealed class DeletionLog(ILogger logger)
         }
         else if (outcome.Error is { Error: KevaError.OutcomeUnknown })
         {
-            Log(transaction.Caller, PrefixesOf(transaction.Then.AddRange(transaction.Else)), count: null, revision: 0);
+            // A deletion that goes group by group knows how many keys it has deleted so far.
+            var prefixes = PrefixesOf(transaction.Then.AddRange(transaction.Else));
+            if (outcome.Transaction is { Deleted: > 0 and var deleted })
+            {
+                Log(transaction.Caller, prefixes, deleted, outcome.Revision);
+            }
+
+            Log(transaction.Caller, prefixes, count: null, revision: 0);
         }
 
         return outcome;

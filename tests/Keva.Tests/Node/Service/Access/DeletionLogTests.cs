@@ -43,6 +43,19 @@ public sealed class DeletionLogTests
             logger.Lines);
     }
 
+    [Fact]
+    public async Task A_deletion_that_has_reached_only_some_groups_logs_its_count()
+    {
+        var partial = new WriteOutcome(new KevaFailure(KevaError.OutcomeUnknown, ""), 9, false, default)
+        {
+            Transaction = new TransactionResult(true, [default], Deleted: 4),
+        };
+
+        await Log.ObserveAsync(Transaction.Of(Branches.Then[0]) with { Caller = "app" }, Task.FromResult(partial));
+
+        Assert.Equal(("4 keys with the prefix 'a/' were deleted by app, at revision 9", 2), (logger.Lines[0], logger.Lines.Count));
+    }
+
     [Theory]
     [InlineData(KevaError.OutcomeUnknown, 2)]
     [InlineData(KevaError.Busy, 0)]

@@ -54,6 +54,20 @@ public sealed class MemberStories
             Assert.InRange(clients.MaxFailuresInARow, 0, 1);
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_that_has_left_refuses_a_write_at_once(bool wasLeader) => Story.Run(new(Nodes: 4), cluster =>
+    {
+        var node = wasLeader ? cluster.Leader : cluster.Follower;
+        Assert.Null(cluster.Terminal.Remove(node.Process, new RemoveMember(Name: null, OnlyIfFailed: false, Force: false)));
+        var asked = cluster.Now;
+
+        Assert.Equal(KevaError.Stopping, node.TrySet("key", "value").Error?.Error);
+
+        Assert.InRange(cluster.Now - asked, TimeSpan.Zero, TimeSpan.FromMilliseconds(500));
+    });
+
     [Fact]
     public void Dead_server_cleanup_removes_failed_members_but_keeps_three_voters() => Story.Run(
         new(Nodes: 4) { Settings = ["membership.dead-server-cleanup=20s"] },

@@ -23,6 +23,9 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
+    private static readonly KevaFailure Left =
+        new(KevaError.Stopping, "this node has left its cluster; nothing was done, ask another node");
+
     private static readonly KevaFailure Loading =
         new(KevaError.NotReady, "this node is loading a snapshot; nothing was done, ask another node");
 
@@ -47,6 +50,9 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private bool leads;
     private bool hasBeenReady;
     private bool isLoading;
+
+    // No leader talks to a node that was removed, so a request would only wait for its timeout.
+    private bool hasLeft;
     private bool flushScheduled;
     private bool isTicking;
 
@@ -127,6 +133,11 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         views.Publish(message);
         hasBeenReady |= message.View.IsReady;
         events.OnView(message.View);
+        hasLeft = !isSpace && hasBeenReady && message.View is { IsReady: false, Members.Count: > 0 } view && !view.IsMember(view.Self);
+        if (hasLeft)
+        {
+            Answer(writes.RefuseUnproposed(Left));
+        }
 
         // Group 0's command version counts for all groups. A node checks it before it sends a command to a space (ClusterUpgrade).
         writes.OnCommandVersion(isSpace ? CommandVersions.Latest : message.View.CommandVersion);
@@ -256,6 +267,11 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         if (!hasBeenReady)
         {
             return views.Current.StartingFailure;
+        }
+
+        if (hasLeft)
+        {
+            return Left;
         }
 
         return views.Current.IsFarBehind ? FarBehind : null;

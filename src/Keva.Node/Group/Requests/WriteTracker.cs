@@ -314,11 +314,16 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     public List<(TClient Client, WriteOutcome Outcome)> OnClosing()
     {
         isClosing = true;
+        return RefuseUnproposed(Stopping().Error!);
+    }
+
+    public List<(TClient Client, WriteOutcome Outcome)> RefuseUnproposed(KevaFailure failure)
+    {
         var answers = new List<(TClient Client, WriteOutcome Outcome)>();
         foreach (var write in pending.Values.Where(write => write.ProposedFor is null).ToArray())
         {
             Withhold(write);
-            answers.Add(Finish(write, Stopping()));
+            answers.Add(Finish(write, new WriteOutcome(failure, 0, false, default)));
         }
 
         return answers;

@@ -19,7 +19,7 @@ internal static class HelpText
     /// <summary>The first sentence of a command's description, without its full stop.</summary>
     public static string SummaryOf(Symbol symbol)
     {
-        var text = ProseOf(symbol);
+        var text = ParagraphsOf(symbol).FirstOrDefault("");
         var end = text.IndexOf(". ", StringComparison.Ordinal);
         return (end < 0 ? text : text[..end]).TrimEnd('.');
     }
@@ -34,12 +34,12 @@ internal static class HelpText
     public static string Format(Command command, int width)
     {
         var text = new StringBuilder();
-        foreach (var line in Wrap(ProseOf(command), width))
+        foreach (var paragraph in ParagraphsOf(command))
         {
-            text.Append(line).Append('\n');
+            text.AppendJoin('\n', Wrap(paragraph, width)).Append("\n\n");
         }
 
-        text.Append('\n').Append(UsageOf(command)).Append('\n');
+        text.Append(UsageOf(command)).Append('\n');
         var maxNameLength = command.Subcommands.Select(sub => sub.Name.Length).DefaultIfEmpty().Max();
         foreach (var (heading, commands) in CommandGroups.GroupsOf(command))
         {
@@ -81,11 +81,13 @@ internal static class HelpText
         }
     }
 
-    private static string ProseOf(Symbol symbol)
+    private static IEnumerable<string> ParagraphsOf(Symbol symbol)
     {
         var text = (symbol.Description ?? "").ReplaceLineEndings("\n");
         var examples = text.IndexOf("\n" + ExampleHeading, StringComparison.Ordinal);
-        return (examples < 0 ? text : text[..examples]).Replace('\n', ' ').Trim();
+        return (examples < 0 ? text : text[..examples])
+            .Split("\n\n", StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Select(paragraph => paragraph.Replace('\n', ' '));
     }
 
     private static string UsageOf(Command command)

@@ -39,6 +39,12 @@ public sealed class HelpTests
     }
 
     [Fact]
+    public void Help_keeps_the_paragraphs_of_a_description() => Assert.Contains(
+        "refuses to remove it.\n\nThe cluster",
+        HelpText.Format(ProgramCommands.All().Single(command => HelpText.PathOf(command) == "keva cluster down"), width: 120),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void The_help_of_cluster_transfer_matches_the_expected_text() => Assert.Equal(
         """
         Makes a member the leader. The default is the most up-to-date follower.

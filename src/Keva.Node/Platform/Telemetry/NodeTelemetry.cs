@@ -267,6 +267,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new PartsRule(),
         new BlockedRoundsRule(),
         new ZoneRule(),
+        new LeaderZoneRule(settings.LeaderZones),
         new LeaderRule(),
         new ClockSkewRule(),
         new IsolationRule(),

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Keva.Node.Configuration.Layers;
 
 namespace Keva.Node.Telemetry.Warnings;
@@ -17,6 +18,9 @@ public sealed record WarningSettings
 
     /// <summary>The number of entries that a peer may lag behind the leader before the node warns. 1 to 100,000,000.</summary>
     public required long PeerLagEntries { get; init; }
+
+    /// <summary>The setting <c>membership.leader-zones</c>.</summary>
+    internal ImmutableArray<string> LeaderZones { get; init; } = [];
 
     internal static WarningSettings Bind(SettingsSection section) => new()
     {

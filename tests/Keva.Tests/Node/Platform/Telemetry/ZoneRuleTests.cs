@@ -20,4 +20,18 @@ public sealed class ZoneRuleTests
         Assert.Null(rule.Evaluate(measurements));
         Assert.Equal(warns, rule.Evaluate(measurements with { Now = measurements.Now + TimeSpan.FromMinutes(1) }) is not null);
     }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("xb", false)]
+    [InlineData("xy", true)]
+    public void Leader_zones_without_any_member_raise_a_warning(string leaderZones, bool warns)
+    {
+        var (rule, view) = (new LeaderZoneRule([.. leaderZones.Select(zone => $"{zone}")]), new ClusterHealthModel(3).View);
+        view = view with { Members = [.. view.Members.Zip("abc", (member, zone) => member with { Zone = $"{zone}" })] };
+        var measurements = WarningRuleTests.Healthy with { View = view };
+
+        Assert.Null(rule.Evaluate(measurements));
+        Assert.Equal(warns, rule.Evaluate(measurements with { Now = measurements.Now + TimeSpan.FromMinutes(1) }) is not null);
+    }
 }

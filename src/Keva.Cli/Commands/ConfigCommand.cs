@@ -100,7 +100,8 @@ internal static class ConfigCommand
     {
         var mistakes = SettingsLoader.Check(start);
         var nodes = mistakes.IsEmpty ? SettingsLoader.LoadEach(start) : [];
-        string[] problems = [.. mistakes.Concat(CertificateCheck.Run(nodes, TimeProvider.System)).Select(problem => problem.ToString())];
+        var ofFiles = CertificateCheck.Run(nodes, TimeProvider.System).Concat(BackupDirectoryCheck.Run(nodes));
+        string[] problems = [.. mistakes.Concat(ofFiles).Select(problem => problem.ToString())];
         string[] warnings = [.. nodes.SelectMany(node => SettingsWarnings.Find(node.Settings!)).Distinct(StringComparer.Ordinal)];
         foreach (var line in problems.Concat(warnings.Select(warning => $"warning: {warning}")))
         {

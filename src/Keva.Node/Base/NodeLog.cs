@@ -47,6 +47,9 @@ internal static partial class NodeLog
     [LoggerMessage(111, LogLevel.Information, "This node now trusts the changed authorities in {File}: {Authorities}")]
     public static partial void AuthoritiesChanged(ILogger logger, string file, string authorities);
 
+    [LoggerMessage(140, LogLevel.Warning, "{Problem}")]
+    public static partial void DoubtfulSetting(ILogger logger, string problem);
+
     [LoggerMessage(200, LogLevel.Information, "Term {Term}: {Leader} leads; this node is {Role}")]
     public static partial void LeadershipChanged(ILogger logger, long term, string leader, string role);
 

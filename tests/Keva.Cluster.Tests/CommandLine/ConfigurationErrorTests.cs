@@ -205,6 +205,23 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         Assert.Equal((1, file), (result.GetProperty("warnings").GetArrayLength(), result.GetProperty("files")[0].GetString()));
     }
 
+    [Theory]
+    [InlineData("s3://bucket/x", 2, "is a URL")]
+    [InlineData("file", 2, "is a file")]
+    [InlineData("data/backups", 0, "inside the working directory")]
+    [InlineData("data-backups", 0, "")]
+    public async Task Config_check_finds_a_backup_directory_that_protects_nothing(string path, int exitCode, string problem)
+    {
+        using var directory = new TemporaryDirectory();
+        directory.WriteFile("file", "");
+
+        var check = await KevaProcess.RunAsync(
+            ["config", "check", "--working-directory", "data", "--set", $"backup.directory={path}"], directory: directory.Path);
+
+        Assert.Equal((exitCode, problem == ""), (check.ExitCode, check.Errors == ""));
+        Assert.Contains(problem, check.Errors, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Config_show_describes_the_requested_setting_or_section()
     {

@@ -25,6 +25,11 @@ internal static class SettingsWarnings
             yield return $"raft.election-timeout is {DurationFormat.Render(settings.Raft.ElectionTimeout)}: {NodeLog.LongElectionAdvice}";
         }
 
+        if (BackupDirectoryCheck.FindRisk(settings) is { } risk)
+        {
+            yield return risk;
+        }
+
         foreach (var (path, origin) in settings.Akka.Given)
         {
             if (IgnoredAkkaSettings.ReplacementFor(path) is { } instead)

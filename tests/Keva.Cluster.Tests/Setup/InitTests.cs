@@ -85,6 +85,20 @@ public sealed class InitTests : IDisposable
         Assert.Empty(before.Except(Contents()));
     }
 
+    [Theory]
+    [InlineData("db2")]
+    [InlineData("operator/db2.added.toml")]
+    public void An_added_node_keeps_its_address_as_long_as_either_of_its_records_is_left(string deleted)
+    {
+        Create("db1");
+        ClusterFolders.Add(Prod, PlannedNode.From("db2,10.0.0.2"), etcdPort: null);
+        Directory.Move(Path.Combine(Prod, deleted), directory.Sub("elsewhere"));
+
+        Assert.Throws<InputException>(() => ClusterFolders.Add(Prod, PlannedNode.From("db3,10.0.0.2"), etcdPort: null));
+        Assert.Throws<InputException>(() => ClusterFolders.Add(Prod, PlannedNode.From("db3,10.0.0.2:3800"), etcdPort: null));
+        ClusterFolders.Add(Prod, PlannedNode.From("db3,10.0.0.2:3701"), etcdPort: null);
+    }
+
     [FactIfProgram(DiskSweep.Compiler)]
     public async Task A_disk_error_at_the_last_step_leaves_no_file()
     {

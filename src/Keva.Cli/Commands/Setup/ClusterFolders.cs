@@ -1,4 +1,5 @@
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.KevaToml;
 using Keva.Node.Platform.Security;
 
 namespace Keva.Cli.Commands.Setup;
@@ -6,6 +7,9 @@ namespace Keva.Cli.Commands.Setup;
 /// <summary>Writes the folders of <c>keva init</c>, completely or not at all.</summary>
 internal static class ClusterFolders
 {
+    // The operator's keva.toml lists only the founders, so each added node leaves its address in a file of its own.
+    private const string AddedSuffix = ".added.toml";
+
     public static void Create(string directory, string cluster, IReadOnlyList<PlannedNode> nodes, int? etcdPort)
     {
         using var staged = new StagedDirectory(directory);
@@ -42,15 +46,20 @@ internal static class ClusterFolders
             throw new IOException($"{copy} exists already; give the new node another name");
         }
 
+        RequireFreeAddress(directory, home, node);
+
         // The node only joins. If all nodes were empty, its longer list of founders would otherwise make a second cluster.
         HostAndPort[] seeds = [.. founders.Select(founder => founder.Member.PeerEndpoint)];
-        var settings = File.ReadAllText(home.SettingsFile) + SetupTexts.NodeTable(node, etcdPort ?? founders[0].Etcd?.Port);
+        var table = SetupTexts.NodeTable(node, etcdPort ?? founders[0].Etcd?.Port);
+        var settings = File.ReadAllText(home.SettingsFile) + table;
+        var record = home.PathOf(node.Name + AddedSuffix);
         using var staged = new StagedDirectory(Path.Combine(directory, node.Name));
         var certificate = WriteNode(staged, staged.Root, home, node, settings, seeds);
         staged.MoveIntoPlace();
         try
         {
             staged.Write(copy, certificate, isSecret: false);
+            staged.Write(record, table.TrimStart(), isSecret: false);
             staged.Keep();
         }
         catch (IOException)
@@ -58,6 +67,27 @@ internal static class ClusterFolders
             File.Delete(copy);
             throw;
         }
+    }
+
+    /// <summary>Release 1.0.0 recorded an added node only in that node's folder.</summary>
+    private static void RequireFreeAddress(string directory, OperatorFolder home, PlannedNode node)
+    {
+        var files = Directory.GetFiles(home.PathOf(""), "*" + AddedSuffix)
+            .Concat(home.Certificates.Nodes.Select(name => Path.Combine(directory, name, "keva.toml")).Where(File.Exists));
+        var founders = home.ListNodes().Select(founder => founder.Member).ToArray();
+        foreach (var file in files)
+        {
+            var added = (KevaTomlReader.Read(file, [])?.Nodes ?? []).Select(other => other.Member).Except(founders);
+            if (added.FirstOrDefault(other => IsUsed(other.PeerEndpoint) || IsUsed(other.HttpEndpoint)) is { } owner)
+            {
+                throw new InputException(
+                    $"{owner.Name} was added at {owner.PeerEndpoint}; give the new node another address or port. "
+                    + $"If {owner.Name} has left the cluster, delete {file}");
+            }
+        }
+
+        bool IsUsed(HostAndPort address) => string.Equals(address.Host, node.Peer.Host, StringComparison.OrdinalIgnoreCase)
+            && (address.Port == node.Peer.Port || address.Port == node.User.Port);
     }
 
     /// <returns>The node's certificate. The operator keeps a copy, from which a renewal takes the node's addresses.</returns>

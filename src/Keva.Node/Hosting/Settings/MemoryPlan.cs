@@ -4,6 +4,7 @@ using System.Text;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Platform.Memory;
+using Keva.Node.Platform.Remoting.Associations;
 
 namespace Keva.Node.Hosting.Settings;
 
@@ -62,6 +63,7 @@ internal sealed class MemoryPlan
             MaxGrownLogBytes = settings.Journal.LogGrowsWithData ? 2 * Math.Min(queue, MaxLogBetweenCheckpoints) : 0,
             FollowerLogBytes = 3 * queue,
             SnapshotWindowBytes = Math.Min(queue / 2, settings.Transport.SendBufferBytes / 4),
+            AttachmentBytes = Math.Min(Attachments.DefaultMaxBytes, Math.Max(3 * queue, 2L * settings.Transport.MaxFrameBytes)),
             MaxRevisionBytes = Math.Max(Settings.Store.HistoryBytes, Mebibyte),
             UnreadChangeBytes = Math.Max(Math.Min(queue, MaxUnreadChangeBytes), twoWrites),
             UnreadAnswerBytes = queue,

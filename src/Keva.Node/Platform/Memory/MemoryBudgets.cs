@@ -28,6 +28,9 @@ internal sealed record MemoryBudgets
     /// <summary>The limit on the chunks of snapshots that are under way. Each transfer may have one chunk in any case.</summary>
     public long SnapshotWindowBytes { get; init; } = NoLimit;
 
+    /// <summary>The limit on the large parts of messages that have arrived, and wait for Akka to deliver the rest.</summary>
+    public long AttachmentBytes { get; init; } = NoLimit;
+
     /// <summary>If one revision removes more keys than fit into this size, their watchers are ended instead of being notified.</summary>
     public long MaxRevisionBytes { get; init; } = NoLimit;
 

@@ -66,6 +66,9 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
             new(scheme, host, options.Settings.MaxFrameBytes + EnvelopeBytes, Traffic) { Attachments = attachments };
     }
 
+    /// <inheritdoc cref="Attachments.MaxBytes"/>
+    public long MaxAttachmentBytes { get => attachments.MaxBytes; set => attachments.MaxBytes = value; }
+
     /// <summary>The setup with which the node's actor system must be created.</summary>
     public RemotingSetup Setup { get; }
 

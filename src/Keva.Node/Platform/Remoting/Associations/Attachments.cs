@@ -8,9 +8,10 @@ internal readonly record struct AttachmentId(ulong Lane, long Number);
 /// <summary>
 /// Holds each attachment that has arrived until Akka delivers its <see cref="AttachedMessage"/>. Any thread may use this class.
 /// </summary>
-/// <param name="maxBytes">If this many bytes of all lanes are waiting, no attachment can be added.</param>
-internal sealed class Attachments(long maxBytes = 128 << 20)
+internal sealed class Attachments
 {
+    public const long DefaultMaxBytes = 128 << 20;
+
     /// <summary>A shorter tail stays in its message, and can share a bundle with other messages.</summary>
     public const int MinBytes = 16 * 1024;
 
@@ -21,13 +22,16 @@ internal sealed class Attachments(long maxBytes = 128 << 20)
     private readonly Dictionary<ulong, Lane> lanes = [];
     private long bytes;
 
+    /// <summary>If this many bytes of all lanes are waiting, no attachment can be added. Set it before the first lane opens.</summary>
+    public long MaxBytes { get; set; } = DefaultMaxBytes;
+
     /// <summary>Returns false if too many bytes are waiting.</summary>
     public bool TryAdd(ulong laneId, ReadOnlyMemory<byte> attachment)
     {
         lock (gate)
         {
             var lane = CollectionsMarshal.GetValueRefOrAddDefault(lanes, laneId, out _) ??= new Lane();
-            if (bytes >= maxBytes)
+            if (bytes >= MaxBytes)
             {
                 return false;
             }

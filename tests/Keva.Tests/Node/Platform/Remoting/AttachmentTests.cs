@@ -12,7 +12,7 @@ public sealed class AttachmentTests
 {
     private const ulong Lane = 7;
 
-    private readonly Attachments attachments = new(maxBytes: 2 * Attachments.MinBytes);
+    private readonly Attachments attachments = new() { MaxBytes = 2 * Attachments.MinBytes };
 
     [Fact]
     public async Task Long_tails_arrive_in_arrays_of_their_own_and_in_order_with_short_messages()

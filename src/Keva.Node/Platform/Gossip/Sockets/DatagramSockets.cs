@@ -99,10 +99,13 @@ internal sealed class DatagramSockets : IAsyncDisposable
                         onDatagram(Unmapped((IPEndPoint)received.RemoteEndPoint), buffer.AsMemory(0, received.ReceivedBytes).ToArray());
                     }
                 }
+                catch (SocketException error) when (error.SocketErrorCode is SocketError.ConnectionReset or SocketError.NetworkReset)
+                {
+                    // Windows fails one receive for each earlier datagram that was not delivered. Other datagrams are waiting.
+                }
                 catch (SocketException) when (!stopping.IsCancellationRequested)
                 {
-                    // On some operating systems, receiving fails if a datagram that this socket sent earlier was not delivered. If the
-                    // error persists, the pause keeps this loop from spinning.
+                    // If the error persists, the pause keeps this loop from spinning.
                     await Task.Delay(ErrorBackoff, stopping.Token);
                 }
             }

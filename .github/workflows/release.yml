@@ -56,7 +56,7 @@ jobs:
         with:
           name: release
           path: downloads
-      - run: bash scripts/try-archive downloads/keva-*-${{ matrix.archive }}
+      - run: bash scripts/lib/try-archive downloads/keva-*-${{ matrix.archive }}
         shell: bash
 
   # Only this job may write to the repository, and it runs no code of the build.

@@ -33,7 +33,7 @@ compiled_with() {
       fi
     done
   done
-  printf '%s\n' Directory. src/Directory. BannedSymbols. src/BannedSymbols. global.json .editorconfig
+  printf '%s\n' Directory. src/Directory. src/BannedSymbols. global.json .editorconfig
 }
 
 # Argument: a trait. Prints the files with real nodes whose tests all lack that trait, each after a minus sign.
@@ -46,7 +46,7 @@ paths_of() {
   case $1 in
     native-build | ordinary-build)
       compiled_with src/Keva.Cli
-      printf '%s\n' scripts/publish scripts/static-sqlite scripts/new-warnings.awk
+      printf '%s\n' scripts/publish scripts/lib/static-sqlite scripts/lib/new-warnings.awk
       return
       ;;
     conventions) echo '*' ;;
@@ -60,7 +60,7 @@ paths_of() {
     seeds) compiled_with tests/Keva.Simulator && printf '%s\n' scripts/simulate -tests/Keva.Simulator/Planted/ ;;
     *)
       compiled_with tests/Keva.Cluster.Tests
-      printf '%s\n' scripts/publish scripts/static-sqlite scripts/new-warnings.awk
+      printf '%s\n' scripts/publish scripts/lib/static-sqlite scripts/lib/new-warnings.awk
       printf '%s\n' src/ Keva.sln LICENSE keva.toml deploy/ docs/ -docs/development/
       ;;
   esac

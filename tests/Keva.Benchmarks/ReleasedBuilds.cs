@@ -16,7 +16,7 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
     // Several tests may want the same build at once.
     private static readonly SemaphoreSlim OneBuild = new(1);
 
-    // scripts/static-sqlite uses the same directory.
+    // scripts/lib/static-sqlite uses the same directory.
     private static string UserCache => Path.Combine(
         Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { Length: > 0 } caches
             ? caches

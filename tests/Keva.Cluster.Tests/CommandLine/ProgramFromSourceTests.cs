@@ -27,7 +27,7 @@ public sealed class ProgramFromSourceTests : IDisposable
             Directory.CreateDirectory(clone.Sub(name));
         }
 
-        foreach (var name in new[] { "Directory.Build.props", "BannedSymbols.Pure.txt", ".editorconfig", "src/Program.cs" })
+        foreach (var name in new[] { "Directory.Build.props", ".editorconfig", "src/Program.cs", "src/BannedSymbols.Pure.txt" })
         {
             clone.WriteFile(name, "");
         }

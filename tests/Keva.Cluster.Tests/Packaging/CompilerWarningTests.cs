@@ -35,6 +35,8 @@ public sealed class CompilerWarningTests : IDisposable
         directory.WriteFile("reviewed", Reviewed);
         directory.WriteFile("log", string.Join('\n', log));
         return BashCommand.RunAsync(
-            $"awk -f '{Repository.PathOf("scripts", "new-warnings.awk")}' reviewed log", directory.Path, new Dictionary<string, string>());
+            $"awk -f '{Repository.PathOf("scripts", "lib", "new-warnings.awk")}' reviewed log",
+            directory.Path,
+            new Dictionary<string, string>());
     }
 }

@@ -71,8 +71,7 @@ internal sealed class PlantedCopy
         var files = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var all = Folders.SelectMany(folder => Directory.GetFiles(Path.Combine(repository, folder), "*", SearchOption.AllDirectories))
             .Concat(Directory.GetFiles(repository, "*.props"))
-            .Concat(Directory.GetFiles(repository, "*.targets"))
-            .Concat(Directory.GetFiles(repository, "BannedSymbols*.txt"));
+            .Concat(Directory.GetFiles(repository, "*.targets"));
         foreach (var path in all)
         {
             files[Path.GetRelativePath(repository, path).Replace('\\', '/')] = File.ReadAllText(path);

@@ -80,30 +80,29 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         var server = setup.Server;
         health = new HealthMonitor(setup.Self);
 
-        // A new leader takes its time from its own clock, and keys expire by that time.
         var core = new RaftCore(options, setup.Self, server.HardState, server.Log, server.Configuration, setup.Random)
         {
-            IsLastResort = member => health.IsClockOff(member) || handover!.HasFitterRival(member),
-            HoldsReads = () => admission!.IsExpiring,
+            IsLastResort = IsLastResort,
+            HoldsReads = HoldsReads,
             AnswersProbes = peer => Can(peer, NodeAbilities.HistoryCheck),
             ComparesTerms = peer => Can(peer, NodeAbilities.TermIdentities) == true,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
         };
         quarantine = new QuarantineMonitor(setup.Quarantine, setup.Group, core);
         ShareVerdict();
-        stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports!.Send(peer, setup.Group, reading));
-        stamper.Recover(core.Log);
         ports = new RaftActorPorts(collaborators, Self, core.Log, OnChangeEnded) { Complete = Complete };
+        stamper = new RevisionStamper(setup.Revisions, connected, (peer, reading) => ports.Send(peer, setup.Group, reading));
+        stamper.Recover(core.Log);
+        journal = new JournalMonitor(setup.JournalBusyFor);
         driver = new RaftDriver(setup.Group, options, core, ports.AsPorts(), server.Reset)
         {
             PrefaceOf = stamper.PrefaceOf,
             SnapshotWindowFor = peer => Can(peer, NodeAbilities.SnapshotWindow) == true ? SnapshotWindows.BytesPerTransfer : 0,
-            SnapshotAbandoned = (peer, reason) => NodeLog.SnapshotAbandoned(setup.Logger, views!.NameOf(peer), reason),
-            CheckChange = change => setup.Guard?.CheckChange(driver!, change),
+            SnapshotAbandoned = OnSnapshotAbandoned,
+            CheckChange = CheckChange,
         };
         setup.Observer?.OnConsensusStarted(driver);
         handover = new LeaderHandover(core, setup, health, ports, connected);
-        journal = new JournalMonitor(setup.JournalBusyFor);
         admission = new WriteAdmission(driver, ports, setup, journal, connected);
         views = new ClusterViewBuilder(setup.Identity, core, setup.Now) { Capacity = admission.Capacity };
         var now = setup.Now();
@@ -199,6 +198,15 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             default: Unhandled(input); break;
         }
     }
+
+    // A new leader takes its time from its own clock, and keys expire by that time.
+    private bool IsLastResort(NodeId member) => health.IsClockOff(member) || handover.HasFitterRival(member);
+
+    private bool HoldsReads() => admission.IsExpiring;
+
+    private ChangeVeto? CheckChange(ConfigurationChange change) => setup.Guard?.CheckChange(driver, change);
+
+    private void OnSnapshotAbandoned(NodeId peer, string reason) => NodeLog.SnapshotAbandoned(setup.Logger, views.NameOf(peer), reason);
 
     private void ShareVerdict() => ticksSinceView = quarantine.ShareVerdict() ? options.HeartbeatTicks : ticksSinceView;
 

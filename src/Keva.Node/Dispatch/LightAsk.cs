@@ -27,6 +27,10 @@ internal static class LightAsk
         return request.Answer;
     }
 
+    /// <summary>Returns null if no answer comes in time, or if the answer has another type.</summary>
+    public static async Task<T?> AskWithinAsync<T>(this IActorRef receiver, object message, TimeSpan timeout, TimeProvider clock)
+        where T : class => await receiver.AskLightly<object?>(message, timeout, clock, inTurn: false, static _ => null) as T;
+
     /// <summary>
     /// The sender of a question. It is not registered with the actor system, so nothing needs to be cleaned up after the answer.
     /// </summary>

@@ -69,6 +69,8 @@ public readonly record struct WriteOutcome(KevaFailure? Error, long Revision, bo
     /// space, or if no leader is known.
     /// </summary>
     internal NodeId SpaceLeader { get; init; }
+
+    internal static WriteOutcome Failed(KevaFailure? failure) => new(failure, 0, false, default);
 }
 
 /// <param name="Error">The error; null if the read succeeded.</param>
@@ -95,6 +97,8 @@ public readonly record struct ReadOutcome(
     /// time gives the correct remaining time, even if this node's clock is wrong.
     /// </summary>
     public DateTimeOffset? EndsAt { get; init; }
+
+    internal static ReadOutcome Failed(KevaFailure failure, ReadConsistency served) => new(failure, false, default, 0, 0, served, null);
 }
 
 /// <summary>An error with its message.</summary>

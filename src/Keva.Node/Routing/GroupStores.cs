@@ -47,7 +47,7 @@ internal sealed class GroupStores(
     public async Task<ReadOutcome> GetKeyAsync(Space? space, ReadOnlyMemory<byte> key, ReadConsistency consistency) =>
         await GetAsync(space) is { } store
             ? await store.GetAsync(key, consistency)
-            : new ReadOutcome(StillLoading, false, default, 0, 0, consistency, null);
+            : ReadOutcome.Failed(StillLoading, consistency);
 
     public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)
     {
@@ -60,5 +60,5 @@ internal sealed class GroupStores(
     }
 
     public async Task<WriteOutcome> TransactAsync(Space? space, Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
-        await GetAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : new(StillLoading, 0, false, default);
+        await GetAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : WriteOutcome.Failed(StillLoading);
 }

@@ -94,8 +94,6 @@ internal sealed class KeyRouter(
     public Task<ReadOutcome> FindAnswerAsync(Transaction transaction) =>
         stores.GetKeyAsync(Groups.SpaceOf(transaction), SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Linearizable);
 
-    private static WriteOutcome Refused(KevaFailure failure) => new(failure, 0, false, default);
-
     private async Task<T> WatchAsync<T>(Func<Task<T>> inOneOrder, Func<Task<T>> byGroup, Func<T, KevaFailure?> errorOf)
     {
         if (!directory.Revisions.IsEnabled)
@@ -199,7 +197,7 @@ internal sealed class KeyRouter(
         var stored = await stores.GetKeyAsync(keeper, SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Linearizable);
         return stored.Found
             ? await stores.TransactAsync(keeper, KeptAnswers.RefusalOf(transaction))
-            : Refused(stored.Error ?? outcome.Error);
+            : WriteOutcome.Failed(stored.Error ?? outcome.Error);
     }
 
     /// <summary>
@@ -210,13 +208,13 @@ internal sealed class KeyRouter(
     {
         if (!GroupsWithoutLayout.CanKeepRefusals(groups.Table) || transaction.IdempotencyKey.IsEmpty || refusal.IsWrongGroup)
         {
-            return Refused(refusal);
+            return WriteOutcome.Failed(refusal);
         }
 
         var space = groups.SpaceOf(transaction);
         idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
         var outcome = await stores.TransactAsync(space, KeptAnswers.RefusalOf(transaction));
-        return outcome.Error is { Error: KevaError.BadRequest } ? Refused(refusal) : outcome;
+        return outcome.Error is { Error: KevaError.BadRequest } ? WriteOutcome.Failed(refusal) : outcome;
     }
 
     /// <summary>
@@ -232,7 +230,7 @@ internal sealed class KeyRouter(
         if (!stored.Found)
         {
             // If the read has failed, the answer may exist all the same.
-            return stored.Error is { } unread ? Refused(unread) : null;
+            return stored.Error is { } unread ? WriteOutcome.Failed(unread) : null;
         }
 
         // Repeat the write in group 0, which returns the stored answer. If that answer has just expired, group 0 refuses the write, because
@@ -268,7 +266,7 @@ internal sealed class KeyRouter(
     {
         if (await stores.GetAsync(space) is not { } store)
         {
-            return Refused(GroupStores.StillLoading);
+            return WriteOutcome.Failed(GroupStores.StillLoading);
         }
 
         var search = new Transaction([], [.. possible.Select(step => TransactionStep.Get(step.Key))], []);
@@ -284,7 +282,9 @@ internal sealed class KeyRouter(
     private Task<WriteOutcome> WriteAsync<T>(ReadOnlyMemory<byte> key, T command, Func<IKeyValueStore, Task<WriteOutcome>> ask)
         where T : ICommand => RetryWriteAsync(key, async () =>
     {
-        var outcome = await stores.GetAsync(Groups.Find(key)) is { } store ? await ask(store) : Refused(GroupStores.StillLoading);
+        var outcome = await stores.GetAsync(Groups.Find(key)) is { } store
+            ? await ask(store)
+            : WriteOutcome.Failed(GroupStores.StillLoading);
         return IsForCoordinator(outcome) ? await Coordinator!.WriteAsync(command, spansGroups: false) : outcome;
     });
 
@@ -310,7 +310,7 @@ internal sealed class KeyRouter(
         var read = await RetryAsync(
             async () => await stores.GetAsync(Groups.Find(key)) is { } store
                 ? await store.GetAsync(key, consistency)
-                : new ReadOutcome(GroupStores.StillLoading, false, default, 0, 0, consistency, null),
+                : ReadOutcome.Failed(GroupStores.StillLoading, consistency),
             outcome => outcome.Error);
         if (read.Error is not { } failure)
         {
@@ -371,7 +371,7 @@ internal sealed class KeyRouter(
             ? lists.ListAtOneRevisionAsync(range, directory)
             : lists.ListAsync(range));
         return listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table)
-            ? listed with { Error = TransactionRefusals.Elsewhere }
+            ? listed with { Error = KevaFailure.WrongGroup }
             : listed;
     }
 }

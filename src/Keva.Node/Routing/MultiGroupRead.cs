@@ -56,7 +56,7 @@ internal sealed class MultiGroupRead(GroupStores stores, KeyGroups groups, Func<
     private async Task<WriteOutcome> ReadAtAsync(Share share, long revision)
     {
         var read = await stores.AdvanceAsync(share.Space, revision) is { } failure
-            ? new WriteOutcome(failure, 0, false, default)
+            ? WriteOutcome.Failed(failure)
             : await stores.TransactAsync(share.Space, share.Reads with { ReadsAt = revision });
         return read.Error is { IsWrongGroup: false } error
             ? read with { Error = GroupRefusals.Explain(error, groups.Table, share.Reads.FirstKey.Span)! with { IsCounted = true } }

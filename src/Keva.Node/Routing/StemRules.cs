@@ -43,7 +43,7 @@ internal static class StemRules
         var isSpread = isFirstSpread || HasSpread(layout, stray.Key, stray.IsPrefix);
         if (!isSpread && FindStrayKey(Wanted(layout), transaction) is null)
         {
-            return TransactionRefusals.Elsewhere;
+            return KevaFailure.WrongGroup;
         }
 
         if (transaction.TakesNoRound)
@@ -93,7 +93,7 @@ internal static class StemRules
         }
 
         var isMoving = layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.ForPrefix(prefix)).IsEmpty);
-        return isMoving ? TransactionRefusals.Elsewhere : null;
+        return isMoving ? KevaFailure.WrongGroup : null;
     }
 
     private static string NameOf(ReadOnlyMemory<byte> key) =>

@@ -117,7 +117,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         var read = await cluster!.GetAsync(SystemKeys.Spaces, lacksSpace ? ReadConsistency.Linearizable : ReadConsistency.Stale);
         if (read.Error is not null || IsOutdated(groups, prefix))
         {
-            return read.Error ?? TransactionRefusals.Elsewhere;
+            return read.Error ?? KevaFailure.WrongGroup;
         }
 
         if (!lacksSpace)
@@ -151,7 +151,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
 
         if (since > 0 && await ValidateReachedAsync(store, space is null ? SystemKeys.Spaces : prefix, since.Value) is { } future)
         {
-            return KeyWatch.Refused(IsOutdated(groups, prefix) ? TransactionRefusals.Elsewhere : future);
+            return KeyWatch.Refused(IsOutdated(groups, prefix) ? KevaFailure.WrongGroup : future);
         }
 
         var watch = isOneOfSeveral && store is KeyValueService service
@@ -164,7 +164,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
         }
 
         watch.Dispose();
-        return KeyWatch.Refused(TransactionRefusals.Elsewhere);
+        return KeyWatch.Refused(KevaFailure.WrongGroup);
     }
 
     /// <summary>Whether some of these keys have changed their Raft group since the table was read.</summary>

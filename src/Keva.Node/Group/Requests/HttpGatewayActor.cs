@@ -170,7 +170,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     {
         if ((Refusal() ?? ValidateCaughtUp() ?? ValidateCommandKind(message.Command.Kind)) is { } failure)
         {
-            Answer(Sender, new WriteOutcome(failure, 0, false, default));
+            Answer(Sender, WriteOutcome.Failed(failure));
         }
         else if (writes.Add(message, Sender, now()) is { } outcome)
         {
@@ -187,7 +187,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     {
         if (RefusalOf(message.Consistency) is { } failure)
         {
-            Answer(new ReadAnswer<IActorRef>(Sender, new ReadOutcome(failure, false, default, 0, 0, message.Consistency, null), failure));
+            Answer(new ReadAnswer<IActorRef>(Sender, ReadOutcome.Failed(failure, message.Consistency), failure));
             return;
         }
 
@@ -339,17 +339,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
     private void OnKeysRead(KeysRead read)
     {
-        Answer(reads.OnRead(
-            read.BatchId,
-            read.Records,
-            read.Pages,
-            read.StoreRevision,
-            views.AgeAt(now()),
-            read.ClockIsBehindBy,
-            read.Results,
-            read.Spaces,
-            read.Unknown,
-            read.Hold));
+        Answer(reads.OnRead(read, views.AgeAt(now())));
         AskStore(reads.TakeParked());
     }
 

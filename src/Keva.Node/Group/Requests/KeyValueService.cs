@@ -26,17 +26,13 @@ internal sealed class KeyValueService(
     public const int DefaultMaxUnread = 1_024;
 
     // The gateway normally answers before the timeout. This fallback answer is only needed if the process or the machine was paused.
-    private static readonly Func<object, WriteOutcome> WriteTimedOut = static _ =>
-        new WriteOutcome(
-            new KevaFailure(KevaError.OutcomeUnknown, "this node did not answer in time; the write may have happened or may still happen"),
-            0,
-            false,
-            default);
+    private static readonly Func<object, WriteOutcome> WriteTimedOut = static _ => WriteOutcome.Failed(
+        new KevaFailure(KevaError.OutcomeUnknown, "this node did not answer in time; the write may have happened or may still happen"));
 
     private static readonly KevaFailure NoAnswer = new(KevaError.NotReady, "this node did not answer in time; try again or another node");
 
     private static readonly Func<object, ReadOutcome> ReadTimedOut = static read =>
-        new ReadOutcome(NoAnswer, false, default, 0, 0, ((ClientRead)read).Consistency, null);
+        ReadOutcome.Failed(NoAnswer, ((ClientRead)read).Consistency);
 
     private static readonly Func<object, SeveralOutcome> SeveralTimedOut = static _ => new SeveralOutcome(NoAnswer, [], 0);
 

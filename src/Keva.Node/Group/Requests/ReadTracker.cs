@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
+using Keva.Node.State;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Ranges;
@@ -138,19 +139,9 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         return batch.ToStoreRead(readIndex);
     }
 
-    public List<ReadAnswer<TClient>> OnRead(
-        long batchId,
-        IReadOnlyList<KeyValueRecord> records,
-        IReadOnlyList<ListOutcome>? pages,
-        long revision,
-        TimeSpan? age,
-        TimeSpan clockIsBehindBy = default,
-        IReadOnlyList<RangeResult>? results = null,
-        SpaceTable? table = null,
-        IReadOnlySet<int>? unknown = null,
-        Hold? hold = null)
+    public List<ReadAnswer<TClient>> OnRead(KeysRead read, TimeSpan? age)
     {
-        if (!batches.Remove(batchId, out var batch))
+        if (!batches.Remove(read.BatchId, out var batch))
         {
             return [];
         }
@@ -158,28 +149,27 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         Count -= batch.Count;
         var answers = new List<ReadAnswer<TClient>>(batch.Count);
         var reportedAge = batch.Consistency == ReadConsistency.Stale ? age : null;
-        var spaces = new ServedKeys(table ?? options.Spaces(), options);
-        var held = new HeldReads(hold, batch.Consistency);
+        var spaces = new ServedKeys(read.Spaces ?? options.Spaces(), options);
+        var held = new HeldReads(read.Hold, batch.Consistency);
         for (var i = 0; i < batch.Clients.Count; i++)
         {
             if (!spaces.Contain(batch.Keys[i].Span))
             {
-                answers.Add(new ReadAnswer<TClient>(
-                    batch.Clients[i], new ReadOutcome(TransactionRefusals.Elsewhere, false, default, 0, 0, batch.Consistency, null), null));
+                answers.Add(new ReadAnswer<TClient>(batch.Clients[i], ReadOutcome.Failed(KevaFailure.WrongGroup, batch.Consistency), null));
                 continue;
             }
 
             if (held.MustWait(batch.Keys[i].Span))
             {
-                var later = Park(batch, hold);
+                var later = Park(batch, read.Hold);
                 later.Keys.Add(batch.Keys[i]);
                 later.Clients.Add(batch.Clients[i]);
                 continue;
             }
 
-            var record = records[i];
+            var record = read.Records[i];
             var found = !record.IsNone;
-            var trueUntil = held.RevisionOf(batch.Keys[i].Span, revision);
+            var trueUntil = held.RevisionOf(batch.Keys[i].Span, read.StoreRevision);
             var outcome = new ReadOutcome(
                 null,
                 found,
@@ -189,20 +179,21 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
                 batch.Consistency,
                 reportedAge)
             {
-                EndsAt = found ? record.Lifetime.EndDate - clockIsBehindBy : null,
+                EndsAt = found ? record.Lifetime.EndDate - read.ClockIsBehindBy : null,
             };
             answers.Add(new ReadAnswer<TClient>(batch.Clients[i], outcome, null));
         }
 
         if (batch.Several is not null)
         {
-            answers.AddRange(AnswerSeveral(batch, records, revision, spaces, unknown, hold));
+            answers.AddRange(AnswerSeveral(batch, read, spaces));
         }
 
-        answers.AddRange(pages is null ? [] : AnswerListings(batch, pages, spaces, reportedAge, hold));
-        for (var i = 0; i < results?.Count; i++)
+        answers.AddRange(read.Pages is null ? [] : AnswerListings(batch, read.Pages, spaces, reportedAge, read.Hold));
+        for (var i = 0; i < read.Results?.Count; i++)
         {
-            answers.Add(new ReadAnswer<TClient>(batch.Transactions!.Clients[i], RangeRefusals.OutcomeOf(results[i], revision), null));
+            var outcome = RangeRefusals.OutcomeOf(read.Results[i], read.StoreRevision);
+            answers.Add(new ReadAnswer<TClient>(batch.Transactions!.Clients[i], outcome, null));
         }
 
         return answers;
@@ -275,14 +266,13 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
         return answers;
     }
 
-    private IEnumerable<ReadAnswer<TClient>> AnswerSeveral(
-        Batch batch, IReadOnlyList<KeyValueRecord> records, long present, ServedKeys spaces, IReadOnlySet<int>? unknown, Hold? hold)
+    private IEnumerable<ReadAnswer<TClient>> AnswerSeveral(Batch batch, KeysRead read, ServedKeys spaces)
     {
         var at = batch.Clients.Count;
         foreach (var (client, count, revision) in batch.Several!.Clients)
         {
             var keys = batch.Several.Keys.GetRange(at - batch.Clients.Count, count);
-            if (hold is not null && keys.Exists(key => new HeldReads(hold, batch.Consistency).MustWait(key.Span, revision)))
+            if (read.Hold is { } hold && keys.Exists(key => new HeldReads(hold, batch.Consistency).MustWait(key.Span, revision)))
             {
                 var later = Park(batch, hold).Several ??= new Several();
                 later.Keys.AddRange(keys);
@@ -292,10 +282,10 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
             }
 
             // If the past is unknown, the router begins again with a later revision.
-            var isElsewhere = keys.Exists(key => !spaces.Contain(key.Span)) || unknown?.Overlaps(Enumerable.Range(at, count)) == true;
+            var isElsewhere = keys.Exists(key => !spaces.Contain(key.Span)) || read.Unknown?.Overlaps(Enumerable.Range(at, count)) == true;
             var outcome = isElsewhere
-                ? new SeveralOutcome(TransactionRefusals.Elsewhere, [], 0)
-                : new SeveralOutcome(null, [.. records.Skip(at).Take(count)], revision > 0 ? revision : present);
+                ? new SeveralOutcome(KevaFailure.WrongGroup, [], 0)
+                : new SeveralOutcome(null, [.. read.Records.Skip(at).Take(count)], revision > 0 ? revision : read.StoreRevision);
             yield return new ReadAnswer<TClient>(client, outcome, null);
             at += count;
         }
@@ -362,7 +352,7 @@ internal sealed class ReadTracker<TClient>(GatewayOptions options)
             abandoned.Add(batch.Id);
         }
 
-        object outcome = new ReadOutcome(failure, false, default, 0, 0, batch.Consistency, null);
+        object outcome = ReadOutcome.Failed(failure, batch.Consistency);
         answers.AddRange(batch.Clients.Select(client => new ReadAnswer<TClient>(client, outcome, failure)));
         if (batch.Several is { } several)
         {

@@ -15,9 +15,6 @@ internal static class TransactionRefusals
             KevaError.AnswerTooLarge,
             "This request was carried out when it arrived first, but its answer is too large to be repeated. Read the keys again.");
 
-    /// <inheritdoc cref="KevaFailure.WrongGroup"/>
-    public static KevaFailure Elsewhere => KevaFailure.WrongGroup;
-
     public static KevaFailure TooManySessions { get; } = new(
         KevaError.Busy,
         $"The cluster has {StoreLimits.MostSessions} sessions and leases already. For more, all members must be running release 0.5 or "
@@ -36,7 +33,7 @@ internal static class TransactionRefusals
     public static KevaFailure? FailureOfCommand(in ApplyResult result) => result switch
     {
         { IsHeld: true } => KevaFailure.Held,
-        { IsElsewhere: true } => Elsewhere,
+        { IsElsewhere: true } => KevaFailure.WrongGroup,
         _ => FailureOf(result.Transaction),
     };
 
@@ -54,7 +51,7 @@ internal static class TransactionRefusals
         TransactionRefusal.AnswerOfAnother => new KevaFailure(
             KevaError.IdempotencyKeyReused,
             "The idempotency key was used for another request within the last ten minutes; nothing was done."),
-        TransactionRefusal.Elsewhere => Elsewhere,
+        TransactionRefusal.Elsewhere => KevaFailure.WrongGroup,
         TransactionRefusal.Held => KevaFailure.Held,
         TransactionRefusal.SpaceOverlaps => SpaceOverlaps,
         TransactionRefusal.SpaceHasKeys => SpaceHasKeys,

@@ -210,7 +210,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                         write, Failed(KevaError.DiskFull, "the disks of too many voters are full or hang; see keva cluster status")));
                     break;
                 case ProposalRefusal.StoreFull:
-                    answers.Add(Finish(write, new WriteOutcome(storeFull ?? StoreFullErrors.OnUnknownNode, 0, false, default)));
+                    answers.Add(Finish(write, WriteOutcome.Failed(storeFull ?? StoreFullErrors.OnUnknownNode)));
                     break;
                 default:
                     Repropose(write, atOnce: false, answers);
@@ -323,7 +323,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         foreach (var write in pending.Values.Where(write => write.ProposedFor is null).ToArray())
         {
             Withhold(write);
-            answers.Add(Finish(write, new WriteOutcome(failure, 0, false, default)));
+            answers.Add(Finish(write, WriteOutcome.Failed(failure)));
         }
 
         return answers;
@@ -447,7 +447,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
     private static WriteOutcome Stopping() => Failed(KevaError.Stopping, "this node is stopping; nothing was written");
 
-    private static WriteOutcome Failed(KevaError error, string message) => new(new KevaFailure(error, message), 0, false, default);
+    private static WriteOutcome Failed(KevaError error, string message) => WriteOutcome.Failed(new KevaFailure(error, message));
 
     private sealed class PendingWrite(long bytes, WriteRouting routing, TClient client, TimeSpan arrived, Activity? trace)
     {

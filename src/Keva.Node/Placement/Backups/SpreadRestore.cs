@@ -113,5 +113,5 @@ internal sealed class SpreadRestore(
     private Task<WriteOutcome> TransactAsync(string group, Transaction transaction) =>
         directory.Table.Named(group) is var space && (space is not null || group.Length == 0)
             ? groups.TransactAsync(space, transaction)
-            : Task.FromResult(new WriteOutcome(SpaceOperations.NoSuchSpace, 0, false, default));
+            : Task.FromResult(WriteOutcome.Failed(SpaceOperations.NoSuchSpace));
 }

@@ -55,7 +55,7 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
         void Answer(object outcome) => self.Tell(new MoverAnswer(round, group, outcome), ActorRefs.NoSender);
         if (gateway is null)
         {
-            Answer(new WriteOutcome(GroupStores.StillLoading, 0, false, default));
+            Answer(WriteOutcome.Failed(GroupStores.StillLoading));
         }
 
         gateway?.Tell(request, new ReplyRef(self.Provider, Answer));

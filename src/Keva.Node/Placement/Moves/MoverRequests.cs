@@ -97,7 +97,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
     }
 
     private static WriteOutcome AsWrite(object outcome) =>
-        outcome is ReadOutcome read ? new WriteOutcome(read.Error, 0, false, default) : (WriteOutcome)outcome;
+        outcome is ReadOutcome read ? WriteOutcome.Failed(read.Error) : (WriteOutcome)outcome;
 
     private void Begin((string Group, object Request)[] all, Action done, Action<WriteOutcome?> failed)
     {

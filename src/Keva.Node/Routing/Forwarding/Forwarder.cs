@@ -219,7 +219,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         var leader = request.Group.LeaderAt(now);
         if (group.IsDropped)
         {
-            Fail(request, TransactionRefusals.Elsewhere);
+            Fail(request, KevaFailure.WrongGroup);
         }
         else if (request.Request is ClientWrite { Routing: WriteRouting.LeaderOnly } && !leader.IsNone && leader != setup.Self)
         {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
+using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Remoting;
 using Keva.Node.Watching;
@@ -101,7 +102,7 @@ internal sealed class ForwarderActor : UntypedActor, IWithTimers
         actor?.Forward(message.Request);
         if (actor is null && message.Request is WatchKeys)
         {
-            Sender.Tell(new KeysWatched(null, TransactionRefusals.Elsewhere));
+            Sender.Tell(new KeysWatched(null, KevaFailure.WrongGroup));
         }
     }
 

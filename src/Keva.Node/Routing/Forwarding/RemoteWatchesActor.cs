@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Dispatch;
+using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Watching;
@@ -59,7 +60,7 @@ internal sealed class RemoteWatchesActor : UntypedActor, IWithTimers
     {
         foreach (var watch in watches.Values)
         {
-            watch.Requester?.Tell(new KeysWatched(null, TransactionRefusals.Elsewhere));
+            watch.Requester?.Tell(new KeysWatched(null, KevaFailure.WrongGroup));
             watch.Client.TryComplete();
         }
     }

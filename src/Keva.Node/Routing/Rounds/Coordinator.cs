@@ -34,7 +34,7 @@ internal sealed class Coordinator(IRoundPorts ports, GatewayOptions options, int
         var isFull = waiting.Count >= MaxWaiting || (unansweredBytes > 0 && unansweredBytes + bytes > options.MaxQueuedBytes);
         if (isFull || write.OnlyInTerm != ports.LedTerm || write.Command is not (Transaction or SetCommand or DeleteCommand))
         {
-            answer(new WriteOutcome(isFull ? RoundErrors.Busy : RoundErrors.NoCoordinator, 0, false, default));
+            answer(WriteOutcome.Failed(isFull ? RoundErrors.Busy : RoundErrors.NoCoordinator));
             return;
         }
 

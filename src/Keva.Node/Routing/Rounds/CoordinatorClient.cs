@@ -19,8 +19,8 @@ internal sealed class CoordinatorClient(
         var write = new ClientWrite(command, WriteRouting.Forward) { OnlyInTerm = view.Term };
         object request = view.Leader == view.Self ? write : new AskMember(view.Leader, write);
         var outcome = !view.Leader.IsNone && findParent() is { } parent
-            ? await parent.AskLightly(request, timeout, clock, inTurn: false, static _ => Failed(RoundErrors.NoAnswer))
-            : Failed(RoundErrors.NoCoordinator);
+            ? await parent.AskLightly(request, timeout, clock, inTurn: false, static _ => WriteOutcome.Failed(RoundErrors.NoAnswer))
+            : WriteOutcome.Failed(RoundErrors.NoCoordinator);
 
         // The router repeats the other attempts.
         if (outcome.Error is not { IsWrongGroup: true })
@@ -30,6 +30,4 @@ internal sealed class CoordinatorClient(
 
         return outcome.Error is { } failure ? outcome with { Error = failure with { IsOfCoordinator = true } } : outcome;
     }
-
-    private static WriteOutcome Failed(KevaFailure failure) => new(failure, 0, false, default);
 }

@@ -63,5 +63,5 @@ internal sealed class RoundRequest
 
     public void Answer(WriteOutcome outcome) => answer(outcome);
 
-    public void Fail(KevaFailure failure) => answer(new WriteOutcome(failure, 0, false, default));
+    public void Fail(KevaFailure failure) => answer(WriteOutcome.Failed(failure));
 }

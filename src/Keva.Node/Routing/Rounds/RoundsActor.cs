@@ -76,7 +76,7 @@ internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
         }
         else
         {
-            ReplyTo(done).Tell(new WriteOutcome(KevaFailure.WrongGroup, 0, false, default), ActorRefs.NoSender);
+            ReplyTo(done).Tell(WriteOutcome.Failed(KevaFailure.WrongGroup), ActorRefs.NoSender);
         }
     }
 

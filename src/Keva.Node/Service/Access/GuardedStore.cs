@@ -23,7 +23,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         MissingRight.ForKey(token, key.Span, isWrite: false) is { } refusal
-            ? Task.FromResult(new ReadOutcome(refusal, false, default, 0, 0, consistency, null))
+            ? Task.FromResult(ReadOutcome.Failed(refusal, consistency))
             : store.GetAsync(key, consistency);
 
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
@@ -63,7 +63,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
         return store.TransactAsync(DeletionLog.Covers(transaction) ? transaction with { Caller = token.Name } : transaction, routing);
     }
 
-    private static Task<WriteOutcome> Refuse(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
+    private static Task<WriteOutcome> Refuse(KevaFailure failure) => Task.FromResult(WriteOutcome.Failed(failure));
 
     private KevaFailure? Authorize(in TransactionStep step) => step.Form switch
     {

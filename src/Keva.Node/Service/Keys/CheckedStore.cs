@@ -65,7 +65,7 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         rules.CheckRead(key.Span, consistency) is { } failure
-            ? Task.FromResult(new ReadOutcome(failure, false, default, 0, 0, consistency, null))
+            ? Task.FromResult(ReadOutcome.Failed(failure, consistency))
             : store.GetAsync(key, consistency);
 
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
@@ -88,7 +88,7 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             ? Task.FromResult(MergedWatch.Refused(failure))
             : store.WatchGroupsAsync(prefix, since, cancellation);
 
-    private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(new WriteOutcome(failure, 0, false, default));
+    private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(WriteOutcome.Failed(failure));
 
     /// <summary>If the cluster has as many sessions as older releases allow, lifts that limit. This ends the way back to them.</summary>
     private async Task<WriteOutcome> CreateSessionAsync(Transaction creation, WriteRouting routing)

@@ -109,7 +109,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     {
         if (rules.CheckSet(name.Span, value: default) is { } invalid)
         {
-            return new WriteOutcome(invalid, 0, false, default);
+            return WriteOutcome.Failed(invalid);
         }
 
         var left = await store.TransactAsync(Transaction.Of(TransactionStep.Leave(SystemKeys.Queue(name.Span), session)), routing);

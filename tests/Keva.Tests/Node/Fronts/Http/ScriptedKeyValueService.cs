@@ -131,7 +131,7 @@ internal sealed class ScriptedKeyValueService : IKeyValueStore
         {
             var result = Apply(command);
             return new WriteOutcome(
-                result.IsElsewhere ? TransactionRefusals.Elsewhere : TransactionRefusals.FailureOf(result.Transaction),
+                result.IsElsewhere ? KevaFailure.WrongGroup : TransactionRefusals.FailureOf(result.Transaction),
                 result.Revision,
                 result.Existed,
                 result.Previous)

@@ -42,7 +42,7 @@ public sealed class ReadTrackerTests
         var batch = Assert.Single(Wanted(leads: true));
         KeysOf(batch);
 
-        Assert.Equal("b", Assert.Single(tracker.OnRead(batch, [default, default], null, 9, null, hold: hold)).Client);
+        Assert.Equal("b", Assert.Single(tracker.OnRead(new(batch, [default, default], 9) { Hold = hold }, age: null)).Client);
         Assert.Same(hold, tracker.TakeParked()?.After);
         Assert.Equal(KevaFailure.StillHeld, Assert.Single(tracker.OnTick(Start + LeaderWait)).Failure);
         Assert.Equal(0, tracker.Count);
@@ -54,7 +54,7 @@ public sealed class ReadTrackerTests
         var hold = new Hold(round: 0, revision: 5, [], ["a"u8.ToArray()]);
         Read("a/1", ReadConsistency.Stale);
 
-        var answer = Assert.Single(tracker.OnRead(tracker.TakeStale()!.Value.BatchId, [default], null, 9, null, hold: hold));
+        var answer = Assert.Single(tracker.OnRead(new(tracker.TakeStale()!.Value.BatchId, [default], 9) { Hold = hold }, age: null));
 
         Assert.Equal(5, ((ReadOutcome)answer.Outcome).StoreRevision);
     }
@@ -89,7 +89,7 @@ public sealed class ReadTrackerTests
 
         var asked = tracker.OnConfirmed(batch, new LogIndex(1))!.Value;
         Assert.Equal((1, range), (asked.Keys.Count, Assert.Single(asked.Ranges!)));
-        var answers = tracker.OnRead(batch, [default], [new ListOutcome { StoreRevision = 9 }], revision: 9, age: TimeSpan.Zero);
+        var answers = tracker.OnRead(new(batch, [default], 9) { Pages = [new ListOutcome { StoreRevision = 9 }] }, age: TimeSpan.Zero);
 
         Assert.Equal(["a", "list"], answers.Select(answer => answer.Client));
         Assert.Equal((9, null), (Assert.IsType<ListOutcome>(answers[1].Outcome).StoreRevision, ((ListOutcome)answers[1].Outcome).Age));
@@ -107,7 +107,7 @@ public sealed class ReadTrackerTests
             ["a", "b", "c", "d"],
             tracker.OnConfirmed(batch, new LogIndex(1))!.Value.Keys.Select(key => System.Text.Encoding.UTF8.GetString(key.Span)));
 
-        var answers = tracker.OnRead(batch, [default, default, default, default], null, revision: 9, age: null);
+        var answers = tracker.OnRead(new(batch, [default, default, default, default], 9), age: null);
 
         Assert.Equal(["a", "several", "one more"], answers.Select(answer => answer.Client));
         Assert.Equal([2, 1], answers.Skip(1).Select(answer => Assert.IsType<SeveralOutcome>(answer.Outcome).Records.Count));

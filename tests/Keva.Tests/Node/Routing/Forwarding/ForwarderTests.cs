@@ -111,7 +111,7 @@ public sealed class ForwarderTests
     [Fact]
     public void An_Elsewhere_refusal_reaches_the_forwarding_node()
     {
-        refusals[3] = TransactionRefusals.Elsewhere;
+        refusals[3] = KevaFailure.WrongGroup;
 
         Ask(Write);
 

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Node.Copies;
+using Keva.Node.Placement.Backups;
 
 namespace Keva.Cli.Commands.Backups;
 
@@ -38,9 +39,10 @@ internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvide
         {
             if (record.Key.StartsWith(begin))
             {
-                var timeToLive = record.EndsAt == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{record.EndsAt - now}ms");
+                var left = record.TimeToLiveAt(now);
+                var timeToLive = left > 0 ? string.Create(CultureInfo.InvariantCulture, $"{left}ms") : null;
                 var entry = ImportedEntry.Create(record.Key, record.Value.ToArray(), timeToLive);
-                selected.Add(new BackupKey(entry, record.ModRevision, HasExpired: record.EndsAt > 0 && record.EndsAt <= now));
+                selected.Add(new BackupKey(entry, record.ModRevision, HasExpired: left is null));
             }
         }
 

@@ -55,11 +55,10 @@ internal sealed class MissingKeysRestorer(IKeyValueStore store, SpaceDirectory d
         var creations = new List<Transaction>();
         foreach (var record in records)
         {
-            var isLive = record.IsOfUser && (record.EndsAt == 0 || record.EndsAt > now);
-            if (isLive && (group is null || table.OwnerOf(record.Key)?.Name == group))
+            if (record.IsOfUser && record.TimeToLiveAt(now) is { } left && (group is null || table.OwnerOf(record.Key)?.Name == group))
             {
                 var key = record.Key.ToArray();
-                var set = TransactionStep.Set(key, record.Value.ToArray()) with { TimeToLive = Math.Max(0, record.EndsAt - now) };
+                var set = TransactionStep.Set(key, record.Value.ToArray()) with { TimeToLive = left };
                 creations.Add(new Transaction([Condition.RevisionIs(key, 0)], [set], []));
             }
         }

@@ -115,7 +115,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         var keys = new List<KeyValueRecord>();
         foreach (var record in records)
         {
-            if (record.EndsAt == 0 || record.EndsAt > now)
+            if (record.TimeToLiveAt(now) is not null)
             {
                 (record.IsOfUser ? keys : tokens).Add(record.ToState());
             }

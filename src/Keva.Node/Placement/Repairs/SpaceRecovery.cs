@@ -303,7 +303,7 @@ internal sealed class SpaceRecovery(
         var kept = new List<KeyValueRecord>();
         foreach (var record in records)
         {
-            if (record.IsOfUser && (record.EndsAt == 0 || record.EndsAt > now) && IsOwn(record.Key))
+            if (record.IsOfUser && record.TimeToLiveAt(now) is not null && IsOwn(record.Key))
             {
                 kept.Add(record.ToState());
             }

@@ -11,9 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Keva.Cli.Hosting;
 
-/// <summary>
-/// Runs a node as a standalone process. This class logs to the standard error, handles signals, and returns an exit code.
-/// </summary>
+/// <summary>Runs a node as a standalone process. This class handles signals, and returns an exit code.</summary>
 internal static class NodeProcess
 {
     /// <summary>
@@ -24,9 +22,6 @@ internal static class NodeProcess
 
     /// <summary>If this variable is set, the node ignores SIGINT. The parent process decides when Ctrl-C ends the node.</summary>
     public const string IgnoreInterruptVariable = "KEVA_IGNORE_INTERRUPT";
-
-    // The console logger's queue has no limit in bytes, so most lines must wait in the node's own queue.
-    private const int ConsoleQueueLines = 64;
 
     public static async Task<int> RunAsync(NodeSettings settings, CancellationToken cancellation)
     {
@@ -159,42 +154,10 @@ internal static class NodeProcess
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddSingleton<IHostLifetime, NoSignalsLifetime>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
-        AddLoggers(builder.Logging, settings);
+        NodeLogging.AddLoggers(builder.Logging, settings);
         builder.Services.AddSingleton(settings);
         builder.Services.AddKeva(new StartOptions());
         return builder.Build();
-    }
-
-    private static void AddLoggers(ILoggingBuilder builder, NodeSettings settings)
-    {
-        builder.SetMinimumLevel(LogLevel.Information);
-        builder.AddFilter("Microsoft", LogLevel.Warning);
-
-        // Turn off the host's own log, so that the reason for a failed start is printed only once, and without a stack trace.
-        builder.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        if (settings.Logging.Format == LogFormat.Json)
-        {
-            builder.AddJsonConsole(console =>
-            {
-                console.UseUtcTimestamp = true;
-                console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
-            });
-        }
-        else
-        {
-            builder.AddSimpleConsole(console =>
-            {
-                console.SingleLine = true;
-                console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
-            });
-        }
-
-        builder.AddKevaOtlp(settings);
-        builder.AddConsole(console =>
-        {
-            console.LogToStandardErrorThreshold = LogLevel.Trace;
-            console.MaxQueueLength = ConsoleQueueLines;
-        });
     }
 
     private sealed class NoSignalsLifetime : IHostLifetime

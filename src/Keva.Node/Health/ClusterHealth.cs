@@ -78,6 +78,8 @@ internal sealed class ClusterHealth(IReadOnlyList<MemberHealth> members, IReadOn
     /// <summary>Whether the cluster will certainly accept writes after this member has stopped.</summary>
     public bool SurvivesWithout(NodeId stopped) => SurvivesWithout([stopped]);
 
+    internal MemberFitness FitnessOf(NodeId id) => Members.FirstOrDefault(member => member.Id == id)?.Fitness ?? default;
+
     /// <summary>Whether the cluster will certainly accept writes after all these members have stopped.</summary>
     public bool SurvivesWithout(IReadOnlyCollection<NodeId> stopped)
     {

@@ -3,6 +3,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Group.Capacity;
+using Keva.Node.Group.Consensus;
 using Keva.Node.Group.Membership;
 using Keva.Node.Health;
 using Keva.Node.Remoting;
@@ -36,8 +37,8 @@ public sealed record ClusterIdentity(
 internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core, Func<TimeSpan> now)
 {
     private readonly CommandVersionPolicy upgrade = new(identity.Self);
+    private readonly Readiness readiness = new(identity, core);
     private TimeSpan? leaderContact;
-    private LogIndex? initialCommit;
     private NodeId seenLeader;
     private long leaderChanges;
     private int commandVersion = CommandVersions.First;
@@ -50,8 +51,6 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
 
     /// <summary>Tracks the capacity of the members.</summary>
     public CapacityMonitor? Capacity { get; init; }
-
-    private Quarantine? OwnQuarantine => core.Quarantine is { } reason ? Quarantine.For(reason) : null;
 
     public void OnLeaderContact() => leaderContact = now();
 
@@ -98,7 +97,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             .Concat(candidates.Where(IsJoining).Select(JoiningMemberOf))
             .OrderBy(member => member.Name, StringComparer.Ordinal)
             .ToArray();
-        var notReady = NotReadyReason(driver, health);
+        var notReady = readiness.WhyNotReady(driver, health);
         return new ViewPublished(
             new ClusterView(
                 identity.ClusterName,
@@ -118,11 +117,9 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
                 CommandVersion = commandVersion,
                 CommandsHeldBackBy = upgrade.HeldBackBy(core.Configuration, connected, wantedCommands),
                 Health = health,
-                Quarantine = OwnQuarantine,
+                Quarantine = readiness.OwnQuarantine,
 
-                // The leader's health report takes a moment to arrive. A node that has all committed entries by then can serve.
-                IsFarBehind = LagsWhileOthersServe(health)
-                    && (core.LeaderCommitIndex > core.Log.LastIndex || FitnessOf(identity.Self, health).IsStalled),
+                IsFarBehind = readiness.IsFarBehind(health),
                 GroupSizes = Capacity?.Groups ?? [],
             },
             leaderContact,
@@ -151,75 +148,6 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
         LastTerm = core.Log.LastEntry.Term.Value,
         Forgotten = core.Log.Forgotten,
     };
-
-    private string? NotReadyReason(RaftDriver driver, ClusterHealth health)
-    {
-        if (driver.IsStopping)
-        {
-            return "the node is stopping";
-        }
-
-        if (OwnQuarantine is not null || core.IsContradicted)
-        {
-            return OwnQuarantine?.Explanation
-                ?? "this node's data contradicts the leader's: some node may run on an old copy of its directory. Keep all directories";
-        }
-
-        if (!core.Configuration.Members.IsEmpty && core.Configuration.Find(identity.Self) is null)
-        {
-            // This node is not a member, so either it is joining or it has left. It is joining if it was started with --join. It is also
-            // joining if it knows a leader, because no leader contacts a node that has left.
-            return identity.IsJoiner || !core.Leader.IsNone
-                ? "the node is joining its cluster"
-                : "this node is no longer a member of its cluster; to have it join again, start it with --join";
-        }
-
-        if (driver.IsInstallingSnapshot)
-        {
-            return "the node is catching up: it is loading a snapshot";
-        }
-
-        if (core.Leader.IsNone)
-        {
-            return core.Configuration.Members.IsEmpty ? "the node waits until the leader adds it to the cluster" : "no leader is known";
-        }
-
-        // To be ready, the node must apply everything that was committed when a leader first contacted it. The end of the node's own log
-        // cannot be the target, because some of its entries may never have been committed.
-        initialCommit ??= core.LeaderCommitIndex > LogIndex.Zero ? core.LeaderCommitIndex : null;
-        var hasCaughtUp = initialCommit is { } target && driver.AppliedIndex >= target;
-
-        // A node whose journal cannot write is not ready. The exception is a node that has caught up, that can still ask the leader, and
-        // that the other members need: it stays ready, so that it still serves reads.
-        if (!driver.CanPersist && (!hasCaughtUp || !driver.IsHeard || health.SurvivesWithout(identity.Self)))
-        {
-            const string Reason = "the journal takes no writes: its disk is full or read-only, or does not finish them";
-            return health.SurvivesWithout(identity.Self) ? Reason + "; other nodes serve" : Reason;
-        }
-
-        // Reads through a node that lags by seconds run into their timeout.
-        if (LagsWhileOthersServe(health))
-        {
-            var cause = FitnessOf(identity.Self, health).Fault ?? "is catching up: its log lags seconds behind the leader's";
-            return $"the node {cause}; other nodes serve";
-        }
-
-        if (hasCaughtUp)
-        {
-            return null;
-        }
-
-        return initialCommit is { } committed
-            ? $"the node is catching up: it has applied {driver.AppliedIndex} of {committed} entries"
-            : $"the node is catching up: it has applied {driver.AppliedIndex} entries, and waits for more from the leader";
-    }
-
-    private static MemberFitness FitnessOf(NodeId id, ClusterHealth health) =>
-        health.Members.FirstOrDefault(member => member.Id == id)?.Fitness ?? default;
-
-    private bool LagsWhileOthersServe(ClusterHealth health) =>
-        health.Members.Any(member => member.Id == identity.Self && member.Standing == MemberStanding.LagsBehind)
-        && health.SurvivesWithout(identity.Self);
 
     // After a restart, Akka.Cluster may know two incarnations of the same node for a while. Prefer the reachable one.
     private static ActorSystemStatus? StatusIn(ActorClusterView? cluster, NodeId node) => cluster?.Members
@@ -287,7 +215,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             Quarantine = health.Members.FirstOrDefault(known => known.Id == member.Id)?.Quarantine,
             HasConfiguration = follower?.MatchIndex >= core.ConfigurationIndex,
             IsLastResort = core.IsLastResort(member.Id),
-            Fitness = FitnessOf(member.Id, health),
+            Fitness = health.FitnessOf(member.Id),
             Zone = gossiped?.Zone ?? "",
             EtcdUrl = gossiped?.EtcdUrl ?? "",
             Tls = isSelf ? identity.Tls : connected.GetValueOrDefault(member.Id)?.Tls,

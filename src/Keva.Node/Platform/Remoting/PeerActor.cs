@@ -7,7 +7,7 @@ namespace Keva.Node.Remoting;
 
 /// <summary>
 /// Keeps the two connections to another node: one for urgent messages, one for bulk data. If a connection is lost, the actor opens it again
-/// after a pause. The pause grows with each failure and has a random part, so that nodes do not all connect at the same moment.
+/// after a <see cref="ReconnectBackoff"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerActor : UntypedActor, IWithTimers
@@ -265,11 +265,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
     {
         lane.Connection = null;
         lane.Remote = null;
-        lane.Failures++;
-        var ceiling = settings.ReconnectBackoffMin * Math.Pow(2, Math.Min(lane.Failures - 1, 16));
-        ceiling = ceiling < settings.ReconnectBackoffMax ? ceiling : settings.ReconnectBackoffMax;
-        var backoff = ceiling * (0.5 + random.NextDouble() / 2);
-        Timers.StartSingleTimer(lane.Name, new Dial(lane.Name), backoff);
+        Timers.StartSingleTimer(lane.Name, new Dial(lane.Name), ReconnectBackoff.After(++lane.Failures, settings, random));
     }
 
     private Lane LaneOf(PeerLane name) => name == PeerLane.Control ? control : bulk;

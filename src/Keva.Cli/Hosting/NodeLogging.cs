@@ -1,0 +1,51 @@
+using System.Runtime.InteropServices;
+using Keva.Etcd.Transport;
+using Keva.Journal.Directories;
+using Keva.Node.Configuration;
+using Keva.Node.Hosting;
+using Keva.Node.Membership;
+using Keva.Node.Telemetry;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Cli.Hosting;
+
+/// <summary>Sends the log of a standalone node to the standard error, as text or as JSON.</summary>
+internal static class NodeLogging
+{
+    // The console logger's queue has no limit in bytes, so most lines must wait in the node's own queue.
+    private const int ConsoleQueueLines = 64;
+
+    public static void AddLoggers(ILoggingBuilder builder, NodeSettings settings)
+    {
+        builder.SetMinimumLevel(LogLevel.Information);
+        builder.AddFilter("Microsoft", LogLevel.Warning);
+
+        // Turn off the host's own log, so that the reason for a failed start is printed only once, and without a stack trace.
+        builder.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        if (settings.Logging.Format == LogFormat.Json)
+        {
+            builder.AddJsonConsole(console =>
+            {
+                console.UseUtcTimestamp = true;
+                console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
+            });
+        }
+        else
+        {
+            builder.AddSimpleConsole(console =>
+            {
+                console.SingleLine = true;
+                console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
+            });
+        }
+
+        builder.AddKevaOtlp(settings);
+        builder.AddConsole(console =>
+        {
+            console.LogToStandardErrorThreshold = LogLevel.Trace;
+            console.MaxQueueLength = ConsoleQueueLines;
+        });
+    }
+}

@@ -16,7 +16,7 @@ internal sealed class SimulatedConnection(
     SimulatedMachine to,
     int port,
     PeerLane lane,
-    PeerHello handshake,
+    PeerHello greeting,
     IPeerConnectionEvents events)
     : IPeerConnection
 {
@@ -180,7 +180,7 @@ internal sealed class SimulatedConnection(
         {
             End($"connection to {to.PeerAddress} failed: refused", network.DrawDelay());
         }
-        else if (process.Inbound.Accept(handshake, out var answer) is { } refusal)
+        else if (process.Inbound.Accept(greeting, out var answer) is { } refusal)
         {
             process.Inbound.OnRejected(from.Name, refusal);
             End($"refused by {to.PeerAddress}: {refusal}", network.DrawDelay());

@@ -11,10 +11,10 @@ internal sealed class SimulatedPeerNetwork(SimulatedNetwork network, SimulatedPr
         // There is nothing to do: the simulation finds the inbound side of each process itself.
     }
 
-    public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
+    public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
     {
         var to = network.MachineNamed(address, out var port) ?? throw new InvalidOperationException($"nobody is called {address}");
-        var connection = new SimulatedConnection(network, process, to, port, lane, handshake, events);
+        var connection = new SimulatedConnection(network, process, to, port, lane, greeting, events);
         network.Add(connection);
         connection.Dial();
         return connection;

@@ -15,7 +15,7 @@ public sealed record FormedCluster(ClusterId Cluster, ClusterConfiguration Confi
 /// Forms a new cluster from its founders: the first members, which a configuration file lists or gossip has found. A node forms the cluster
 /// when it has met all founders (exchanged handshakes with them) and none of them belongs to a cluster. All founders then know the same
 /// node ids, so they compute the same Raft configuration and the same cluster id, no matter which founder forms the cluster first. A
-/// founder that meets a node of the new cluster adopts the Raft configuration from that node's handshake. Once the cluster is formed, it
+/// founder that meets a node of the new cluster adopts the Raft configuration from that node's greeting. Once the cluster is formed, it
 /// needs only a majority of the founders to work.
 /// <para>
 /// Because all founders must meet once, the first Raft configuration lists each founder by its node id. This keeps a node that has lost its
@@ -29,9 +29,9 @@ public sealed class ClusterFormation
     private readonly PeerHello self;
     private readonly IReadOnlyList<string> listed;
     private readonly bool decides;
-    private readonly SortedDictionary<string, PeerHello> handshakes = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, PeerHello> greetings = new(StringComparer.Ordinal);
 
-    /// <param name="self">This node's handshake.</param>
+    /// <param name="self">This node's greeting.</param>
     /// <param name="listed">The names of all founders, including this node.</param>
     /// <param name="decides">
     /// Whether this node forms the cluster as soon as it has met all founders. If not, it waits until another founder has formed it.
@@ -41,7 +41,7 @@ public sealed class ClusterFormation
         this.self = self;
         this.listed = listed;
         this.decides = decides;
-        handshakes[self.Name] = self;
+        greetings[self.Name] = self;
         Settle();
     }
 
@@ -58,9 +58,9 @@ public sealed class ClusterFormation
     public string? Obstacle { get; private set; }
 
     /// <summary>The founders that this node has not met yet, in the given order.</summary>
-    public IReadOnlyList<string> Missing => listed.Where(name => !handshakes.ContainsKey(name)).ToArray();
+    public IReadOnlyList<string> Missing => listed.Where(name => !greetings.ContainsKey(name)).ToArray();
 
-    /// <summary>Another node has sent its handshake. Returns true if that handshake decides to which cluster this node belongs.</summary>
+    /// <summary>Another node has sent its greeting. Returns true if that greeting decides to which cluster this node belongs.</summary>
     public bool OnMet(PeerHello remote)
     {
         if (Formed is not null || !Joins.IsNone || !string.Equals(remote.ClusterName, self.ClusterName, StringComparison.Ordinal))
@@ -70,7 +70,7 @@ public sealed class ClusterFormation
 
         if (!remote.Cluster.IsNone)
         {
-            return OnMemberHandshake(remote);
+            return OnMemberGreeting(remote);
         }
 
         if (!listed.Contains(remote.Name, StringComparer.Ordinal) || string.Equals(remote.Name, self.Name, StringComparison.Ordinal))
@@ -81,12 +81,12 @@ public sealed class ClusterFormation
         if (!remote.FounderSet.Suits(self.FounderSet))
         {
             // The other node has chosen a different set of founders. Through gossip, it will learn of the same nodes that this node knows,
-            // and will then repeat its handshake.
-            handshakes.Remove(remote.Name);
+            // and will then repeat its greeting.
+            greetings.Remove(remote.Name);
             return false;
         }
 
-        handshakes[remote.Name] = remote;
+        greetings[remote.Name] = remote;
         Settle();
         return Formed is not null;
     }
@@ -99,7 +99,7 @@ public sealed class ClusterFormation
     {
         if (!string.Equals(remote.Name, self.Name, StringComparison.Ordinal))
         {
-            handshakes.Remove(remote.Name);
+            greetings.Remove(remote.Name);
         }
     }
 
@@ -128,7 +128,7 @@ public sealed class ClusterFormation
     private static int VersionWantedBy(PeerHello founder) =>
         founder.WantedCommandVersion ?? Math.Min(CommandVersions.MinOfNewCluster, founder.CommandVersion);
 
-    private bool OnMemberHandshake(PeerHello remote)
+    private bool OnMemberGreeting(PeerHello remote)
     {
         // Start as a founder only if the handshake carries the cluster's first configuration, and that configuration contains this node.
         // Otherwise join as a new member. Members that joined later do not know the first configuration, and the cluster may have only such
@@ -153,7 +153,7 @@ public sealed class ClusterFormation
             return;
         }
 
-        var copies = handshakes.Values.GroupBy(hello => hello.Node).FirstOrDefault(group => group.Skip(1).Any());
+        var copies = greetings.Values.GroupBy(hello => hello.Node).FirstOrDefault(group => group.Skip(1).Any());
         if (copies is not null)
         {
             Obstacle = $"the nodes {string.Join(" and ", copies.Select(hello => hello.Name))} have the same identity {copies.Key}: "
@@ -163,8 +163,8 @@ public sealed class ClusterFormation
         {
             Obstacle = null;
             var configuration = ClusterConfiguration.OfVoters(
-                handshakes.Values.Select(hello => new RaftMember(hello.Node, hello.Name, hello.PeerAddress, hello.HttpAddress)),
-                handshakes.Values.Min(VersionWantedBy));
+                greetings.Values.Select(hello => new RaftMember(hello.Node, hello.Name, hello.PeerAddress, hello.HttpAddress)),
+                greetings.Values.Min(VersionWantedBy));
             Formed = new FormedCluster(IdOf(self.ClusterName, configuration), configuration);
         }
     }

@@ -28,7 +28,7 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// The handshake that this node sends while it belongs to no cluster. The handshake contains the set of founders, and changes whenever
     /// that set changes.
     /// </summary>
-    public PeerHello Handshake { get; private set; } = null!;
+    public PeerHello Greeting { get; private set; } = null!;
 
     /// <summary>The other founders, as far as this node knows them.</summary>
     public IReadOnlyList<PeerTarget> OtherFounders { get; private set; } = [];
@@ -42,11 +42,11 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// <summary>See <see cref="ClusterSearch.AdoptedName"/>.</summary>
     public string? AdoptedName => search?.AdoptedName;
 
-    /// <param name="own">This node's handshake, still without a set of founders.</param>
+    /// <param name="own">This node's greeting, still without a set of founders.</param>
     /// <returns>The complete handshake.</returns>
     public PeerHello Begin(PeerHello own)
     {
-        Handshake = own;
+        Greeting = own;
         if (options.JoinAddresses.IsEmpty)
         {
             BeginFormation([.. options.InitialMembers.Select(member => new PeerTarget(
@@ -54,14 +54,14 @@ internal sealed class ClusterSelection(MembershipOptions options)
         }
         else
         {
-            Handshake = own with { FounderSet = FounderSet.Undecided };
+            Greeting = own with { FounderSet = FounderSet.Undecided };
             search = new ClusterSearch(options.ClusterName, options.Identity, options.Rules.BootstrapExpect, options.AdoptsClusterName)
             {
                 SeedCount = options.JoinAddresses.Distinct().Count(),
             };
         }
 
-        return Handshake;
+        return Greeting;
     }
 
     /// <param name="peers">All nodes known through gossip, including this node, ordered by name.</param>
@@ -89,16 +89,16 @@ internal sealed class ClusterSelection(MembershipOptions options)
         {
             formation = null;
             OtherFounders = [];
-            Handshake = Handshake with { FounderSet = FounderSet.Undecided };
+            Greeting = Greeting with { FounderSet = FounderSet.Undecided };
         }
-        else if (FounderSet.Of(search.Founders.Select(founder => founder.Name)) is var set && set != Handshake.FounderSet)
+        else if (FounderSet.Of(search.Founders.Select(founder => founder.Name)) is var set && set != Greeting.FounderSet)
         {
-            Handshake = Handshake with { FounderSet = set };
+            Greeting = Greeting with { FounderSet = set };
             BeginFormation([.. search.Founders.Select(founder => new PeerTarget(
                 founder.Name, NodeId.None, new MemberAddresses(founder.PeerAddress, founder.HttpAddress)))]);
             foreach (var remote in connected)
             {
-                OnHandshake(remote);
+                OnGreeting(remote);
             }
         }
     }
@@ -107,12 +107,12 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// Whether this node should ask all connected nodes to repeat their handshakes. True if the handshakes received so far do not let
     /// this node form or enter the cluster. Asking again may help, because those handshakes may be out of date.
     /// </summary>
-    public bool NeedsNewHandshakes(IEnumerable<PeerHello> connected) =>
+    public bool NeedsNewGreetings(IEnumerable<PeerHello> connected) =>
         search is not null && Decision is null && formation is { } waiting
         && (!search.Found.IsNone || connected.Any(remote => waiting.Missing.Contains(remote.Name, StringComparer.Ordinal)));
 
-    /// <summary>Another node sent its handshake.</summary>
-    public void OnHandshake(PeerHello remote)
+    /// <summary>Another node sent its greeting.</summary>
+    public void OnGreeting(PeerHello remote)
     {
         formation?.OnMet(remote);
         Decide();
@@ -142,7 +142,7 @@ internal sealed class ClusterSelection(MembershipOptions options)
     {
         isFirstFounder = founders[0].Name == options.Identity;
         formation = new ClusterFormation(
-            Handshake, [.. founders.Select(founder => founder.Name)], decides: search is null || isFirstFounder);
+            Greeting, [.. founders.Select(founder => founder.Name)], decides: search is null || isFirstFounder);
         OtherFounders = [.. founders.Where(founder => founder.Name != options.Identity)];
         Decide();
     }

@@ -77,7 +77,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
 
         Receive<GossipPeersChanged>(OnGossip);
         Receive<OwnNameLost>(message => throw new NodeStartException(message.Reason));
-        Receive<GreetingReceived>(OnInboundHandshake);
+        Receive<GreetingReceived>(OnInboundGreeting);
         Receive<PeerUp>(OnPeerUp);
         Receive<PeerDown>(OnPeerDown);
         Receive<PeerUnreachable>(bootstrap.OnUnreachable);
@@ -101,7 +101,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         message.Require();
         bootstrap.OnSaved();
         EnterCluster(hasRunBefore: false);
-        connections.RepeatHandshakes();
+        connections.RepeatGreetings();
     }
 
     private void EnterCluster(bool hasRunBefore)
@@ -127,7 +127,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         foreach (var remote in connections.Connected.Where(remote => remote.Cluster == Cluster))
         {
-            connections.OnHandshake(remote);
+            connections.OnGreeting(remote);
         }
 
         FollowGossip();
@@ -157,21 +157,21 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         ConnectToCluster();
     }
 
-    private void OnInboundHandshake(GreetingReceived message)
+    private void OnInboundGreeting(GreetingReceived message)
     {
-        OnHandshake(message.Remote);
+        OnGreeting(message.Remote);
         connections.OnSeen(message.Remote);
     }
 
-    private void OnHandshake(PeerHello remote)
+    private void OnGreeting(PeerHello remote)
     {
         if (!IsInCluster)
         {
-            bootstrap.OnHandshake(remote);
+            bootstrap.OnGreeting(remote);
         }
         else if (remote.Cluster == Cluster)
         {
-            connections.OnHandshake(remote);
+            connections.OnGreeting(remote);
             ConnectToCluster();
         }
     }
@@ -184,7 +184,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         }
 
         bootstrap.OnReachable(message.Address);
-        OnHandshake(message.Remote);
+        OnGreeting(message.Remote);
         if (IsInCluster)
         {
             // Do not wait for the main consensus actor, because the actors of spaces may have started before it. Also report nodes whose

@@ -43,14 +43,14 @@ internal sealed class NodeBootstrap(
     /// <summary>Lets other nodes connect to this one. If the node belongs to no cluster, looks for one.</summary>
     public void Begin()
     {
-        var handshake = PeerHelloFactory.Create(options, Identity);
+        var greeting = GreetingFactory.Create(options, Identity);
         if (Identity.IsFormed)
         {
-            connections.SetHandshake(handshake);
+            connections.SetGreeting(greeting);
             return;
         }
 
-        connections.SetHandshake(selection.Begin(handshake));
+        connections.SetGreeting(selection.Begin(greeting));
         timing.Timers.StartPeriodicTimer("report", ReportDue.Instance, ReportInterval, ReportInterval);
         Continue();
     }
@@ -67,7 +67,7 @@ internal sealed class NodeBootstrap(
             NodeLog.ClusterFormed(setup.Logger, ClusterName, new ClusterId(Identity.Cluster).ToString());
         }
 
-        connections.SetHandshake(PeerHelloFactory.Create(options, Identity));
+        connections.SetGreeting(GreetingFactory.Create(options, Identity));
     }
 
     /// <summary>The set of nodes known through gossip has changed.</summary>
@@ -82,10 +82,10 @@ internal sealed class NodeBootstrap(
         Continue();
     }
 
-    /// <summary>Another node has sent its handshake.</summary>
-    public void OnHandshake(PeerHello remote)
+    /// <summary>Another node has sent its greeting.</summary>
+    public void OnGreeting(PeerHello remote)
     {
-        selection.OnHandshake(remote);
+        selection.OnGreeting(remote);
         Continue();
     }
 
@@ -111,9 +111,9 @@ internal sealed class NodeBootstrap(
     /// </summary>
     public void Report()
     {
-        if (selection.NeedsNewHandshakes(connections.Connected))
+        if (selection.NeedsNewGreetings(connections.Connected))
         {
-            connections.RepeatHandshakes();
+            connections.RepeatGreetings();
         }
 
         if (selection.IsForming)
@@ -135,10 +135,10 @@ internal sealed class NodeBootstrap(
             return;
         }
 
-        if (selection.Handshake != connections.Handshake)
+        if (selection.Greeting != connections.Greeting)
         {
-            connections.SetHandshake(selection.Handshake);
-            connections.RepeatHandshakes();
+            connections.SetGreeting(selection.Greeting);
+            connections.RepeatGreetings();
         }
 
         connections.ConnectToFounders(selection.OtherFounders);
@@ -176,7 +176,7 @@ internal sealed class NodeBootstrap(
         NodeLog.ClusterNameAdopted(setup.Logger, name);
         options = options with { ClusterName = name, AdoptsClusterName = false };
         selection = new ClusterSelection(options);
-        selection.Begin(PeerHelloFactory.Create(options, Identity));
+        selection.Begin(GreetingFactory.Create(options, Identity));
         serf.Tell(new ClusterNameAdopted(name));
         connections.ResetGossipSeeds();
     }

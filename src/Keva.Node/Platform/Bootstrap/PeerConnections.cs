@@ -48,25 +48,25 @@ internal sealed class PeerConnections
     public IReadOnlyList<GossipPeer> GossipPeers { get; set; } = [];
 
     /// <summary>The handshake that this node sends on each new connection.</summary>
-    public PeerHello Handshake { get; private set; } = null!;
+    public PeerHello Greeting { get; private set; } = null!;
 
     /// <summary>
     /// Sets the handshake that this node sends on new connections. Nodes that are already connected do not see the new
-    /// handshake until <see cref="RepeatHandshakes"/> is called.
+    /// greeting until <see cref="RepeatGreetings"/> is called.
     /// </summary>
-    public void SetHandshake(PeerHello handshake)
+    public void SetGreeting(PeerHello greeting)
     {
-        Handshake = handshake;
-        setup.Inbound.Open(handshake, context.Self);
+        Greeting = greeting;
+        setup.Inbound.Open(greeting, context.Self);
     }
 
-    /// <summary>Opens all connections again, so that each node receives this node's handshake and answers with its own.</summary>
-    public void RepeatHandshakes() => peers.Tell(new GreetingChanged(Handshake));
+    /// <summary>Opens all connections again, so that each node receives this node's greeting and answers with its own.</summary>
+    public void RepeatGreetings() => peers.Tell(new GreetingChanged(Greeting));
 
     /// <summary>Connects only to the given founders: the nodes with which this node is to form a cluster.</summary>
     public void ConnectToFounders(IReadOnlyList<PeerTarget> founders)
     {
-        peers.Reconcile(founders, Handshake);
+        peers.Reconcile(founders, Greeting);
         JoinGossip();
     }
 
@@ -76,7 +76,7 @@ internal sealed class PeerConnections
         NotifyInbound();
         var targets = directory.Targets();
         setup.Inbound.OnMembers?.Invoke([.. targets.Where(target => directory.Configuration.Find(target.Node) is not null)]);
-        if (peers.Reconcile(targets, Handshake))
+        if (peers.Reconcile(targets, Greeting))
         {
             JoinGossip();
             NotifyWatchers(CurrentPeers());
@@ -112,8 +112,8 @@ internal sealed class PeerConnections
     /// <summary>Called with the Raft configuration, which lists the members of the cluster.</summary>
     public void OnConfiguration(ClusterConfiguration configuration) => directory.SetConfiguration(configuration);
 
-    /// <summary>A node of the cluster has sent its handshake.</summary>
-    public void OnHandshake(PeerHello remote) => directory.OnHandshake(remote);
+    /// <summary>A node of the cluster has sent its greeting.</summary>
+    public void OnGreeting(PeerHello remote) => directory.OnGreeting(remote);
 
     /// <summary>A node has opened a connection to this one, so this node can probably reach it.</summary>
     public void OnSeen(PeerHello remote) => peers.Tell(remote.Name, PeerSeen.Instance);

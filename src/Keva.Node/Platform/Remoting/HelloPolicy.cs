@@ -13,14 +13,14 @@ public static class HelloPolicy
     /// <summary>
     /// Returns null if the nodes may talk. Otherwise returns the reason, as a sentence that the operators of both nodes understand.
     /// </summary>
-    /// <param name="own">This node's handshake.</param>
+    /// <param name="own">This node's greeting.</param>
     /// <param name="configuration">
     /// The latest Raft configuration that this node knows, committed or not; null while this node belongs to no cluster.
     /// </param>
     /// <param name="connectedAt">
-    /// Takes the id of a peer. If this node is connected to that peer, returns the address from the peer's handshake; otherwise null.
+    /// Takes the id of a peer. If this node is connected to that peer, returns the address from the peer's greeting; otherwise null.
     /// </param>
-    /// <param name="remote">The other node's handshake.</param>
+    /// <param name="remote">The other node's greeting.</param>
     public static string? WhyRefused(
         PeerHello own, ClusterConfiguration? configuration, Func<NodeId, string?> connectedAt, PeerHello remote) =>
         ValidateSameCluster(own, remote)

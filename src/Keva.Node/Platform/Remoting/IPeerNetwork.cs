@@ -28,8 +28,8 @@ public interface IPeerNetwork : IAsyncDisposable
 public interface IInboundPeers
 {
     /// <summary>
-    /// Decides whether to accept a peer that has just sent its handshake. To accept, returns null and sets <paramref name="answer"/> to
-    /// this node's handshake. To refuse, returns the reason, in words that the peer's operator understands.
+    /// Decides whether to accept a peer that has just sent its greeting. To accept, returns null and sets <paramref name="answer"/> to
+    /// this node's greeting. To refuse, returns the reason, in words that the peer's operator understands.
     /// </summary>
     string? Accept(PeerHello remote, out PeerHello answer);
 

@@ -24,7 +24,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     private readonly RejectionLog rejections = new(logger, clock);
     private long rejected;
-    private volatile PeerHello? handshake;
+    private volatile PeerHello? greeting;
     private volatile KnownPeers known = new(Configuration: null, FrozenDictionary<NodeId, string>.Empty);
     private volatile IActorRef membership = ActorRefs.Nobody;
     private volatile IActorRef requests = ActorRefs.Nobody;
@@ -44,13 +44,13 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
     internal Action<IReadOnlyList<PeerTarget>>? OnMembers { get; set; }
 
     /// <summary>
-    /// From now on, this node answers each peer's handshake with its own, and passes the peer's handshake on to the membership
+    /// From now on, this node answers each peer's greeting with its own, and passes the peer's greeting on to the membership
     /// actor.
     /// </summary>
     public void Open(PeerHello own, IActorRef membershipActor)
     {
         membership = membershipActor;
-        handshake = own;
+        greeting = own;
     }
 
     /// <summary>
@@ -87,7 +87,7 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
 
     public string? Accept(PeerHello remote, out PeerHello answer)
     {
-        if (handshake is not { } own)
+        if (greeting is not { } own)
         {
             answer = remote;
             return StillLoading;

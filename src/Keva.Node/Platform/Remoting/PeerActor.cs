@@ -34,7 +34,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
 
     /// <param name="address">The node's address, <c>host:port</c>.</param>
     /// <param name="expected">The id of the node that is expected at this address; none to accept any node.</param>
-    /// <param name="greeting">The handshake message that this node sends.</param>
+    /// <param name="greeting">The greeting that this node sends.</param>
     /// <param name="network">Opens the connections.</param>
     /// <param name="settings">The pauses between attempts.</param>
     /// <param name="random">Source of the random part of the pauses.</param>
@@ -82,7 +82,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
             case Dial message: ConnectIfWaiting(LaneOf(message.Lane)); break;
             case Connected message: OnConnected(message); break;
             case Closed message: OnClosed(message); break;
-            case GreetingChanged message: OnHandshakeChanged(message); break;
+            case GreetingChanged message: OnGreetingChanged(message); break;
             case PeerExpected message: OnExpected(message); break;
             case PeerSeen: OnSeen(); break;
             default: Unhandled(received); break;
@@ -179,7 +179,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         {
             if (first.Node != second.Node || first.Cluster != second.Cluster || first.FounderSet != second.FounderSet)
             {
-                // The peer's handshake messages on the two connections differ. Between the two handshakes, either another node must have
+                // The peer's greetings on the two connections differ. Between the two handshakes, either another node must have
                 // taken over the peer's address, or the peer must have joined a cluster.
                 Redial("the peer changed its identity while this node connected to it");
                 return;
@@ -229,7 +229,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
         DialLater(lane);
     }
 
-    private void OnHandshakeChanged(GreetingChanged message)
+    private void OnGreetingChanged(GreetingChanged message)
     {
         greeting = message.Greeting;
         Redial("this node's greeting changed");
@@ -292,7 +292,7 @@ public sealed class PeerActor : UntypedActor, IWithTimers
 
         public IPeerConnection? Connection { get; set; }
 
-        /// <summary>The peer's handshake message; null until this connection is open.</summary>
+        /// <summary>The peer's greeting; null until this connection is open.</summary>
         public PeerHello? Remote { get; set; }
 
         /// <summary>

@@ -26,7 +26,7 @@ internal sealed class PeerActors(
         actors.Values.Where(entry => !entry.Target.Node.IsNone).ToDictionary(entry => entry.Target.Node, entry => entry.Actor);
 
     /// <summary>Connects to these nodes, and disconnects from all others. Returns true if this changes anything.</summary>
-    public bool Reconcile(IReadOnlyList<PeerTarget> targets, PeerHello handshake)
+    public bool Reconcile(IReadOnlyList<PeerTarget> targets, PeerHello greeting)
     {
         var hasChanged = false;
         foreach (var gone in actors.Keys.Except(targets.Select(target => target.Name), StringComparer.Ordinal).ToArray())
@@ -38,7 +38,7 @@ internal sealed class PeerActors(
 
         foreach (var target in targets)
         {
-            hasChanged |= Reconcile(target, handshake);
+            hasChanged |= Reconcile(target, greeting);
         }
 
         return hasChanged;
@@ -87,7 +87,7 @@ internal sealed class PeerActors(
         }
     }
 
-    private bool Reconcile(PeerTarget target, PeerHello handshake)
+    private bool Reconcile(PeerTarget target, PeerHello greeting)
     {
         if (actors.TryGetValue(target.Name, out var entry))
         {
@@ -111,7 +111,7 @@ internal sealed class PeerActors(
         var peerRandom = new Random(random.Next());
         var node = context.Self;
         var actor = context.ActorOf(
-            ActorProps.Create(() => new PeerActor(address, expected, handshake, network, settings, peerRandom, validate, node)),
+            ActorProps.Create(() => new PeerActor(address, expected, greeting, network, settings, peerRandom, validate, node)),
             string.Create(CultureInfo.InvariantCulture, $"peer-{target.Name}-{++createdCount}"));
         actors[target.Name] = (target, actor);
         return true;

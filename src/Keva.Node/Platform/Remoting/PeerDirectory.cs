@@ -17,7 +17,7 @@ internal sealed record PeerTarget(string Name, NodeId Node, MemberAddresses Addr
 /// <summary>
 /// Decides to which nodes this node connects, and at which addresses. This node connects to all members in the Raft configuration. It also
 /// connects to other nodes of this cluster that take part in gossip or have connected to this node, because those nodes may be about to
-/// become members. The address that a peer announces by gossip or in its handshake is the first choice. Next comes the address in this
+/// become members. The address that a peer announces by gossip or in its greeting is the first choice. Next comes the address in this
 /// node's settings, and last the one in the Raft configuration, which may be out of date. A node's identity is its id, not its address.
 /// </summary>
 /// <param name="self">This node's id.</param>
@@ -59,8 +59,8 @@ internal sealed class PeerDirectory(
         }
     }
 
-    /// <summary>A node of this cluster has connected to this node, or has answered this node's handshake.</summary>
-    public void OnHandshake(PeerHello remote)
+    /// <summary>A node of this cluster has connected to this node, or has answered this node's greeting.</summary>
+    public void OnGreeting(PeerHello remote)
     {
         advertised[remote.Node] = new MemberAddresses(remote.PeerAddress, remote.HttpAddress);
 

@@ -137,13 +137,13 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     }
 
     /// <inheritdoc/>
-    public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
+    public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
     {
         var connection = new OutboundConnection(
             address,
             lane,
             lanes[lane],
-            handshake,
+            greeting,
             options,
             links,
             Traffic,

@@ -35,7 +35,7 @@ internal static class FramingTargets
     private static IEnumerable<byte[]> PrefaceCorpus() =>
     [
         Samples.PrefaceBytes(Preface.Own), Samples.PrefaceBytes(new Preface(1, 255)), Samples.PrefaceBytes(new Preface(7, 9)),
-        Samples.HandshakeOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal("no")),
+        Samples.HandshakeOf(FrameType.Refusal, GreetingCodec.EncodeRefusal("no")),
         "GET / HTTP/1.1\r\n\r\n"u8.ToArray(),
         [0x16, 3, 1, 0, 200],
         [244, 1],

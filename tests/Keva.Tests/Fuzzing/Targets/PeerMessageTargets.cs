@@ -52,22 +52,22 @@ internal static class PeerMessageTargets
     {
         byte[][] corpus =
         [
-            HandshakeCodec.Encode(Samples.Unformed, PeerLane.Control), HandshakeCodec.Encode(Samples.Formed, PeerLane.Bulk),
-            HandshakeCodec.Encode(Samples.Unformed with { ClusterName = "ключ🗝", HttpAddress = "" }, PeerLane.Bulk),
+            GreetingCodec.Encode(Samples.Unformed, PeerLane.Control), GreetingCodec.Encode(Samples.Formed, PeerLane.Bulk),
+            GreetingCodec.Encode(Samples.Unformed with { ClusterName = "ключ🗝", HttpAddress = "" }, PeerLane.Bulk),
         ];
         return new FuzzTarget("peer greeting", ReadHandshake, () => corpus)
         {
-            Covers = ["HandshakeCodec.TryDecode"],
+            Covers = ["GreetingCodec.TryDecode"],
             Generate = random => ProtobufMutator.Do(random.Pick(corpus), random),
         };
     }
 
     private static FuzzTarget Refusal()
     {
-        byte[][] corpus = [HandshakeCodec.EncodeRefusal("other cluster"), HandshakeCodec.EncodeRefusal("ключ 🗝"), []];
+        byte[][] corpus = [GreetingCodec.EncodeRefusal("other cluster"), GreetingCodec.EncodeRefusal("ключ 🗝"), []];
         return new FuzzTarget("peer refusal", ReadRefusal, () => corpus)
         {
-            Covers = ["HandshakeCodec.DecodeRefusal"],
+            Covers = ["GreetingCodec.DecodeRefusal"],
             Generate = random => ProtobufMutator.Do(random.OneIn(20) ? LongRefusal(random) : random.Pick(corpus), random),
         };
     }
@@ -110,7 +110,7 @@ internal static class PeerMessageTargets
         string problem;
         using (meter.Measure())
         {
-            HandshakeCodec.TryDecode(input, out hello, out lane, out problem);
+            GreetingCodec.TryDecode(input, out hello, out lane, out problem);
         }
 
         if (hello is null)
@@ -119,8 +119,8 @@ internal static class PeerMessageTargets
             return FuzzOutcome.Refused(problem);
         }
 
-        var again = HandshakeCodec.Encode(hello, lane);
-        FuzzCheck.That(HandshakeCodec.TryDecode(again, out var same, out var sameLane, out _), "a greeting can be read again");
+        var again = GreetingCodec.Encode(hello, lane);
+        FuzzCheck.That(GreetingCodec.TryDecode(again, out var same, out var sameLane, out _), "a greeting can be read again");
         FuzzCheck.That(same == hello && sameLane == lane, "a greeting reads back as it was written");
         foreach (var text in (string[])[hello.ClusterName, hello.Name, hello.PeerAddress, hello.HttpAddress, hello.SoftwareVersion])
         {
@@ -131,7 +131,7 @@ internal static class PeerMessageTargets
         var own = Samples.Formed;
         if (HelloPolicy.WhyRefused(own, own.FirstConfiguration, _ => hello.PeerAddress, hello) is { } refusal)
         {
-            FuzzCheck.Same(refusal, HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal(refusal)), "a reason arrives whole");
+            FuzzCheck.Same(refusal, GreetingCodec.DecodeRefusal(GreetingCodec.EncodeRefusal(refusal)), "a reason arrives whole");
         }
 
         return FuzzOutcome.AcceptedAs(hello.FirstConfiguration is null ? "unformed" : "formed");
@@ -142,11 +142,11 @@ internal static class PeerMessageTargets
         string reason;
         using (meter.Measure())
         {
-            reason = HandshakeCodec.DecodeRefusal(input);
+            reason = GreetingCodec.DecodeRefusal(input);
         }
 
         FuzzCheck.That(!reason.Any(char.IsControl), "a reason cannot steer a terminal");
-        FuzzCheck.Same(reason, HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal(reason)), "a reason reads back as it was written");
+        FuzzCheck.Same(reason, GreetingCodec.DecodeRefusal(GreetingCodec.EncodeRefusal(reason)), "a reason reads back as it was written");
         return reason.StartsWith("for an unreadable", StringComparison.Ordinal) ? FuzzOutcome.Refused(reason) : FuzzOutcome.Accepted;
     }
 

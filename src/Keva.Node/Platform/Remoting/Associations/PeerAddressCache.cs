@@ -18,9 +18,9 @@ internal sealed class PeerAddressCache(LinkMonitor links)
 
     /// <param name="remote">The node that answered.</param>
     /// <param name="address">The network address at which it answered.</param>
-    /// <param name="handshake">This node's handshake on that connection.</param>
-    public void Record(PeerHello remote, string address, PeerHello handshake) =>
-        entries[AkkaAddress.HostOf(remote.Name, remote.Node)] = new CachedAddress(address, handshake);
+    /// <param name="greeting">This node's greeting on that connection.</param>
+    public void Record(PeerHello remote, string address, PeerHello greeting) =>
+        entries[AkkaAddress.HostOf(remote.Name, remote.Node)] = new CachedAddress(address, greeting);
 
     /// <exception cref="InvalidAssociationException">The node has not answered yet, or another node answers at its address.</exception>
     public async Task<SocketAssociation> DialAsync(Address node, Func<EstablishedSocket, SocketAssociation> associate)
@@ -32,7 +32,7 @@ internal sealed class PeerAddressCache(LinkMonitor links)
 
         try
         {
-            return await links.OpenAsync(entry.Address, PeerLane.Actors, entry.Handshake, AssociateIfExpected, CancellationToken.None);
+            return await links.OpenAsync(entry.Address, PeerLane.Actors, entry.Greeting, AssociateIfExpected, CancellationToken.None);
         }
         catch (Exception exception) when (ConnectionErrors.IsDisconnect(exception))
         {
@@ -51,5 +51,5 @@ internal sealed class PeerAddressCache(LinkMonitor links)
         }
     }
 
-    private sealed record CachedAddress(string Address, PeerHello Handshake);
+    private sealed record CachedAddress(string Address, PeerHello Greeting);
 }

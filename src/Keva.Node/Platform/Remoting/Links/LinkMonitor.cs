@@ -56,16 +56,16 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
     /// <summary>Opens a lane to the node at the address, and monitors the lane until it ends.</summary>
     /// <param name="associate">Takes over the connection, or disposes of it and throws.</param>
     public async Task<SocketAssociation> OpenAsync(
-        string address, PeerLane name, PeerHello handshake, Func<EstablishedSocket, SocketAssociation> associate, CancellationToken closing)
+        string address, PeerLane name, PeerHello greeting, Func<EstablishedSocket, SocketAssociation> associate, CancellationToken closing)
     {
         while (true)
         {
-            var (route, outdated) = BeginAttempt(address, handshake);
+            var (route, outdated) = BeginAttempt(address, greeting);
             using var attempt = CancellationTokenSource.CreateLinkedTokenSource(closing, outdated);
-            var purpose = new ConnectionPurpose(PurposeKind.NewLane, handshake.Abilities.HasFlag(NodeAbilities.Relay) ? NewLaneId() : 0);
+            var purpose = new ConnectionPurpose(PurposeKind.NewLane, greeting.Abilities.HasFlag(NodeAbilities.Relay) ? NewLaneId() : 0);
             try
             {
-                var association = associate(await dialer.DialAsync(route, name, handshake, purpose, attempt.Token));
+                var association = associate(await dialer.DialAsync(route, name, greeting, purpose, attempt.Token));
                 _ = MonitorAsync(new OutboundLane(name, association) { Route = route });
                 return association;
             }
@@ -156,11 +156,11 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
     private PeerRoute RouteTo(MemberLink link, NodeId relay) =>
         new(link.Member.Node, link.Member.Addresses.PeerAddress, links.GetValueOrDefault(relay)?.Member);
 
-    private (PeerRoute Route, CancellationToken Outdated) BeginAttempt(string address, PeerHello handshake)
+    private (PeerRoute Route, CancellationToken Outdated) BeginAttempt(string address, PeerHello greeting)
     {
         lock (gate)
         {
-            own = handshake;
+            own = greeting;
             return links.Values.FirstOrDefault(known => known.Member.Addresses.PeerAddress == address) is { } link
                 ? (RouteTo(link, link.Policy.Relay), link.Outdated)
                 : (new PeerRoute(NodeId.None, address), CancellationToken.None);
@@ -199,12 +199,12 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
 
     private void StartProbe(MemberLink link, RouteProbe probe)
     {
-        var (route, handshake) = (RouteTo(link, probe.Relay), own!);
+        var (route, greeting) = (RouteTo(link, probe.Relay), own!);
         _ = Task.Run(ProbeAsync, stopping);
 
         async Task ProbeAsync()
         {
-            var isAnswered = await dialer.ProbeAsync(route, handshake, stopping);
+            var isAnswered = await dialer.ProbeAsync(route, greeting, stopping);
             lock (gate)
             {
                 if (links.GetValueOrDefault(route.Peer) == link)
@@ -229,7 +229,7 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
 
     private void StartMove(MemberLink link, OutboundLane lane)
     {
-        var (route, outdated, handshake) = (RouteTo(link, link.Policy.Relay), link.Outdated, own!);
+        var (route, outdated, greeting) = (RouteTo(link, link.Policy.Relay), link.Outdated, own!);
         lane.IsMoving = true;
         _ = Task.Run(MoveAsync, stopping);
 
@@ -238,7 +238,7 @@ internal sealed class LinkMonitor(TransportSettings settings, RouteDialer dialer
             using var attempt = CancellationTokenSource.CreateLinkedTokenSource(outdated, stopping);
             var association = lane.Association;
             var hasMoved = await association.MoveAsync(
-                () => dialer.RedialAsync(route, lane.Name, handshake, association.LaneId, attempt.Token));
+                () => dialer.RedialAsync(route, lane.Name, greeting, association.LaneId, attempt.Token));
             lock (gate)
             {
                 lane.IsMoving = false;

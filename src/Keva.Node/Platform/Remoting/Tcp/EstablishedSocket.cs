@@ -7,7 +7,7 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 /// <param name="Channel">The connection.</param>
 /// <param name="Reader">Reads what follows the handshake.</param>
 /// <param name="Version">The protocol version that both sides use.</param>
-/// <param name="Remote">The other side's handshake.</param>
+/// <param name="Remote">The other side's greeting.</param>
 internal sealed record EstablishedSocket(PeerChannel Channel, FrameReader Reader, byte Version, PeerHello Remote) : IDisposable
 {
     private readonly TaskCompletionSource disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);

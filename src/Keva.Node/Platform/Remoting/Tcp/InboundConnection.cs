@@ -10,7 +10,7 @@ using Keva.Node.Remoting;
 namespace Keva.Node.Platform.Remoting.Tcp;
 
 /// <summary>
-/// A connection that another program opened to this node. The program's first frame must be its handshake, which must be small and must
+/// A connection that another program opened to this node. The program's first frame must be its greeting, which must be small and must
 /// arrive within a short timeout. If unreadable data arrives, only this connection ends.
 /// </summary>
 internal sealed class InboundConnection
@@ -199,7 +199,7 @@ internal sealed class InboundConnection
                 return result;
             }
 
-            batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, HandshakeCodec.EncodeRefusal(problem));
+            batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, GreetingCodec.EncodeRefusal(problem));
             await RefuseAsync(channel, reader, batch, deadline);
             return result;
         }
@@ -227,7 +227,7 @@ internal sealed class InboundConnection
 
         if (frame.Type == FrameType.Refusal)
         {
-            return new HandshakeResult($"it does not talk to this node: {HandshakeCodec.DecodeRefusal(frame.Body.Span)}");
+            return new HandshakeResult($"it does not talk to this node: {GreetingCodec.DecodeRefusal(frame.Body.Span)}");
         }
 
         if (frame.Type != FrameType.Greeting)
@@ -240,7 +240,7 @@ internal sealed class InboundConnection
             return new HandshakeResult(reason);
         }
 
-        if (!HandshakeCodec.TryDecode(frame.Body.Span, out var remote, out var lane, out var purpose, out var problem))
+        if (!GreetingCodec.TryDecode(frame.Body.Span, out var remote, out var lane, out var purpose, out var problem))
         {
             return new HandshakeResult(problem);
         }
@@ -260,7 +260,7 @@ internal sealed class InboundConnection
             return new HandshakeResult($"too many connections: the limit is {options.MaxConnections}");
         }
 
-        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, HandshakeCodec.Encode(answer, lane));
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Greeting, GreetingCodec.Encode(answer, lane));
         return new HandshakeResult(remote, version, lane, Rejection: null) { Purpose = purpose };
     }
 

@@ -25,7 +25,7 @@ internal sealed class OutboundConnection : IPeerConnection
     private readonly string address;
     private readonly PeerLane name;
     private readonly AssociationLane lane;
-    private readonly PeerHello handshake;
+    private readonly PeerHello greeting;
     private readonly PeerNetworkOptions options;
     private readonly LinkMonitor links;
     private readonly PeerTraffic traffic;
@@ -41,7 +41,7 @@ internal sealed class OutboundConnection : IPeerConnection
     /// <param name="address">The peer's address.</param>
     /// <param name="name">The purpose of the connection.</param>
     /// <param name="lane">The transport through which Akka.Remote takes the connection.</param>
-    /// <param name="handshake">This node's handshake.</param>
+    /// <param name="greeting">This node's greeting.</param>
     /// <param name="options">Limits and timeouts.</param>
     /// <param name="links">Opens the connection, and moves it if its link breaks.</param>
     /// <param name="traffic">Counts the messages that are dropped.</param>
@@ -52,7 +52,7 @@ internal sealed class OutboundConnection : IPeerConnection
         string address,
         PeerLane name,
         AssociationLane lane,
-        PeerHello handshake,
+        PeerHello greeting,
         PeerNetworkOptions options,
         LinkMonitor links,
         PeerTraffic traffic,
@@ -63,7 +63,7 @@ internal sealed class OutboundConnection : IPeerConnection
         this.address = address;
         this.name = name;
         this.lane = lane;
-        this.handshake = handshake;
+        this.greeting = greeting;
         this.options = options;
         this.links = links;
         this.traffic = traffic;
@@ -114,7 +114,7 @@ internal sealed class OutboundConnection : IPeerConnection
         var attaches = encoded.Tail.Length >= Attachments.MinBytes && to.Association.CanAttach;
         if (attaches || to.Latest?.TryAdd(group, encoded, (int)length) != true)
         {
-            var bundle = new OutgoingBundle(handshake.Node, OnWritten) { AttachTo = attaches ? to.Association : null };
+            var bundle = new OutgoingBundle(greeting.Node, OnWritten) { AttachTo = attaches ? to.Association : null };
             bundle.TryAdd(group, encoded, (int)length);
             to.Latest = to.ReadsBundles && !attaches && length < OutgoingBundle.MaxBytes ? bundle : null;
             to.Receiver.Tell(bundle, ActorRefs.NoSender);
@@ -172,7 +172,7 @@ internal sealed class OutboundConnection : IPeerConnection
     /// <param name="known">The peer that answered before; null if no connection has been reported yet.</param>
     private async Task<(AssociationEnd End, PeerHello? Reported)> ConnectAndRunAsync(PeerHello? known)
     {
-        var association = await links.OpenAsync(address, name, handshake, connection => Offer(connection, known), closing.Token);
+        var association = await links.OpenAsync(address, name, greeting, connection => Offer(connection, known), closing.Token);
         var remote = association.Remote;
         await using var registration = closing.Token.Register(() => association.Close("closed by this node"));
         var receiver = findReceiver(lane.AddressOf(remote));
@@ -201,7 +201,7 @@ internal sealed class OutboundConnection : IPeerConnection
             throw new HandshakeException($"another node answers at {address} now");
         }
 
-        addressCache.Record(remote, address, handshake);
+        addressCache.Record(remote, address, greeting);
         return lane.Offer(connection);
     }
 

@@ -20,7 +20,7 @@ internal static class OutboundHandshake
     public static async Task<EstablishedSocket> DialAsync(
         string address,
         PeerLane lane,
-        PeerHello handshake,
+        PeerHello greeting,
         ConnectionPurpose purpose,
         PeerChannel? tunnel,
         PeerNetworkOptions options,
@@ -50,7 +50,7 @@ internal static class OutboundHandshake
                 throw new HandshakeException($"{address} is not trusted: {problem}");
             }
 
-            await SendAsync(channel, HandshakeCodec.Encode(handshake, lane, purpose), deadline.Token);
+            await SendAsync(channel, GreetingCodec.Encode(greeting, lane, purpose), deadline.Token);
             var (version, remote) = await ReadAnswerAsync(reader, address, options, deadline.Token);
             return channel.ValidateName(remote.Name) is { } another
                 ? throw new HandshakeException($"{address} is not trusted: {another}")
@@ -92,7 +92,7 @@ internal static class OutboundHandshake
     {
         using var batch = new FrameBatch();
         batch.Append(Preface.Own);
-        batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, HandshakeCodec.EncodeRefusal(problem));
+        batch.Append(FrameHeader.HandshakeVersion, FrameType.Refusal, GreetingCodec.EncodeRefusal(problem));
         await channel.SendAsync(batch, cancellation);
         await channel.ShutdownSendAsync();
     }
@@ -128,7 +128,7 @@ internal static class OutboundHandshake
 
         if (frame.Type == FrameType.Refusal)
         {
-            throw new HandshakeException($"refused by {address}: {HandshakeCodec.DecodeRefusal(frame.Body.Span)}");
+            throw new HandshakeException($"refused by {address}: {GreetingCodec.DecodeRefusal(frame.Body.Span)}");
         }
 
         if (frame.Type != FrameType.Greeting)
@@ -136,7 +136,7 @@ internal static class OutboundHandshake
             throw new HandshakeException($"{address} answered the greeting with a frame of type {(byte)frame.Type}");
         }
 
-        return HandshakeCodec.TryDecode(frame.Body.Span, out var remote, out _, out problem)
+        return GreetingCodec.TryDecode(frame.Body.Span, out var remote, out _, out problem)
             ? (version, remote)
             : throw new HandshakeException($"{address}: {problem}");
     }

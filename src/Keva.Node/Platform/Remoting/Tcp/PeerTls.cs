@@ -10,7 +10,7 @@ using Keva.Node.Security.Tls;
 namespace Keva.Node.Platform.Remoting.Tcp;
 
 /// <summary>
-/// TLS between nodes. The TLS handshake comes first, so Keva's own handshake (preface and PeerHello) is encrypted, too. Both sides present
+/// TLS between nodes. The TLS handshake comes first, so Keva's own handshake (preface and greeting) is encrypted, too. Both sides present
 /// a certificate. If a certificate is not trusted, the TLS handshake still succeeds, and the node then refuses the connection in Keva's own
 /// protocol. This way both sides can log the reason. A TLS alert would not carry the reason.
 /// </summary>

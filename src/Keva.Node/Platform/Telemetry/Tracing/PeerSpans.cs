@@ -105,10 +105,10 @@ internal sealed class TracedPeerNetwork(IPeerNetwork inner, PeerSpans spans) : I
 {
     public void Listen(string host, int port, IInboundPeers inbound) => inner.Listen(host, port, inbound);
 
-    public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
+    public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
     {
         var traced = new TracedConnection(events, spans);
-        traced.Inner = inner.Connect(address, lane, handshake, traced);
+        traced.Inner = inner.Connect(address, lane, greeting, traced);
         return traced;
     }
 

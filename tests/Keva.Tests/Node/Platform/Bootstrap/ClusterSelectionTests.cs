@@ -53,15 +53,15 @@ public sealed class ClusterSelectionTests
             node.Sees(c, d, e);
         }
 
-        d.Entry.OnHandshake(c.Hello);
+        d.Entry.OnGreeting(c.Hello);
         foreach (var node in new[] { a, b, c })
         {
             node.Sees(nodes);
         }
 
-        a.Entry.OnHandshake(b.Hello);
-        a.Entry.OnHandshake(c.Hello);
-        d.Entry.OnHandshake(e.Hello);
+        a.Entry.OnGreeting(b.Hello);
+        a.Entry.OnGreeting(c.Hello);
+        d.Entry.OnGreeting(e.Hello);
 
         Assert.NotNull(a.Entry.Decision);
         Assert.Null(d.Entry.Decision);
@@ -103,8 +103,8 @@ public sealed class ClusterSelectionTests
         public ClusterSelection Entry { get; }
 
         public PeerHello Hello => Entry.Decision is { } decided
-            ? Entry.Handshake with { Cluster = decided.Cluster, FirstConfiguration = decided.FirstConfiguration }
-            : Entry.Handshake;
+            ? Entry.Greeting with { Cluster = decided.Cluster, FirstConfiguration = decided.FirstConfiguration }
+            : Entry.Greeting;
 
         /// <summary>The cluster id that the node announces through gossip.</summary>
         public ClusterId Cluster { get; set; }
@@ -115,7 +115,7 @@ public sealed class ClusterSelectionTests
             {
                 foreach (var other in nodes.Where(other => other != node))
                 {
-                    node.Entry.OnHandshake(other.Hello);
+                    node.Entry.OnGreeting(other.Hello);
                 }
             }
         }

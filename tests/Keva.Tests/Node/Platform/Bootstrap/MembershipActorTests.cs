@@ -210,7 +210,7 @@ public sealed class MembershipActorTests
     {
         public void Listen(string host, int port, IInboundPeers inbound) => throw new NotSupportedException();
 
-        public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events) => this;
+        public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events) => this;
 
         public bool TrySend(GroupId group, Keva.Raft.Messages.RaftMessage message) => false;
 

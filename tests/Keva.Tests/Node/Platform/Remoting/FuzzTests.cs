@@ -58,16 +58,16 @@ public sealed class FuzzTests
     [Fact]
     public void Corrupted_handshakes_are_decoded_or_refused_with_bounded_allocation()
     {
-        var body = HandshakeCodec.Encode(Samples.Formed, PeerLane.Bulk);
+        var body = GreetingCodec.Encode(Samples.Formed, PeerLane.Bulk);
         for (var seed = 0; seed < 10_000; seed++)
         {
             var corrupted = Corrupt(body, new Random(seed));
 
             AssertCheap(seed, corrupted.Length, () =>
             {
-                var isHandshake = HandshakeCodec.TryDecode(corrupted, out var hello, out _, out var problem);
+                var isHandshake = GreetingCodec.TryDecode(corrupted, out var hello, out _, out var problem);
                 Assert.True(isHandshake ? hello is not null : problem.Length > 0, $"seed {seed}");
-                HandshakeCodec.DecodeRefusal(corrupted);
+                GreetingCodec.DecodeRefusal(corrupted);
             });
         }
     }

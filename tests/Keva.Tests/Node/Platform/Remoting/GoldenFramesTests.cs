@@ -49,7 +49,7 @@ public sealed class GoldenFramesTests
 
     private static IEnumerable<(string Name, byte[] Bytes)> AllFrames()
     {
-        var refusal = HandshakeCodec.EncodeRefusal("other cluster: 'host2' is in 'a', 'host1' in 'b'");
+        var refusal = GreetingCodec.EncodeRefusal("other cluster: 'host2' is in 'a', 'host1' in 'b'");
         return Samples.Messages
             .Select(sample => (sample.Name, Serialize(sample.Message)))
             .Prepend(("refusal with preface", Samples.HandshakeOf(FrameType.Refusal, refusal)))

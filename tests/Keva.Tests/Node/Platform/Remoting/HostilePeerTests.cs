@@ -93,7 +93,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         const string Expected = "no common protocol version: this node speaks versions 2 to 3, the peer versions 4 to 5";
         var answer = await outsider.ReadToEndAsync();
 
-        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal(Expected)), answer);
+        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, GreetingCodec.EncodeRefusal(Expected)), answer);
         Assert.Equal(Expected, (await inbound.NextRejection()).Reason);
     }
 
@@ -114,7 +114,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         await accepted.SendAsync((byte[])
         [
             .. Samples.PrefaceBytes(new Preface(1, 1)),
-            .. Samples.FrameOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal("no common protocol version"), FrameHeader.HandshakeVersion),
+            .. Samples.FrameOf(FrameType.Refusal, GreetingCodec.EncodeRefusal("no common protocol version"), FrameHeader.HandshakeVersion),
         ]);
         Assert.Contains(Advice, await events.Closed, StringComparison.Ordinal);
     }
@@ -133,7 +133,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         await AssertRefusedAsync(
             Samples.FrameOf(
                 FrameType.Greeting,
-                HandshakeCodec.Encode(Samples.Unformed with { Name = "" }, PeerLane.Control),
+                GreetingCodec.Encode(Samples.Unformed with { Name = "" }, PeerLane.Control),
                 FrameHeader.HandshakeVersion),
             "the node name is missing");
 
@@ -158,7 +158,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
                 frame[FrameHeader.Size] ^= 1;
                 break;
             case "greeting again":
-                frame = Samples.FrameOf(FrameType.Greeting, HandshakeCodec.Encode(ForeignHello, PeerLane.Control));
+                frame = Samples.FrameOf(FrameType.Greeting, GreetingCodec.Encode(ForeignHello, PeerLane.Control));
                 break;
             default:
                 frame = frame[..^1];
@@ -286,7 +286,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         await outsider.SendAsync((byte[])
         [
             .. Samples.PrefaceBytes(new Preface(4, 5)),
-            .. Samples.FrameOf(FrameType.Greeting, HandshakeCodec.Encode(Samples.Formed, PeerLane.Control), FrameHeader.HandshakeVersion),
+            .. Samples.FrameOf(FrameType.Greeting, GreetingCodec.Encode(Samples.Formed, PeerLane.Control), FrameHeader.HandshakeVersion),
         ]);
 
         Assert.Equal(
@@ -323,7 +323,7 @@ public sealed class HostilePeerTests : IAsyncLifetime
         var (_, reason) = await inbound.NextRejection();
 
         Assert.Contains(expectedReason, reason, StringComparison.Ordinal);
-        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, HandshakeCodec.EncodeRefusal(reason)), answer);
+        Assert.Equal(Samples.HandshakeOf(FrameType.Refusal, GreetingCodec.EncodeRefusal(reason)), answer);
         await AssertBystanderIsServedAsync();
     }
 

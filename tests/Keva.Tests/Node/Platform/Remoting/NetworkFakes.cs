@@ -15,12 +15,12 @@ internal sealed class RecordingPeers(PeerHello answer, string? refusal = null) :
     private readonly Channel<(NodeId From, GroupId Group, RaftMessage Message)> messages =
         Channel.CreateUnbounded<(NodeId, GroupId, RaftMessage)>();
     private readonly Channel<(string RemoteEndPoint, string Reason)> rejections = Channel.CreateUnbounded<(string, string)>();
-    private readonly Channel<PeerHello> handshakes = Channel.CreateUnbounded<PeerHello>();
+    private readonly Channel<PeerHello> greetings = Channel.CreateUnbounded<PeerHello>();
 
-    public string? Accept(PeerHello remote, out PeerHello answerHandshake)
+    public string? Accept(PeerHello remote, out PeerHello ownGreeting)
     {
-        handshakes.Writer.TryWrite(remote);
-        answerHandshake = answer;
+        greetings.Writer.TryWrite(remote);
+        ownGreeting = answer;
         return refusal;
     }
 
@@ -35,7 +35,7 @@ internal sealed class RecordingPeers(PeerHello answer, string? refusal = null) :
 
     public Task<(string RemoteEndPoint, string Reason)> NextRejection() => rejections.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
 
-    public Task<PeerHello> NextHandshake() => handshakes.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
+    public Task<PeerHello> NextGreeting() => greetings.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
 }
 
 /// <summary>A dialling side that records all events.</summary>

@@ -116,7 +116,7 @@ public sealed class PeerActorTests
 
         public void Listen(string host, int port, IInboundPeers inbound) => throw new NotSupportedException();
 
-        public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
+        public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
         {
             Events.Add(events);
             return this;

@@ -41,7 +41,7 @@ public sealed class PeerDirectoryTests
         var behindProxies = new PeerDirectory(Id(1), "n1", listed, areListedFixed: true);
         behindProxies.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         behindProxies.SetGossip([Peer(2, "gossip:2")]);
-        behindProxies.OnHandshake(Hello(2, "hello:2"));
+        behindProxies.OnGreeting(Hello(2, "hello:2"));
 
         Assert.Equal("proxy:2", Assert.Single(behindProxies.Targets()).Addresses.PeerAddress);
     }
@@ -51,7 +51,7 @@ public sealed class PeerDirectoryTests
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
         directory.SetGossip([Peer(2, "old:2")]);
-        directory.OnHandshake(Hello(2, "new:2"));
+        directory.OnGreeting(Hello(2, "new:2"));
         directory.SetGossip([Peer(2, "old:2")]);
         Assert.Equal(["new:2"], Addresses());
 
@@ -63,7 +63,7 @@ public sealed class PeerDirectoryTests
     public void A_discovered_non_member_is_dialled_until_it_leaves_or_disconnects()
     {
         directory.SetGossip([Peer(4, "g:4")]);
-        directory.OnHandshake(Hello(5, "h:5"));
+        directory.OnGreeting(Hello(5, "h:5"));
         Assert.Equal([Id(4), Id(5)], directory.Targets().Select(target => target.Node));
 
         directory.SetGossip([Peer(4, "g:4") with { Status = GossipStatus.Left }]);
@@ -75,7 +75,7 @@ public sealed class PeerDirectoryTests
     public void A_connecting_node_replaces_the_member_of_the_same_name_as_dial_target()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
-        directory.OnHandshake(Hello(9, "wiped:2") with { Name = "n2" });
+        directory.OnGreeting(Hello(9, "wiped:2") with { Name = "n2" });
 
         Assert.Equal(new PeerTarget("n2", Id(9), new MemberAddresses("wiped:2", "http")), Assert.Single(directory.Targets()));
     }
@@ -84,7 +84,7 @@ public sealed class PeerDirectoryTests
     public void Gossip_and_handshakes_cannot_rename_a_member()
     {
         directory.SetConfiguration(ClusterConfiguration.OfVoters([MemberOf(1), MemberOf(2)]));
-        directory.OnHandshake(Hello(2, "liar:2") with { Name = "n9" });
+        directory.OnGreeting(Hello(2, "liar:2") with { Name = "n9" });
         directory.SetGossip([Peer(2, "liar:2") with { Name = "n8" }]);
 
         Assert.Equal(["n2"], directory.Targets().Select(target => target.Name));

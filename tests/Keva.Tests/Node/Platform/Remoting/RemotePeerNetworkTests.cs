@@ -24,7 +24,7 @@ public sealed class RemotePeerNetworkTests
         var connection = client.Connect(AddressOf(server), PeerLane.Bulk, handshake, events);
 
         Assert.Equal(Samples.Formed, await events.Connected);
-        Assert.Equal(handshake, await inbound.NextHandshake());
+        Assert.Equal(handshake, await inbound.NextGreeting());
         foreach (var (_, message) in Samples.Messages)
         {
             Assert.True(connection.TrySend(new GroupId(3), message));

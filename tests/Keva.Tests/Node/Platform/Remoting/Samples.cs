@@ -139,7 +139,7 @@ internal static class Samples
     public static byte[] HandshakeOf(FrameType type, byte[] body) =>
         [.. PrefaceBytes(Preface.Own), .. FrameOf(type, body, FrameHeader.HandshakeVersion)];
 
-    public static byte[] GreetingOf(PeerHello hello, PeerLane lane) => HandshakeOf(FrameType.Greeting, HandshakeCodec.Encode(hello, lane));
+    public static byte[] GreetingOf(PeerHello hello, PeerLane lane) => HandshakeOf(FrameType.Greeting, GreetingCodec.Encode(hello, lane));
 
     public static byte[] PrefaceBytes(Preface preface)
     {

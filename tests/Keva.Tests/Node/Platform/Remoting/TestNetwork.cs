@@ -47,11 +47,11 @@ internal sealed class TestNetwork(PeerNetworkOptions? options = null) : IPeerNet
         Start();
     }
 
-    public IPeerConnection Connect(string address, PeerLane lane, PeerHello handshake, IPeerConnectionEvents events)
+    public IPeerConnection Connect(string address, PeerLane lane, PeerHello greeting, IPeerConnectionEvents events)
     {
         var connecting = NetworkOf(Samples.Host2);
         Start();
-        return connecting.Connect(address, lane, handshake, events);
+        return connecting.Connect(address, lane, greeting, events);
     }
 
     public async ValueTask DisposeAsync()

@@ -5,7 +5,7 @@ using Wire = Keva.Node.Platform.Remoting.Wire;
 
 namespace Keva.Tests.Node.Platform.Remoting;
 
-public sealed class HandshakeCodecTests
+public sealed class GreetingCodecTests
 {
     [Theory]
     [InlineData(PeerLane.Control)]
@@ -15,9 +15,9 @@ public sealed class HandshakeCodecTests
     {
         foreach (var hello in new[] { Samples.Unformed, Samples.Formed })
         {
-            var body = HandshakeCodec.Encode(hello, lane);
+            var body = GreetingCodec.Encode(hello, lane);
 
-            Assert.True(HandshakeCodec.TryDecode(body, out var decoded, out var decodedLane, out var problem), problem);
+            Assert.True(GreetingCodec.TryDecode(body, out var decoded, out var decodedLane, out var problem), problem);
 
             Assert.Equal(hello, decoded);
             Assert.Equal(lane, decodedLane);
@@ -35,16 +35,16 @@ public sealed class HandshakeCodecTests
     {
         var sent = Samples.Unformed with { CommandVersion = known, WantedCommandVersion = wanted };
 
-        Assert.Equal(isValid, HandshakeCodec.TryDecode(HandshakeCodec.Encode(sent, PeerLane.Control), out var received, out _, out _));
+        Assert.Equal(isValid, GreetingCodec.TryDecode(GreetingCodec.Encode(sent, PeerLane.Control), out var received, out _, out _));
         Assert.Equal(isValid ? sent : null, received);
     }
 
     [Fact]
     public void A_handshake_may_contain_unknown_fields()
     {
-        byte[] body = [.. HandshakeCodec.Encode(Samples.Formed, PeerLane.Control), (15 << 3) | 0, 1];
+        byte[] body = [.. GreetingCodec.Encode(Samples.Formed, PeerLane.Control), (15 << 3) | 0, 1];
 
-        Assert.True(HandshakeCodec.TryDecode(body, out var hello, out _, out var problem), problem);
+        Assert.True(GreetingCodec.TryDecode(body, out var hello, out _, out var problem), problem);
 
         Assert.Equal(Samples.Formed, hello);
     }
@@ -68,22 +68,22 @@ public sealed class HandshakeCodecTests
     [Fact]
     public void Text_that_is_not_UTF8_is_refused()
     {
-        var body = HandshakeCodec.Encode(Samples.Unformed, PeerLane.Control);
+        var body = GreetingCodec.Encode(Samples.Unformed, PeerLane.Control);
         body[body.AsSpan().IndexOf("host1"u8)] = 0xff;
 
-        Assert.False(HandshakeCodec.TryDecode(body, out _, out _, out _));
+        Assert.False(GreetingCodec.TryDecode(body, out _, out _, out _));
     }
 
     [Fact]
     public void Decoding_a_refusal_replaces_control_characters_and_limits_the_length()
     {
-        Assert.Equal("other cluster", HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal("other cluster")));
+        Assert.Equal("other cluster", GreetingCodec.DecodeRefusal(GreetingCodec.EncodeRefusal("other cluster")));
 
         var hostile = new Wire.Refusal { Reason = "a\u001b[2J\r\nb" + new string('x', 5000) }.ToByteArray();
-        var reason = HandshakeCodec.DecodeRefusal(hostile);
+        var reason = GreetingCodec.DecodeRefusal(hostile);
         Assert.StartsWith("a?[2J??b", reason, StringComparison.Ordinal);
         Assert.InRange(reason.Length, 1, 1000);
-        Assert.Equal("for an unreadable reason", HandshakeCodec.DecodeRefusal([0xff]));
+        Assert.Equal("for an unreadable reason", GreetingCodec.DecodeRefusal([0xff]));
     }
 
     [Fact]
@@ -91,17 +91,17 @@ public sealed class HandshakeCodecTests
     {
         var reason = "a" + string.Concat(Enumerable.Repeat("🗝", 600)); // the cut falls inside a surrogate pair
 
-        var read = HandshakeCodec.DecodeRefusal(HandshakeCodec.EncodeRefusal(reason));
+        var read = GreetingCodec.DecodeRefusal(GreetingCodec.EncodeRefusal(reason));
 
         Assert.Equal(reason[..999], read);
     }
 
     private static void AssertRefused(string expectedProblem, Action<Wire.Greeting> corrupt)
     {
-        var wire = Wire.Greeting.Parser.ParseFrom(HandshakeCodec.Encode(Samples.Formed, PeerLane.Bulk));
+        var wire = Wire.Greeting.Parser.ParseFrom(GreetingCodec.Encode(Samples.Formed, PeerLane.Bulk));
         corrupt(wire);
 
-        Assert.False(HandshakeCodec.TryDecode(wire.ToByteArray(), out var hello, out _, out var problem));
+        Assert.False(GreetingCodec.TryDecode(wire.ToByteArray(), out var hello, out _, out var problem));
         Assert.Null(hello);
         Assert.Contains(expectedProblem, problem, StringComparison.Ordinal);
     }

@@ -15,9 +15,9 @@ namespace Keva.Node.Platform.Remoting.Codec;
 /// Encodes and decodes the messages that nodes exchange before they agree on a protocol version: the handshake, and the refusal with its
 /// reason. Readers skip unknown fields, so that later versions can add some.
 /// </summary>
-internal static class HandshakeCodec
+internal static class GreetingCodec
 {
-    private static readonly MessageParser<Wire.Greeting> HandshakeParser = Wire.Greeting.Parser.WithDiscardUnknownFields(true);
+    private static readonly MessageParser<Wire.Greeting> GreetingParser = Wire.Greeting.Parser.WithDiscardUnknownFields(true);
     private static readonly MessageParser<Wire.Refusal> RefusalParser = Wire.Refusal.Parser.WithDiscardUnknownFields(true);
 
     public static byte[] Encode(PeerHello hello, PeerLane lane, ConnectionPurpose purpose = default)
@@ -67,7 +67,7 @@ internal static class HandshakeCodec
         Wire.Greeting wire;
         try
         {
-            wire = HandshakeParser.ParseFrom(body);
+            wire = GreetingParser.ParseFrom(body);
         }
         catch (InvalidProtocolBufferException)
         {

@@ -8,7 +8,7 @@ using Keva.Store.Commands;
 namespace Keva.Node.Platform.Bootstrap;
 
 /// <summary>Builds the handshake that a node sends to its peers.</summary>
-internal static class PeerHelloFactory
+internal static class GreetingFactory
 {
     public static PeerHello Create(MembershipOptions options, NodeIdentity identity) =>
         new(

@@ -17,7 +17,7 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
     /// </summary>
     /// <param name="wanted">The revision that a client has asked for; 0 for now. If the cluster has not reached it, no group moves.</param>
     /// <param name="floor">The lowest revision that may stand for now.</param>
-    public async Task<ReadPoint> ReachAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted = 0, long floor = 0)
+    public async Task<ReadPoint> ReachAsync(IReadOnlyList<RaftGroup> groups, ReadConsistency consistency, long wanted = 0, long floor = 0)
     {
         var reads = await ReadAsync(groups, consistency);
         var revision = wanted > 0 ? wanted : Math.Max(floor, reads.Max(read => read.StoreRevision));
@@ -25,7 +25,7 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
             read.Error ?? (read.StoreRevision < revision && revision <= directory.Revisions.Now
                 ? await stores.AdvanceAsync(group, revision)
                 : null)));
-        var results = groups.Select(group => group?.Name ?? "").Zip(failures).ToArray();
+        var results = groups.Select(group => group.Name).Zip(failures).ToArray();
         return new ReadPoint(
             revision,
             results.Where(one => one.Second is null).Select(one => one.First).ToHashSet(StringComparer.Ordinal),
@@ -36,14 +36,14 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
     /// Like <see cref="ReachAsync"/>, for a list from whose revision a watch may begin. A watch of spread keys also follows group 0, which
     /// may have compacted the revision of quiet parts long ago. This node's own replica of group 0 gives a recent revision.
     /// </summary>
-    public async Task<ReadPoint> ReachForListAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency, long wanted)
+    public async Task<ReadPoint> ReachForListAsync(IReadOnlyList<RaftGroup> groups, ReadConsistency consistency, long wanted)
     {
-        if (wanted > 0 || groups.Contains(null))
+        if (wanted > 0 || groups.Contains(RaftGroup.Main))
         {
             return await ReachAsync(groups, consistency, wanted);
         }
 
-        var main = await ReadAsync([null], ReadConsistency.Stale);
+        var main = await ReadAsync([RaftGroup.Main], ReadConsistency.Stale);
         var point = await ReachAsync(groups, consistency, floor: main[0].StoreRevision);
 
         // On full disks, a list at an old revision is better than none.
@@ -54,10 +54,11 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
     /// A watch from a revision that the cluster has not reached would stay silent until then. Such a revision comes from another cluster.
     /// Usually this node has met the revision, and no leader need be asked.
     /// </summary>
-    public async Task<KevaFailure?> ValidateReachedAsync(IEnumerable<Space?> groups, long revision)
+    public async Task<KevaFailure?> ValidateReachedAsync(IEnumerable<RaftGroup> groups, long revision)
     {
         var clock = directory.Revisions;
-        if (clock.IsInUse ? revision <= clock.Now : revision <= (await stores.ReadRevisionAsync(null, ReadConsistency.Stale)).StoreRevision)
+        var reached = clock.IsInUse ? clock.Now : (await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Stale)).StoreRevision;
+        if (revision <= reached)
         {
             return null;
         }
@@ -66,7 +67,7 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
         if (clock.HasRounds && clock.IsInUse && revision > clock.Now)
         {
             // Until a round is resolved, only group 0 has its revision.
-            await ReadAsync([null], ReadConsistency.Linearizable);
+            await ReadAsync([RaftGroup.Main], ReadConsistency.Linearizable);
         }
 
         var latest = reads.Max(read => read.StoreRevision);
@@ -75,7 +76,7 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
             : reads.Select(read => read.Error).FirstOrDefault(error => error is not null) ?? WatchRouter.NotReached(revision, latest);
     }
 
-    private async Task<ReadOutcome[]> ReadAsync(IReadOnlyList<Space?> groups, ReadConsistency consistency)
+    private async Task<ReadOutcome[]> ReadAsync(IReadOnlyList<RaftGroup> groups, ReadConsistency consistency)
     {
         var reads = await Task.WhenAll(groups.Select(group => stores.ReadRevisionAsync(group, consistency)));
         directory.Revisions.AdvanceTo(reads.Max(read => read.StoreRevision));

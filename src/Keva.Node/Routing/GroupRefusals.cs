@@ -22,7 +22,7 @@ internal static class GroupRefusals
             return failure with { Message = InDoubt };
         }
 
-        return failure is { IsHeld: false, IsOfCoordinator: false } && table.OwnerOf(key) is { } group
+        return failure is { IsHeld: false, IsOfCoordinator: false } && table.OwnerOf(key) is { IsMain: false } group
             ? failure with { Message = $"This key needs {NameList.JoinSpaces([group.Name])}: {failure.Message}" }
             : failure;
     }

@@ -24,10 +24,10 @@ internal sealed class GroupStores(
     /// <summary>Returns the store that watches keys in all groups together. It serves nothing else.</summary>
     public Func<KeyValueService>? Merges { get; init; }
 
-    /// <summary>Returns the store of the space or part, or of group 0 for null. Returns null if the wait for a route times out.</summary>
-    public async ValueTask<IKeyValueStore?> GetAsync(Space? space)
+    /// <summary>Returns null if the wait for a route times out.</summary>
+    public async ValueTask<IKeyValueStore?> GetAsync(RaftGroup group)
     {
-        if (space is null)
+        if (group.Record is not { } space)
         {
             return cluster;
         }
@@ -36,22 +36,22 @@ internal sealed class GroupStores(
         return route is null ? null : spaces.GetOrAdd(route, open);
     }
 
-    public async Task<ListOutcome> ListAsync(Space? space, KeyRange range, ReadConsistency consistency) =>
-        await GetAsync(space) is { } store
+    public async Task<ListOutcome> ListAsync(RaftGroup group, KeyRange range, ReadConsistency consistency) =>
+        await GetAsync(group) is { } store
             ? await store.ListAsync(range, consistency)
             : new ListOutcome { Error = StillLoading, Served = consistency };
 
-    public Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency) =>
-        GetKeyAsync(space, SystemKeys.Spaces, consistency);
+    public Task<ReadOutcome> ReadRevisionAsync(RaftGroup group, ReadConsistency consistency) =>
+        GetKeyAsync(group, SystemKeys.Spaces, consistency);
 
-    public async Task<ReadOutcome> GetKeyAsync(Space? space, ReadOnlyMemory<byte> key, ReadConsistency consistency) =>
-        await GetAsync(space) is { } store
+    public async Task<ReadOutcome> GetKeyAsync(RaftGroup group, ReadOnlyMemory<byte> key, ReadConsistency consistency) =>
+        await GetAsync(group) is { } store
             ? await store.GetAsync(key, consistency)
             : ReadOutcome.Failed(StillLoading, consistency);
 
-    public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)
+    public async Task<KevaFailure?> AdvanceAsync(RaftGroup group, long revision)
     {
-        var failure = await GetAsync(space) is KeyValueService store
+        var failure = await GetAsync(group) is KeyValueService store
             ? (await store.WriteAsync(new ClientWrite(new AdvanceCommand(revision), WriteRouting.Forward))).Error
             : StillLoading;
 
@@ -59,6 +59,6 @@ internal sealed class GroupStores(
         return failure?.Error == KevaError.OutcomeUnknown ? new KevaFailure(KevaError.NotReady, "no answer came in time") : failure;
     }
 
-    public async Task<WriteOutcome> TransactAsync(Space? space, Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
-        await GetAsync(space) is { } store ? await store.TransactAsync(transaction, routing) : WriteOutcome.Failed(StillLoading);
+    public async Task<WriteOutcome> TransactAsync(RaftGroup group, Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
+        await GetAsync(group) is { } store ? await store.TransactAsync(transaction, routing) : WriteOutcome.Failed(StillLoading);
 }

@@ -14,8 +14,7 @@ internal readonly struct KeyGroups(SpaceTable table)
 {
     private const int MaxExcerptLength = 100;
 
-    /// <summary>The space or part that has the key; null if group 0 has it.</summary>
-    public Space? Find(ReadOnlyMemory<byte> key) => table.OwnerOf(key.Span);
+    public RaftGroup Find(ReadOnlyMemory<byte> key) => table.OwnerOf(key.Span);
 
     public SpaceTable Table => table;
 
@@ -28,21 +27,16 @@ internal readonly struct KeyGroups(SpaceTable table)
         Overlapping(prefix).Select(one => one.Group).SequenceEqual(other.Overlapping(prefix).Select(one => one.Group))
         && IsInOneGroup(prefix, out _) == other.IsInOneGroup(prefix, out _);
 
-    /// <summary>
-    /// Whether all keys with this prefix are in one group. If so, sets <paramref name="space"/> to their space, or to null if the keys are
-    /// in group 0.
-    /// </summary>
-    public bool IsInOneGroup(ReadOnlyMemory<byte> prefix, out Space? space)
+    /// <summary>Whether all keys with this prefix are in one group. If not, sets <paramref name="group"/> to group 0.</summary>
+    public bool IsInOneGroup(ReadOnlyMemory<byte> prefix, out RaftGroup group)
     {
         var owner = table.Layout.OwnerOfAll(prefix);
-        space = table.Named(owner ?? "");
+        group = table.GroupNamed(owner ?? RaftGroup.MainName);
         return owner is not null;
     }
 
-    /// <summary>
-    /// The space whose Raft group must run the transaction; null for group 0. Call this only if <see cref="Validate"/> returns null.
-    /// </summary>
-    public Space? SpaceOf(Transaction transaction) => Find(transaction.FirstKey);
+    /// <summary>The group of the first key. It keeps the transaction's idempotency record.</summary>
+    public RaftGroup GroupOf(Transaction transaction) => Find(transaction.FirstKey);
 
     /// <summary>Why no single group can run the transaction; null if one group can.</summary>
     public KevaFailure? Validate(Transaction transaction) => StemRules.Validate(table.Layout, transaction);

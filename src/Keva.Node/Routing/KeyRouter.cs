@@ -40,7 +40,7 @@ internal sealed class KeyRouter(
 
     private KeyGroups Groups => new(directory.Table);
 
-    private WatchRouter Watches => new(directory, stores.GetAsync, GroupStores.StillLoading);
+    private WatchRouter Watches => new(stores, directory);
 
     private OrderedWatches Ordered => new(stores, directory);
 
@@ -92,7 +92,7 @@ internal sealed class KeyRouter(
 
     /// <summary>Reads a transaction's idempotency record, which is in the group of the first key.</summary>
     public Task<ReadOutcome> FindAnswerAsync(Transaction transaction) =>
-        stores.GetKeyAsync(Groups.SpaceOf(transaction), SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Linearizable);
+        stores.GetKeyAsync(Groups.GroupOf(transaction), SystemKeys.Answer(transaction.IdempotencyKey.Span), ReadConsistency.Linearizable);
 
     private async Task<T> WatchAsync<T>(Func<Task<T>> inOneOrder, Func<Task<T>> byGroup, Func<T, KevaFailure?> errorOf)
     {
@@ -105,7 +105,7 @@ internal sealed class KeyRouter(
             }
 
             // Clients take these refusals as final, and this node may be the last to hear of an upgrade.
-            await stores.ReadRevisionAsync(space: null, ReadConsistency.Linearizable);
+            await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Linearizable);
             if (!directory.Revisions.IsEnabled)
             {
                 return watch;
@@ -151,7 +151,7 @@ internal sealed class KeyRouter(
             if (maySpanGroups && !refusal.IsWrongGroup)
             {
                 // Clients take the refusal as final, and this node may be the last to hear of an upgrade.
-                await stores.ReadRevisionAsync(space: null, ReadConsistency.Linearizable);
+                await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Linearizable);
                 refusal = directory.Revisions.HasRounds ? KevaFailure.WrongGroup : StemRules.AdviseUpgrade(refusal);
             }
 
@@ -159,13 +159,13 @@ internal sealed class KeyRouter(
             return await FindDoneInGroupZeroAsync(transaction, routing) ?? await RefuseAsync(groups, transaction, refusal);
         }
 
-        var space = groups.SpaceOf(transaction);
+        var group = groups.GroupOf(transaction);
         if (!transaction.IdempotencyKey.IsEmpty)
         {
-            idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
+            idempotent.Remember(transaction.IdempotencyKey.Span, group.Number);
         }
 
-        var mayBeDone = space is not null && !transaction.IdempotencyKey.IsEmpty && idempotent.RecordWrite(space);
+        var mayBeDone = group.Record is { } space && !transaction.IdempotencyKey.IsEmpty && idempotent.RecordWrite(space);
         if (mayBeDone && await FindDoneInGroupZeroAsync(transaction, routing) is { } done)
         {
             return done;
@@ -173,18 +173,18 @@ internal sealed class KeyRouter(
 
         if (hasRounds && Shares.SpanGroups(groups.Table.Layout, transaction))
         {
-            return await RunInRoundAsync(space, transaction);
+            return await RunInRoundAsync(group, transaction);
         }
 
         // Group 0 holds no keys. It gives this refusal to the end of a session with keys in other groups.
-        var outcome = await stores.TransactAsync(space, transaction, routing);
-        return IsForCoordinator(outcome) ? await Coordinator!.WriteAsync(transaction, spansGroups: space is null) : outcome;
+        var outcome = await stores.TransactAsync(group, transaction, routing);
+        return IsForCoordinator(outcome) ? await Coordinator!.WriteAsync(transaction, spansGroups: group.IsMain) : outcome;
     }
 
     private bool IsForCoordinator(WriteOutcome outcome) => outcome.Error is { IsHeld: true, IsWrongGroup: true } && Coordinator is not null;
 
     /// <param name="keeper">The group of the first key.</param>
-    private async Task<WriteOutcome> RunInRoundAsync(Space? keeper, Transaction transaction)
+    private async Task<WriteOutcome> RunInRoundAsync(RaftGroup keeper, Transaction transaction)
     {
         var outcome = await Coordinator!.WriteAsync(transaction, spansGroups: true);
         if (transaction.IdempotencyKey.IsEmpty
@@ -211,9 +211,9 @@ internal sealed class KeyRouter(
             return WriteOutcome.Failed(refusal);
         }
 
-        var space = groups.SpaceOf(transaction);
-        idempotent.Remember(transaction.IdempotencyKey.Span, space?.Group ?? 0);
-        var outcome = await stores.TransactAsync(space, KeptAnswers.RefusalOf(transaction));
+        var group = groups.GroupOf(transaction);
+        idempotent.Remember(transaction.IdempotencyKey.Span, group.Number);
+        var outcome = await stores.TransactAsync(group, KeptAnswers.RefusalOf(transaction));
         return outcome.Error is { Error: KevaError.BadRequest } ? WriteOutcome.Failed(refusal) : outcome;
     }
 
@@ -248,12 +248,12 @@ internal sealed class KeyRouter(
     {
         var byGroup = deletion.Then.ToLookup(step => idempotent.GroupOf(step.Key.Span));
         var recent = idempotent.Groups.ToHashSet();
-        var asked = directory.Table.All.Where(space => space.IsPart || recent.Contains(space.Group)).Prepend(null);
+        var asked = directory.Table.Groups.Where(group => group.Record is null or { IsPart: true } || recent.Contains(group.Number));
         try
         {
             // No client waits for a search, so only this limit bounds them. An answer that is not found expires by itself.
             TransactionStep[] possible = Interlocked.Increment(ref forgetting) <= MaxSearches ? [.. byGroup[null]] : [];
-            var outcomes = await Task.WhenAll(asked.Select(space => ForgetInAsync(space, byGroup[space?.Group ?? 0], possible)));
+            var outcomes = await Task.WhenAll(asked.Select(group => ForgetInAsync(group, byGroup[group.Number], possible)));
             return outcomes.FirstOrDefault(outcome => outcome.Error is not null, outcomes[0]);
         }
         finally
@@ -262,9 +262,9 @@ internal sealed class KeyRouter(
         }
     }
 
-    private async Task<WriteOutcome> ForgetInAsync(Space? space, IEnumerable<TransactionStep> certain, TransactionStep[] possible)
+    private async Task<WriteOutcome> ForgetInAsync(RaftGroup group, IEnumerable<TransactionStep> certain, TransactionStep[] possible)
     {
-        if (await stores.GetAsync(space) is not { } store)
+        if (await stores.GetAsync(group) is not { } store)
         {
             return WriteOutcome.Failed(GroupStores.StillLoading);
         }
@@ -326,7 +326,7 @@ internal sealed class KeyRouter(
     }
 
     private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) =>
-        failure.IsWrongGroup || failure.IsOfCoordinator || Groups.Find(key) is not null;
+        failure.IsWrongGroup || failure.IsOfCoordinator || !Groups.Find(key).IsMain;
 
     /// <summary>
     /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing

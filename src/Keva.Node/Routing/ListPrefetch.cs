@@ -28,7 +28,7 @@ internal sealed class ListPrefetch(GroupStores stores, SpaceDirectory directory,
         var laterPages = 0;
         foreach (var share in LocalCapabilities.IsCommon(NodeAbilities.OrderedRequests, stores.Main.View) ? shares : [])
         {
-            Space[] remote = [.. share.Within!.Value.Home.Groups.Select(table.Named).OfType<Space>().Where(space => !IsLocal(space))];
+            RaftGroup[] remote = [.. share.Within!.Value.Home.Groups.Select(table.GroupNamed).Where(group => !directory.HasReplica(group))];
             var isFirst = fetches.Count == 0;
             laterPages += isFirst ? 0 : remote.Length;
             if (laterPages > MaxLaterPages)
@@ -37,54 +37,54 @@ internal sealed class ListPrefetch(GroupStores stores, SpaceDirectory directory,
             }
 
             var request = isFirst ? share : share with { Limit = Math.Min(share.Limit, MaxLaterKeys), MaxAnswerBytes = MaxLaterBytes };
-            fetches.AddRange(remote.Select(space => new Fetch(space, request)));
+            fetches.AddRange(remote.Select(group => new Fetch(group, request)));
         }
     }
 
     /// <summary>
     /// The list's revision is at least that of this node's replicas. So those that lag advance while their leaders confirm the read.
     /// </summary>
-    public async Task BeginAdvancesAsync(IReadOnlyList<Space?> groups)
+    public async Task BeginAdvancesAsync(IReadOnlyList<RaftGroup> groups)
     {
-        Space?[] local = wanted > 0 ? [] : [.. groups.Prepend(null).Distinct().Where(IsLocal)];
-        var reads = await Task.WhenAll(local.Select(space => stores.ReadRevisionAsync(space, ReadConsistency.Stale)));
+        RaftGroup[] local = wanted > 0 ? [] : [.. groups.Prepend(RaftGroup.Main).Distinct().Where(directory.HasReplica)];
+        var reads = await Task.WhenAll(local.Select(group => stores.ReadRevisionAsync(group, ReadConsistency.Stale)));
         var least = reads.Select(read => read.StoreRevision).DefaultIfEmpty().Max();
-        foreach (var (space, read) in local.Zip(reads))
+        foreach (var (group, read) in local.Zip(reads))
         {
-            if (read.Error is null && read.StoreRevision < least && groups.Contains(space))
+            if (read.Error is null && read.StoreRevision < least && groups.Contains(group))
             {
-                advances[(space?.Group ?? 0, least)] = stores.AdvanceAsync(space, least);
+                advances[(group.Number, least)] = stores.AdvanceAsync(group, least);
             }
         }
     }
 
-    public async Task<ReadOutcome> ReadRevisionAsync(Space? space, ReadConsistency consistency)
+    public async Task<ReadOutcome> ReadRevisionAsync(RaftGroup group, ReadConsistency consistency)
     {
         // Any replica that has reached a revision has the same keys at that revision, so no leader need confirm them.
         var least = wanted > 0 ? ReadConsistency.Stale : consistency;
-        var read = await FetchAsync(space, least, wanted, mayAdvance: false) ?? await stores.GetKeyAsync(space, probe, least);
-        return read.Error is null && read.StoreRevision < wanted ? await stores.GetKeyAsync(space, probe, consistency) : read;
+        var read = await FetchAsync(group, least, wanted, mayAdvance: false) ?? await stores.GetKeyAsync(group, probe, least);
+        return read.Error is null && read.StoreRevision < wanted ? await stores.GetKeyAsync(group, probe, consistency) : read;
     }
 
-    public async Task<KevaFailure?> AdvanceAsync(Space? space, long revision)
+    public async Task<KevaFailure?> AdvanceAsync(RaftGroup group, long revision)
     {
-        if (advances.TryGetValue((space?.Group ?? 0, revision), out var begun))
+        if (advances.TryGetValue((group.Number, revision), out var begun))
         {
             return await begun;
         }
 
         // A busy group has usually passed the revision by now.
-        var read = IsLocal(space)
-            ? await stores.ReadRevisionAsync(space, ReadConsistency.Stale)
-            : await FetchAsync(space, ReadConsistency.Stale, revision, mayAdvance: true);
-        return read?.Error ?? (read?.StoreRevision >= revision ? null : await stores.AdvanceAsync(space, revision));
+        var read = directory.HasReplica(group)
+            ? await stores.ReadRevisionAsync(group, ReadConsistency.Stale)
+            : await FetchAsync(group, ReadConsistency.Stale, revision, mayAdvance: true);
+        return read?.Error ?? (read?.StoreRevision >= revision ? null : await stores.AdvanceAsync(group, revision));
     }
 
     /// <summary>Returns the answer to this request if it is here already; otherwise null.</summary>
-    public ListOutcome? Take(Space? space, KeyRange request)
+    public ListOutcome? Take(RaftGroup group, KeyRange request)
     {
         var start = request.Within!.Value.Keys.Start;
-        var fetch = fetches.Find(one => one.Space.Group == space?.Group && one.Start.Span.SequenceEqual(start.Span));
+        var fetch = fetches.Find(one => one.Group.Number == group.Number && one.Start.Span.SequenceEqual(start.Span));
         if (fetch?.Page is not { } page)
         {
             return null;
@@ -98,26 +98,24 @@ internal sealed class ListPrefetch(GroupStores stores, SpaceDirectory directory,
     private static bool IsOnlyAboutPage(KevaFailure? failure) =>
         failure is { IsWrongGroup: true } or { Error: KevaError.Compacted or KevaError.AnswerTooLarge };
 
-    private bool IsLocal(Space? space) => space is null || directory.Find(space)?.Replica is not null;
-
     /// <summary>Fetches the group's pages. Returns the group's revision or its failure; null if the pages show neither.</summary>
-    private async Task<ReadOutcome?> FetchAsync(Space? space, ReadConsistency consistency, long revision, bool mayAdvance)
+    private async Task<ReadOutcome?> FetchAsync(RaftGroup group, ReadConsistency consistency, long revision, bool mayAdvance)
     {
-        var pages = await Task.WhenAll(fetches.Where(fetch => fetch.Space.Group == space?.Group).Select(async (fetch, index) =>
+        var pages = await Task.WhenAll(fetches.Where(fetch => fetch.Group.Number == group.Number).Select(async (fetch, index) =>
         {
             // Free the outdated page before the next one arrives.
             fetch.Page = null;
             var request = fetch.Request with { Revision = revision, Advances = mayAdvance };
 
             // A leader confirms only two reads at a time. One is enough, because a page counts only if it has the list's revision.
-            return fetch.Page = await stores.ListAsync(space, request, index == 0 ? consistency : ReadConsistency.Stale);
+            return fetch.Page = await stores.ListAsync(group, request, index == 0 ? consistency : ReadConsistency.Stale);
         }));
         return pages is [var first, ..] && !IsOnlyAboutPage(first.Error)
             ? new ReadOutcome(first.Error, false, default, 0, first.StoreRevision, consistency, null)
             : null;
     }
 
-    private sealed record Fetch(Space Space, KeyRange Request)
+    private sealed record Fetch(RaftGroup Group, KeyRange Request)
     {
         public ReadOnlyMemory<byte> Start => Request.Within!.Value.Keys.Start;
 

@@ -34,7 +34,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
         var names = table.Layout.OwnerOfAll(range.Prefix) is { } owner
             ? [owner]
             : RangesOf(range).SelectMany(within => within.Home.Groups).Distinct(StringComparer.Ordinal);
-        Space?[] groups = [.. names.Select(table.Named).Distinct().Where(space => isInOneGroup || !IsSkipped(space, range))];
+        RaftGroup[] groups = [.. names.Select(table.GroupNamed).Distinct().Where(group => isInOneGroup || !IsSkipped(group, range))];
         var prefetch = new ListPrefetch(stores, directory, range.Prefix, range.Revision);
         prefetch.Plan(table, isInOneGroup ? [InOneGroup(range)] : LikelyRangesOf(range).Select(within => ShareOf(range, within)));
         await prefetch.BeginAdvancesAsync(groups);
@@ -42,7 +42,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
         var point = groups.Length == 0 ? null : await common.ReachForListAsync(groups, consistency, range.Revision);
         if (point?.Failures.FirstOrDefault(IsNeeded) is ({ } name, { } failure))
         {
-            var isNamed = name.Length > 0 && !isInOneGroup && !failure.IsWrongGroup;
+            var isNamed = name != RaftGroup.MainName && !isInOneGroup && !failure.IsWrongGroup;
             return new ListOutcome { Error = isNamed ? PageMerge.GroupFailure(name, failure) : failure, Served = consistency };
         }
 
@@ -53,14 +53,14 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             : page with { StoreRevision = point?.Revision ?? page.StoreRevision };
 
         bool IsNeeded(KeyValuePair<string, KevaFailure> failed) =>
-            failed.Key.Length == 0 || isInOneGroup || !range.SkipsUnavailable || failed.Value.IsWrongGroup;
+            failed.Key == RaftGroup.MainName || isInOneGroup || !range.SkipsUnavailable || failed.Value.IsWrongGroup;
     }
 
     public async Task<ListOutcome> ListAsync(KeyRange range)
     {
         if (table.Layout.OwnerOfAll(range.Prefix) is { } owner)
         {
-            return await AskAsync(table.Named(owner), InOneGroup(range));
+            return await AskAsync(table.GroupNamed(owner), InOneGroup(range));
         }
 
         if (range.Revision > 0 && ReadPoint is null)
@@ -107,9 +107,9 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
     private KeyRange InOneGroup(KeyRange range) =>
         range with { Within = new HomeRange(KeyInterval.ForPrefix(range.Prefix), table.Layout.Homes.At(range.Prefix.Span)) };
 
-    private bool IsSkipped(Space? space, KeyRange range) => range.SkipsUnavailable && space is not null
-        && (ReadPoint?.Groups.Contains(space.Name) == false
-            || stores.Main.View.EvaluateSpaces().Any(one => one.Group == space.Group && !CanServe(one, range)));
+    private bool IsSkipped(RaftGroup group, KeyRange range) => range.SkipsUnavailable && !group.IsMain
+        && (ReadPoint?.Groups.Contains(group.Name) == false
+            || stores.Main.View.EvaluateSpaces().Any(one => one.Group == group.Number && !CanServe(one, range)));
 
     // One replica is enough for a stale list.
     private bool CanServe(SpaceHealth group, KeyRange range) => group.HasMajority != false
@@ -117,16 +117,16 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
             && group.Replicas.Members.Any(member => member.Standing != MemberStanding.Silent));
 
     // Any replica that has reached the revision has the same keys at that revision, so usually no leader need confirm the read.
-    private async Task<ListOutcome> AskAsync(Space? space, KeyRange range)
+    private async Task<ListOutcome> AskAsync(RaftGroup group, KeyRange range)
     {
-        var page = Prefetch?.Take(space, range)
-            ?? await stores.ListAsync(space, range, ReadPoint is null ? consistency : ReadConsistency.Stale);
+        var page = Prefetch?.Take(group, range)
+            ?? await stores.ListAsync(group, range, ReadPoint is null ? consistency : ReadConsistency.Stale);
         if (ReadPoint is null)
         {
             return page;
         }
 
-        page = page.Error is null ? page : await stores.ListAsync(space, range, ReadConsistency.Linearizable);
+        page = page.Error is null ? page : await stores.ListAsync(group, range, ReadConsistency.Linearizable);
         return page with { Served = consistency, Age = null };
     }
 
@@ -162,13 +162,13 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
     /// <summary>Asks one group of a range.</summary>
     public async Task<ListOutcome> ListGroupAsync(string name, KeyRange range)
     {
-        var space = table.Named(name);
-        var maySkip = range.SkipsUnavailable && space is not null;
-        var page = IsSkipped(space, range) ? null : await AskAsync(space, range);
+        var group = table.GroupNamed(name);
+        var maySkip = range.SkipsUnavailable && !group.IsMain;
+        var page = IsSkipped(group, range) ? null : await AskAsync(group, range);
         return page switch
         {
             { Error: null or { IsWrongGroup: true } or { Error: KevaError.Compacted } } => page,
-            { Error: { } error } when !maySkip => space is null ? page : page with { Error = PageMerge.GroupFailure(name, error) },
+            { Error: { } error } when !maySkip => group.IsMain ? page : page with { Error = PageMerge.GroupFailure(name, error) },
             _ => new ListOutcome { Served = consistency, Skipped = [name], Count = range.WithCount ? 0 : null },
         };
     }

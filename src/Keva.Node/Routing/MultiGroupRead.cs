@@ -11,7 +11,7 @@ internal sealed class MultiGroupRead(GroupStores stores, KeyGroups groups, Func<
     /// <param name="isAtOneRevision">If not, each group is read at a different moment.</param>
     public async Task<WriteOutcome> ReadAsync(Transaction transaction, bool isAtOneRevision)
     {
-        var shares = transaction.Then.Index().GroupBy(one => groups.Find(one.Item.Key)?.Group ?? 0)
+        var shares = transaction.Then.Index().GroupBy(one => groups.Find(one.Item.Key).Number)
             .Select(share => new Share(
                 groups.Find(share.First().Item.Key),
                 new Transaction([], [.. share.Select(one => one.Item)], []),
@@ -55,14 +55,14 @@ internal sealed class MultiGroupRead(GroupStores stores, KeyGroups groups, Func<
 
     private async Task<WriteOutcome> ReadAtAsync(Share share, long revision)
     {
-        var read = await stores.AdvanceAsync(share.Space, revision) is { } failure
+        var read = await stores.AdvanceAsync(share.Group, revision) is { } failure
             ? WriteOutcome.Failed(failure)
-            : await stores.TransactAsync(share.Space, share.Reads with { ReadsAt = revision });
+            : await stores.TransactAsync(share.Group, share.Reads with { ReadsAt = revision });
         return read.Error is { IsWrongGroup: false } error
             ? read with { Error = GroupRefusals.Explain(error, groups.Table, share.Reads.FirstKey.Span)! with { IsCounted = true } }
             : read;
     }
 
     /// <param name="Indexes">The position of each read in the whole transaction.</param>
-    private sealed record Share(Space? Space, Transaction Reads, int[] Indexes);
+    private sealed record Share(RaftGroup Group, Transaction Reads, int[] Indexes);
 }

@@ -29,8 +29,7 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
     private async Task<KeyWatch?> WatchOwnReplicaAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation)
     {
         var groups = new KeyGroups(directory.Table);
-        if (!groups.IsInOneGroup(prefix, out var space) || (space is not null && directory.Find(space)?.Replica is null)
-            || await stores.GetAsync(space) is not { } store)
+        if (!groups.IsInOneGroup(prefix, out var group) || !directory.HasReplica(group) || await stores.GetAsync(group) is not { } store)
         {
             return null;
         }
@@ -54,22 +53,23 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
             return future;
         }
 
-        if (since.Spaces.Any(IsUnknown) && (await stores.ReadRevisionAsync(null, ReadConsistency.Linearizable)).Error is { } unread)
+        if (since.Spaces.Any(IsUnknown)
+            && (await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Linearizable)).Error is { } unread)
         {
             return unread;
         }
 
         return since.Spaces.Any(IsUnknown) ? WatchRouter.SpaceIsGone : null;
 
-        bool IsUnknown(KeyValuePair<uint, long> named) => named.Key != 0 && directory.Table.All.All(space => space.Group != named.Key);
+        bool IsUnknown(KeyValuePair<uint, long> named) => directory.Table.Groups.All(group => group.Number != named.Key);
     }
 
-    private IEnumerable<Space?> GroupsOf(ReadOnlyMemory<byte> prefix)
+    private IEnumerable<RaftGroup> GroupsOf(ReadOnlyMemory<byte> prefix)
     {
         var table = directory.Table;
         foreach (var source in WatchSource.Owners(table, prefix) ?? WatchSource.All(table, prefix))
         {
-            yield return source.Space;
+            yield return source.Group;
         }
     }
 }

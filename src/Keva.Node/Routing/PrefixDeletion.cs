@@ -18,7 +18,8 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
         foreach (var range in table.Layout.Homes.In(KeyInterval.ForPrefix(prefix)))
         {
             var deletion = new LayoutChange.Delete(range).ToTransaction();
-            foreach (var outcome in await Task.WhenAll(range.Home.Groups.Select(name => stores.TransactAsync(table.Named(name), deletion))))
+            var groups = range.Home.Groups.Select(table.GroupNamed);
+            foreach (var outcome in await Task.WhenAll(groups.Select(group => stores.TransactAsync(group, deletion))))
             {
                 failure = failure is null or { IsWrongGroup: true } ? outcome.Error ?? failure : failure;
                 deleted = deleted + (outcome.Transaction?.Deleted ?? 0);

@@ -59,10 +59,22 @@ internal sealed class SpaceDirectory
 
     public OneGroupWatches Watches { get; } = new();
 
+    public IActorRef MainGateway { get; set; } = ActorRefs.Nobody;
+
     public KeyUsage Usage { get; } = new();
 
     /// <summary>The route to the space; null if the space is so new that this node has not set up a route yet.</summary>
     public SpaceRoute? Find(Space space) => routes.GetValueOrDefault(space.Group);
+
+    /// <summary>The actor that takes the group's requests: the gateway of a replica, or the forwarder. Null without a route.</summary>
+    public IActorRef? GatewayOf(RaftGroup? group) => group switch
+    {
+        { Record: { } space } => Find(space)?.Gateway,
+        { IsMain: true } => MainGateway,
+        _ => null,
+    };
+
+    public bool HasReplica(RaftGroup group) => group.Record is not { } space || Find(space)?.Replica is not null;
 
     /// <summary>The spaces whose replica on this node serves clients.</summary>
     public IReadOnlyList<SpaceMeasurements> Replicas =>

@@ -10,9 +10,7 @@ namespace Keva.Node.Routing;
 /// Begins the watch of a prefix while each Raft group counts its own revisions. <see cref="OrderedWatches"/> takes over once the operator
 /// has upgraded the cluster.
 /// </summary>
-/// <param name="storeOf">Returns the store of a space, or of group 0 for null. Returns null if this node has no route to the space.</param>
-/// <param name="noRoute">The error for a space without a route.</param>
-internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTask<IKeyValueStore?>> storeOf, KevaFailure noRoute)
+internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
 {
     public static readonly KevaFailure SpaceIsGone = new(
         KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
@@ -27,13 +25,13 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     {
         var groups = new KeyGroups(directory.Table);
         directory.Usage.Record(prefix.Span, KeepReason.Watches);
-        if (!groups.IsInOneGroup(prefix, out var space))
+        if (!groups.IsInOneGroup(prefix, out var group))
         {
             return KeyWatch.Refused(StemRules.ValidateWatch(groups.Table.Layout, prefix) ?? SeveralGroups(groups, prefix));
         }
 
-        var watch = await BeginAsync(groups, space, prefix, since, cancellation);
-        if (space is null && watch.Error is null)
+        var watch = await BeginAsync(groups, group, prefix, since, cancellation);
+        if (group.IsMain && watch.Error is null)
         {
             directory.Watches.Add(prefix, watch);
         }
@@ -52,7 +50,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
             return MergedWatch.Refused(refusal);
         }
 
-        var first = await BeginAsync(groups, isInOne ? only : null, prefix, since?.Revision, cancellation, isOneOfSeveral: !isInOne);
+        var first = await BeginAsync(groups, only, prefix, since?.Revision, cancellation, isOneOfSeveral: !isInOne);
         if (first.Error is null && since?.Spaces.Keys.Except(spaces.Select(space => space.Group)).Any() == true)
         {
             first.Dispose();
@@ -113,8 +111,7 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
 
         // The store answers any read only after it has given the watches all changes that led to this table of spaces. A linearizable read
         // also shows whether the cursor lacks a space only because this node has not heard of its deletion.
-        var cluster = await storeOf(null);
-        var read = await cluster!.GetAsync(SystemKeys.Spaces, lacksSpace ? ReadConsistency.Linearizable : ReadConsistency.Stale);
+        var read = await stores.Main.GetAsync(SystemKeys.Spaces, lacksSpace ? ReadConsistency.Linearizable : ReadConsistency.Stale);
         if (read.Error is not null || IsOutdated(groups, prefix))
         {
             return read.Error ?? KevaFailure.WrongGroup;
@@ -132,31 +129,31 @@ internal sealed class WatchRouter(SpaceDirectory directory, Func<Space?, ValueTa
     {
         // A space that the cursor does not name was created later, so the client needs all its changes.
         var since = cursor?.Spaces.GetValueOrDefault(space.Group, space.Start.Revision);
-        var watch = await BeginAsync(groups, space, space.Prefix, since, CancellationToken.None, isOneOfSeveral: true);
+        var watch = await BeginAsync(groups, new RaftGroup(space), space.Prefix, since, CancellationToken.None, isOneOfSeveral: true);
         return new GroupWatch(space.Group, watch, since);
     }
 
     private async Task<KeyWatch> BeginAsync(
         KeyGroups groups,
-        Space? space,
+        RaftGroup group,
         ReadOnlyMemory<byte> prefix,
         long? since,
         CancellationToken cancellation,
         bool isOneOfSeveral = false)
     {
-        if (await storeOf(space) is not { } store)
+        if (await stores.GetAsync(group) is not { } store)
         {
-            return KeyWatch.Refused(noRoute);
+            return KeyWatch.Refused(GroupStores.StillLoading);
         }
 
-        if (since > 0 && await ValidateReachedAsync(store, space is null ? SystemKeys.Spaces : prefix, since.Value) is { } future)
+        if (since > 0 && await ValidateReachedAsync(store, group.IsMain ? SystemKeys.Spaces : prefix, since.Value) is { } future)
         {
             return KeyWatch.Refused(IsOutdated(groups, prefix) ? KevaFailure.WrongGroup : future);
         }
 
         var watch = isOneOfSeveral && store is KeyValueService service
             ? await service.WatchAsync(
-                watcher => new WatchKeys(prefix, since, watcher) { IsOneOfSeveral = true, IsAdditional = space is not null }, cancellation)
+                watcher => new WatchKeys(prefix, since, watcher) { IsOneOfSeveral = true, IsAdditional = !group.IsMain }, cancellation)
             : await store.WatchAsync(prefix, since, cancellation);
         if (!IsOutdated(groups, prefix))
         {

@@ -58,7 +58,7 @@ internal sealed class WriteOrder(IGroupRevisions groups, SpaceDirectory director
 
         // Once all groups have answered, waiting is useless. A client with a short timeout must get the refusal, too.
         var table = directory.Table;
-        Task<bool>[] reads = [LearnAsync(space: null), .. table.All.Select(LearnAsync)];
+        Task<bool>[] reads = [.. table.Groups.Select(LearnAsync)];
         var haveAllAnswered = false;
         _ = AwaitAllAsync();
         if (await WaitAsync(revision, () => haveAllAnswered || clock.GetElapsedTime(began) >= MaxWait))
@@ -86,9 +86,9 @@ internal sealed class WriteOrder(IGroupRevisions groups, SpaceDirectory director
     private TimeSpan LagBehind(long revision) =>
         TimeSpan.FromMilliseconds(Math.Clamp((revision - Revisions.Now) / RevisionClock.PerMillisecond, 0, int.MaxValue));
 
-    private async Task<bool> LearnAsync(Space? space)
+    private async Task<bool> LearnAsync(RaftGroup group)
     {
-        var read = await groups.ReadRevisionAsync(space, ReadConsistency.Linearizable);
+        var read = await groups.ReadRevisionAsync(group, ReadConsistency.Linearizable);
         Revisions.AdvanceTo(read.StoreRevision);
         return read.Error is null;
     }

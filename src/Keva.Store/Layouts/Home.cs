@@ -16,7 +16,7 @@ internal sealed record Home(string Group, int Parts, string Together, int StemSt
     public const int MaxParts = 64;
     public const int MaxTogetherBytes = 16;
 
-    public static readonly Home Main = In("");
+    public static readonly Home Main = In(RaftGroup.MainName);
 
     private const string PartPrefix = "part:";
 

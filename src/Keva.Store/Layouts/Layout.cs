@@ -56,7 +56,7 @@ internal sealed record Layout(long Number, HomeMap Homes, LayoutRules Rules)
         return new Layout(0, rules.Map, rules);
     }
 
-    public string OwnerOf(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? "" : Homes.At(key).OwnerOf(key);
+    public string OwnerOf(ReadOnlySpan<byte> key) => SystemKeys.Contains(key) ? RaftGroup.MainName : Homes.At(key).OwnerOf(key);
 
     /// <summary>The group that has all possible keys with the prefix; null if they are in several homes or stems.</summary>
     public string? OwnerOfAll(ReadOnlyMemory<byte> prefix) => Homes.At(prefix.Span) is var home

@@ -76,8 +76,16 @@ public sealed class SpaceTable
     /// <summary>The space or part with this name; null for group 0's empty name, or if there is none.</summary>
     internal Space? Named(string name) => byName.GetValueOrDefault(name);
 
-    /// <summary>In group 0's table: the space or part that has the key; null if group 0 has it.</summary>
-    internal Space? OwnerOf(ReadOnlySpan<byte> key) => StoredLayout is null ? Find(key) : Named(StoredLayout.OwnerOf(key));
+    /// <summary>Null if the table lacks that group.</summary>
+    internal RaftGroup? FindGroup(string name) => name == RaftGroup.MainName || byName.ContainsKey(name) ? GroupNamed(name) : null;
+
+    /// <summary>If the table lacks that group, returns group 0, which refuses keys that it does not have.</summary>
+    internal RaftGroup GroupNamed(string name) => new(Named(name));
+
+    internal IEnumerable<RaftGroup> Groups => All.Select(space => new RaftGroup(space)).Prepend(RaftGroup.Main);
+
+    /// <summary>In group 0's table: the group that has the key.</summary>
+    internal RaftGroup OwnerOf(ReadOnlySpan<byte> key) => StoredLayout is null ? new(Find(key)) : GroupNamed(StoredLayout.OwnerOf(key));
 
     /// <summary>Whether the group whose state this is may read and write the key.</summary>
     internal bool Serves(ReadOnlySpan<byte> key) => StoredLayout is null

@@ -121,5 +121,5 @@ internal sealed class LossChecker(IReadOnlyList<KeyLedger> keys)
     private string Describe(KeyLedger key, ReadOutcome read) =>
         $"{key.Key} of '{GroupOf(key)}' {(read.Found ? $"has version {KeyLedger.VersionOf(read.Value.Span)}" : "is absent")}";
 
-    private string GroupOf(KeyLedger key) => table.OwnerOf(key.Bytes)?.Name ?? "";
+    private string GroupOf(KeyLedger key) => table.OwnerOf(key.Bytes).Name;
 }

@@ -53,7 +53,7 @@ public sealed class ListRoundTripTests(ITestOutputHelper output)
     public void A_large_page_of_a_later_range_is_fetched_only_when_the_list_needs_it()
     {
         Start(nodes: 6);
-        var node = cluster.Running.First(one => one.Spaces.Find(one.Spaces.Table.OwnerOf("e/1"u8)!)!.Replica is null);
+        var node = cluster.Running.First(one => !one.Spaces.HasReplica(one.Spaces.Table.OwnerOf("e/1"u8)));
         Set(node, "e/1", bytes: 70_000);
         List(node, new KeyRange());
 

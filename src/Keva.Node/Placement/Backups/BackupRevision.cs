@@ -37,5 +37,6 @@ internal sealed class BackupRevision(GroupStores stores, SpaceDirectory director
     }
 
     private Task<ReadPoint> ReachAsync(IEnumerable<BackupGroup> groups, long revision) => new CommonRevision(stores, directory)
-        .ReachAsync([.. groups.Select(group => directory.Table.Named(group.Name)).Distinct()], ReadConsistency.Linearizable, revision);
+        .ReachAsync(
+            [.. groups.Select(group => directory.Table.GroupNamed(group.Name)).Distinct()], ReadConsistency.Linearizable, revision);
 }

@@ -95,7 +95,7 @@ internal sealed class BackupSource(
     /// <summary>Without this, each group is shown at a revision of its own.</summary>
     public BackupRevision? Revisions { get; init; }
 
-    public static KevaFailure GroupFailure(string group, KevaFailure failure) => group.Length == 0 ? failure : failure with
+    public static KevaFailure GroupFailure(string group, KevaFailure failure) => group == RaftGroup.MainName ? failure : failure with
     {
         Message = $"The backup failed, because it needs {NameList.JoinSpaces([group])}: {failure.Message.TrimEnd('.')}.",
     };
@@ -170,7 +170,7 @@ internal sealed class BackupSource(
     /// <summary>A group is unavailable only if it has no known majority, and also fails a read. A busy group may do either.</summary>
     private async Task<BackupOpening> OpenGroupsAsync(Layout? present, bool skipsUnavailable, CancellationToken cancellation)
     {
-        var named = present?.Groups.Append("").ToHashSet(StringComparer.Ordinal);
+        var named = present?.Groups.Append(RaftGroup.MainName).ToHashSet(StringComparer.Ordinal);
         var opening = default(BackupOpening);
         foreach (var lead in LeadTimes)
         {

@@ -80,7 +80,7 @@ internal sealed class MergedSnapshot(IReadOnlyList<(string Name, ICheckpointSnap
         if (cursor.NextKey is { } key)
         {
             // The store's own records come last, and only those of group 0 matter.
-            if (cursor.Name.Length == 0 || !SystemKeys.Contains(key.Span))
+            if (cursor.Name == RaftGroup.MainName || !SystemKeys.Contains(key.Span))
             {
                 ready.Enqueue(cursor, key);
             }

@@ -55,7 +55,7 @@ internal sealed class MissingKeysRestorer(IKeyValueStore store, SpaceDirectory d
         var creations = new List<Transaction>();
         foreach (var record in records)
         {
-            if (record.IsOfUser && record.TimeToLiveAt(now) is { } left && (group is null || table.OwnerOf(record.Key)?.Name == group))
+            if (record.IsOfUser && record.TimeToLiveAt(now) is { } left && (group is null || table.OwnerOf(record.Key).Name == group))
             {
                 var key = record.Key.ToArray();
                 var set = TransactionStep.Set(key, record.Value.ToArray()) with { TimeToLive = left };

@@ -48,7 +48,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         if (!isResumed)
         {
             var closing = layout.Closing(Slice.ForRestore) with { Obstacle = DescribeRestore(description) };
-            await SendAsync("", new LayoutChange.Replace(layout.Number, closing));
+            await SendAsync(RaftGroup.MainName, new LayoutChange.Replace(layout.Number, closing));
         }
 
         if (await readLayout() is not { Slice.IsRestore: true } closed)
@@ -96,7 +96,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
     private async Task<KevaFailure?> OpenAsync(Layout closed)
     {
         var open = closed with { Number = closed.Number + 1, Slice = null, Obstacle = "" };
-        var outcome = await SendAsync("", new LayoutChange.Replace(closed.Number, open));
+        var outcome = await SendAsync(RaftGroup.MainName, new LayoutChange.Replace(closed.Number, open));
 
         // The change is refused if an earlier attempt has succeeded.
         if (FailureOf(outcome) is { } failure && await readLayout() is null or { Slice.IsRestore: true })
@@ -135,7 +135,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
             {
                 TimeToLive = token.Lifetime.EndsAt == 0 ? 0 : Math.Max(1, token.Lifetime.EndsAt - now),
             });
-            if (FailureOf(await SendAsync("", new Transaction([], [.. steps], []))) is { } failure)
+            if (FailureOf(await SendAsync(RaftGroup.MainName, new Transaction([], [.. steps], []))) is { } failure)
             {
                 return failure;
             }

@@ -28,7 +28,8 @@ internal sealed class SpaceSnapshots(GroupStores stores, SpaceDirectory director
         });
     }
 
-    private async Task<KevaFailure?> ProbeAsync(Space space) => (await stores.ReadRevisionAsync(space, ReadConsistency.Linearizable)).Error;
+    private async Task<KevaFailure?> ProbeAsync(Space space) =>
+        (await stores.ReadRevisionAsync(new RaftGroup(space), ReadConsistency.Linearizable)).Error;
 
     private async Task<BackupOpening> OpenAsync(Space space, long revision, CancellationToken cancellation)
     {

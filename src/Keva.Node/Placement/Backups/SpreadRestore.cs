@@ -111,7 +111,7 @@ internal sealed class SpreadRestore(
         (await groups.Main.GetAsync(SystemKeys.Layout)).Error is null ? directory.Table.Layout : null;
 
     private Task<WriteOutcome> TransactAsync(string group, Transaction transaction) =>
-        directory.Table.Named(group) is var space && (space is not null || group.Length == 0)
-            ? groups.TransactAsync(space, transaction)
+        directory.Table.FindGroup(group) is { } found
+            ? groups.TransactAsync(found, transaction)
             : Task.FromResult(WriteOutcome.Failed(SpaceOperations.NoSuchSpace));
 }

@@ -105,7 +105,7 @@ internal sealed class LayoutOperations(
         var wanted = request.Rules;
         var replicas = request.Replicas;
         var setsParts = request.SetsParts;
-        if (wanted.Map.Groups.Any(name => name.Length > 0 && table.Named(name) is null))
+        if (wanted.Map.Groups.Any(name => table.FindGroup(name) is null))
         {
             await new Founders(stores.Main, directory, clock).WaitAsync(replicas);
         }
@@ -121,7 +121,7 @@ internal sealed class LayoutOperations(
         var estimate = new MoveEstimate(stores, table, view);
         await estimate.AddAsync(change);
 
-        var spares = wanted.Map.Groups.Where(name => name.Length > 0)
+        var spares = wanted.Map.Groups.Where(name => name != RaftGroup.MainName)
             .Select(name => table.Named(name) is { } space && !(space.IsPart && setsParts) ? space.Replicas : replicas)
             .Select(count => (Math.Min(count, view.Health.Members.Count) - 1) / 2);
         var plan = new SpreadPlanModel

@@ -43,7 +43,7 @@ internal static class LayoutPlanner
     {
         var expected = table.Layout.Rules;
         var groups = new List<NewGroup>();
-        foreach (var name in wanted.Map.Groups.Where(name => name.Length > 0 && table.Named(name) is null).ToArray())
+        foreach (var name in wanted.Map.Groups.Where(name => table.FindGroup(name) is null).ToArray())
         {
             var prefix = Encoding.UTF8.GetBytes(name);
             if (SpacePlacement.ChooseForMove(view, table, replicas, Home.IsPartName(prefix)) is not { } founders)

@@ -122,7 +122,8 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
             // A group that misses this request adopts the layout from its own node's table.
             unopened = null;
             requests.Write(
-                slice.Groups.Where(name => name.Length > 0).Select(name => (name, (LayoutChange)new LayoutChange.Adopt(name, layout))),
+                slice.Groups.Where(name => name != RaftGroup.MainName)
+                    .Select(name => (name, (LayoutChange)new LayoutChange.Adopt(name, layout))),
                 _ => { },
                 _ => { });
         }
@@ -162,7 +163,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     private bool AreHealthy(SpaceTable table, Slice pending)
     {
         var unhealthy = pending.Groups.FirstOrDefault(name =>
-            name.Length > 0 && !(table.Named(name) is { IsEnding: false } space && isHealthy(space)));
+            name != RaftGroup.MainName && !(table.Named(name) is { IsEnding: false } space && isHealthy(space)));
         unhealthySince = unhealthy is null ? null : unhealthySince ?? now;
         obstacle = now - unhealthySince >= HealthTimeout ? $"'{unhealthy}' takes no writes. See keva cluster status." : null;
         return unhealthy is null;
@@ -173,7 +174,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
     {
         var highest = found.Prepend(own).MaxBy(layout => layout.Number)!;
         cooldownUntil = now + FirstTimeout;
-        if (highest.Groups.FirstOrDefault(name => name.Length > 0 && table.Named(name) is not { IsEnding: false }) is { } unknown)
+        if (highest.Groups.FirstOrDefault(name => table.FindGroup(name) is null or { Record.IsEnding: true }) is { } unknown)
         {
             requests.ReadCounter(counter => requests.Write(SpaceChanges.AddWaiting(unknown, table, counter), OnFailed), OnFailed);
         }
@@ -228,7 +229,7 @@ internal sealed class Mover(MoverRequests requests, int pageBytes, Func<Space, b
 
     private void Replace(Layout layout, Layout next, MovedSessions[]? sessions = null, Action? then = null) =>
         requests.Write(
-            [("", new LayoutChange.Replace(layout.Number, next) { Sessions = MovesSessions() ? sessions : null })],
+            [(RaftGroup.MainName, new LayoutChange.Replace(layout.Number, next) { Sessions = MovesSessions() ? sessions : null })],
             _ => then?.Invoke(),
             outcome =>
             {

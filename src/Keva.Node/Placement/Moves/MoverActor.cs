@@ -50,8 +50,7 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
     private void Send(long round, string group, object request)
     {
         var self = (IInternalActorRef)Self;
-        var route = setup.Directory.Table.Named(group) is { } space ? setup.Directory.Find(space) : null;
-        var gateway = group.Length == 0 ? setup.Cluster : route?.Gateway;
+        var gateway = setup.Directory.GatewayOf(setup.Directory.Table.FindGroup(group));
         void Answer(object outcome) => self.Tell(new MoverAnswer(round, group, outcome), ActorRefs.NoSender);
         if (gateway is null)
         {

@@ -46,7 +46,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
 
     /// <summary>Writes to group 0.</summary>
     public void Write(Transaction transaction, Action<WriteOutcome?> failed) =>
-        Begin([("", new ClientWrite(transaction, WriteRouting.Forward))], () => { }, failed);
+        Begin([(RaftGroup.MainName, new ClientWrite(transaction, WriteRouting.Forward))], () => { }, failed);
 
     /// <summary>Groups without a layout are left out of the result.</summary>
     public void ReadLayouts(IEnumerable<Space> groups, Action<IReadOnlyList<Layout>> done, Action<WriteOutcome?> failed) => Begin(
@@ -55,7 +55,7 @@ internal sealed class MoverRequests(Action<long, string, object> send)
         failed);
 
     public void ReadCounter(Action<GroupCounter> done, Action<WriteOutcome?> failed) => Begin(
-        [("", new ClientRead(SystemKeys.Spaces, ReadConsistency.Linearizable))],
+        [(RaftGroup.MainName, new ClientRead(SystemKeys.Spaces, ReadConsistency.Linearizable))],
         () => done(GroupCounter.Of((ReadOutcome)answers[""])),
         failed);
 

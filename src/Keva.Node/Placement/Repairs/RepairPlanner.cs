@@ -1,6 +1,7 @@
 using Keva.Api;
 using Keva.Node.Base.Text;
 using Keva.Node.Offline;
+using Keva.Store;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Placement.Repairs;
@@ -88,7 +89,8 @@ internal sealed class RepairPlanner
         }
 
         var sources = Spaces.Select(space => SourceOf(space, backup)).ToArray();
-        var main = SourceFrom("", Leader is not null || HasMajority(basis.Main!, ClusterNodes), new Copy(basis, basis.Main!));
+        var hasMajority = Leader is not null || HasMajority(basis.Main!, ClusterNodes);
+        var main = SourceFrom(RaftGroup.MainName, hasMajority, new Copy(basis, basis.Main!));
         var steps = main.Kind == SourceKind.Majority ? StepsToRejoin() : StepsToRecover();
         return new RepairPlan([main, .. sources], [.. Losses(sources, backup)], steps.Count > 0 ? steps : StepsToReplace(sources))
         {
@@ -166,7 +168,7 @@ internal sealed class RepairPlanner
 
     private IEnumerable<RepairLoss> Losses(GroupSource[] sources, BackupInventory? backup)
     {
-        if (LayoutOf(basis!.Main) is { } own && (own.IsInDoubt || Leader is null) && latest!.HasBroughtKeys("", own))
+        if (LayoutOf(basis!.Main) is { } own && (own.IsInDoubt || Leader is null) && latest!.HasBroughtKeys(RaftGroup.MainName, own))
         {
             yield return new RepairLoss(LossKind.MovedKeys, "", basis.Name, basis.Main!);
         }
@@ -212,7 +214,7 @@ internal sealed class RepairPlanner
             from stored in node.Replicas.Groups.Skip(isForeign ? 0 : 1)
             where stored.Replica is not null && !backup.Covers(basis ?? node, stored, stored.Replica)
             select new RepairLoss(LossKind.NewerReplica, stored.Name, node.Name, stored.Replica!);
-        var all = backup.SourceOf("") with { Keys = backup.Keys.Values.Sum() };
+        var all = backup.SourceOf(RaftGroup.MainName) with { Keys = backup.Keys.Values.Sum() };
         return new RepairPlan([all], [.. newer], [new RepairStep.RestoreCluster()])
         {
             ForeignBackup = isForeign ? backup.Description : null,

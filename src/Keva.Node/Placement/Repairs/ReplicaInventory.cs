@@ -38,7 +38,7 @@ internal sealed class ReplicaInventory(
         lastWrite,
         Encode(stored.State.Spaces.OwnLayout(space)));
 
-    public static byte[]? Encode(Layout? layout) => layout is null ? null : LayoutCodec.Encode("", layout);
+    public static byte[]? Encode(Layout? layout) => layout is null ? null : LayoutCodec.Encode(RaftGroup.MainName, layout);
 
     /// <param name="isMember">Whether a node is a member of the cluster.</param>
     public static string? RefillOf(Space space, SpaceTable table, Func<NodeId, bool> isMember) => table.RefillOf(space) switch
@@ -90,7 +90,7 @@ internal sealed class ReplicaInventory(
         var applied = store.AppliedIndex;
         var hosted = directory.Table;
         var table = (readsDisk ? await dormant.FindLaterTableAsync(applied) : null) ?? hosted;
-        List<StoredGroupModel> groups = [new("", 0, Refill: null, DescribeMain(view, table))];
+        List<StoredGroupModel> groups = [new(RaftGroup.MainName, 0, Refill: null, DescribeMain(view, table))];
         foreach (var space in table.All.Where(space => !space.IsEnding).TakeWhile(_ => directory.Table.HasSameGroups(hosted)))
         {
             var replica = await StoredGroup.FindAsync(space, table, async one =>

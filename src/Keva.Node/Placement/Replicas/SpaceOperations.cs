@@ -199,7 +199,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             return refusal;
         }
 
-        if (await Groups.GetAsync(space) is { } group
+        if (await Groups.GetAsync(new RaftGroup(space)) is { } group
             && (await group.GetAsync(GroupsWithoutLayout.ProbeKeyOf(directory.Table, space))).Error is null)
         {
             return new KevaFailure(KevaError.BadRequest, "The space still serves, so it needs no force. Nothing was done.");

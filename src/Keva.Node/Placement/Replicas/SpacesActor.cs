@@ -66,7 +66,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
 
     private IActorRef StartMerges() => Context.ActorOf(
-        ActorProps.Create(() => new WatchMergeActor(setup.Groups, setup.Directory, setup.Cluster, setup.Gateway.LeaderWait)), "merges");
+        ActorProps.Create(() => new WatchMergeActor(setup.Groups, setup.Directory, setup.Gateway.LeaderWait)), "merges");
 
     private IActorRef StartRounds() => Context.ActorOf(ActorProps.Create(() => new RoundsActor(roundsSetup)), "rounds");
 

@@ -14,9 +14,8 @@ internal sealed record GroupAdvanced(uint Group, WriteOutcome Outcome);
 /// Sends the requests of a node's merges to the Raft groups. All merges share the requests that advance a group, so any number of watches
 /// costs a group at most 40 log entries a second on average.
 /// </summary>
-/// <param name="cluster">The gateway of group 0.</param>
 /// <param name="self">Gets the answers.</param>
-internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, IInternalActorRef self, MergeMailbox mailbox)
+internal sealed class MergedGroups(SpaceDirectory directory, IInternalActorRef self, MergeMailbox mailbox)
 {
     private static readonly TimeSpan AdvanceInterval = TimeSpan.FromMilliseconds(25);
 
@@ -113,7 +112,7 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
 
     public void ForgetEnded()
     {
-        foreach (var group in lags.Keys.Where(group => group != 0 && Table.All.All(space => space.Group != group)).ToArray())
+        foreach (var group in lags.Keys.Where(number => Table.Groups.All(group => group.Number != number)).ToArray())
         {
             lags.Remove(group);
         }
@@ -121,15 +120,15 @@ internal sealed class MergedGroups(SpaceDirectory directory, IActorRef cluster, 
 
     private void Advance(WatchSource source, long revision)
     {
-        if (!lags.TryGetValue(source.Group, out var lag))
+        if (!lags.TryGetValue(source.Group.Number, out var lag))
         {
-            lags[source.Group] = lag = new Lag(source);
+            lags[source.Group.Number] = lag = new Lag(source);
         }
 
         lag.Wanted = Math.Max(lag.Wanted, revision);
     }
 
-    private IActorRef? GatewayOf(WatchSource source) => source.Space is { } space ? directory.Find(space)?.Gateway : cluster;
+    private IActorRef? GatewayOf(WatchSource source) => directory.GatewayOf(source.Group);
 
     private sealed class Lag(WatchSource source)
     {

@@ -147,7 +147,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
     // A new space may end an emptied one at any moment. A merge that has not followed it to its end cannot rule out a missed change.
     private static bool IsOfEmptiedSpace(GroupStream stream, SpaceTable known) => stream.IsFinished
-        || (stream.Source.Space is { IsPart: false } space && !known.Layout.Groups.Contains(space.Name, StringComparer.Ordinal));
+        || (stream.Source.Group.Record is { IsPart: false } space && !known.Layout.Groups.Contains(space.Name, StringComparer.Ordinal));
 
     private bool HaveKeysSettled(SpaceTable known, TimeSpan now)
     {
@@ -179,7 +179,8 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
         var owners = isNarrow ? WatchSource.Owners(latest, prefix) : null;
         var sources = owners ?? WatchSource.All(latest, prefix);
-        var haveGroupsChanged = !sources.Select(source => source.Group).SequenceEqual(streams.Select(stream => stream.Source.Group));
+        var haveGroupsChanged =
+            !sources.Select(source => source.Group.Number).SequenceEqual(streams.Select(stream => stream.Source.Group.Number));
         var mustWiden = isNarrow && owners is null;
         var canChangeGroups = !isNarrow && HasBegun;
         if (mustWiden || (haveGroupsChanged && !canChangeGroups))
@@ -188,20 +189,20 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         }
 
         table = latest;
-        foreach (var ended in Running.Where(stream => sources.All(source => source.Group != stream.Source.Group)))
+        foreach (var ended in Running.Where(stream => sources.All(source => source.Group.Number != stream.Source.Group.Number)))
         {
             MergedGroups.Unsubscribe(ended);
             ended.IsFinished = true;
-            if (Failure is null && !latest.Emptied.ContainsKey(ended.Source.Space!.Name))
+            if (Failure is null && !latest.Emptied.ContainsKey(ended.Source.Group.Name))
             {
                 Failure = GroupIsGone;
             }
         }
 
-        foreach (var source in sources.Where(source => streams.TrueForAll(stream => stream.Source.Group != source.Group)))
+        foreach (var source in sources.Where(source => streams.TrueForAll(stream => stream.Source.Group.Number != source.Group.Number)))
         {
             // A narrow merge must not skip the time before a group's founding, because another group had the keys then.
-            var known = Math.Max(isNarrow ? 0 : source.FoundedAt, ahead?.GetValueOrDefault(source.Group) ?? 0);
+            var known = Math.Max(isNarrow ? 0 : source.FoundedAt, ahead?.GetValueOrDefault(source.Group.Number) ?? 0);
             streams.Add(new GroupStream(source, Position is { } position ? Math.Max(position, known) : null));
         }
 
@@ -213,7 +214,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
 
     private bool LacksChangesOf(string emptied, long lastChange) => Position < lastChange && (HasBegun || startRevision is not null)
         && MovedKeys.MayHaveKeys(Encoding.UTF8.GetBytes(emptied), prefix.Span)
-        && !streams.Exists(stream => stream.IsFinished && stream.Source.Space!.Name == emptied && stream.Progress >= lastChange);
+        && !streams.Exists(stream => stream.IsFinished && stream.Source.Group.Name == emptied && stream.Progress >= lastChange);
 
     private void Subscribe(TimeSpan now)
     {

@@ -23,13 +23,12 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
     private int ticks;
     private bool isFlushScheduled;
 
-    /// <param name="cluster">The gateway of group 0.</param>
     /// <param name="leaderWait">How long a watch waits for its groups before it begins.</param>
-    public WatchMergeActor(GroupSetup setup, SpaceDirectory directory, IActorRef cluster, TimeSpan leaderWait)
+    public WatchMergeActor(GroupSetup setup, SpaceDirectory directory, TimeSpan leaderWait)
     {
         this.setup = setup;
         mailbox = new MergeMailbox(Self, setup.Memory.Budgets.UnreadChangeBytes);
-        groups = new MergedGroups(directory, cluster, (IInternalActorRef)Self, mailbox);
+        groups = new MergedGroups(directory, (IInternalActorRef)Self, mailbox);
         watches = new SharedWatches(groups, leaderWait, setup.Memory.Budgets.UnreadChangeBytes);
     }
 

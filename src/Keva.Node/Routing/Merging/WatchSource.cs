@@ -5,35 +5,33 @@ using Keva.Store;
 namespace Keva.Node.Routing.Merging;
 
 /// <summary>A Raft group that a <see cref="WatchMerge"/> must follow.</summary>
-/// <param name="Space">Null for group 0.</param>
 /// <param name="Prefix">The watched keys, as far as this group is asked for them.</param>
-internal sealed record WatchSource(Space? Space, ReadOnlyMemory<byte> Prefix)
+internal sealed record WatchSource(RaftGroup Group, ReadOnlyMemory<byte> Prefix)
 {
-    public uint Group => Space?.Group ?? 0;
-
     /// <summary>The group has no changes up to this revision. A rebuilt group is different: it lacks changes that its keys had.</summary>
-    public long FoundedAt => Space is { Start: { Index: > 0 } start } ? start.Revision : 0;
+    public long FoundedAt => Group.Record is { Start: { Index: > 0 } start } ? start.Revision : 0;
 
-    public string Description => Space is null ? "the main Raft group" : NameList.JoinSpaces([Space.Name]);
+    public string Description => Group.IsMain ? "the main Raft group" : NameList.JoinSpaces([Group.Name]);
 
     /// <summary>The groups that have the keys now; null if the keys are spread over several stems.</summary>
     public static WatchSource[]? Owners(SpaceTable table, ReadOnlyMemory<byte> prefix)
     {
         if (table.Layout.OwnerOfAll(prefix) is { } owner)
         {
-            return [new WatchSource(table.Named(owner), prefix)];
+            return [new WatchSource(table.GroupNamed(owner), prefix)];
         }
 
         var homes = table.Layout.Homes.In(KeyInterval.ForPrefix(prefix)).Select(range => range.Home).Distinct().ToArray();
-        return homes.Any(home => home.IsSpread) ? null : [.. homes.Select(home => table.Named(home.Group)).Select(Within)];
+        return homes.Any(home => home.IsSpread) ? null : [.. homes.Select(home => table.GroupNamed(home.Group)).Select(Within)];
 
-        WatchSource Within(Space? space) => new(space, space?.Prefix.Length > prefix.Length ? space.Prefix : prefix);
+        WatchSource Within(RaftGroup group) => new(group, group.Record?.Prefix.Length > prefix.Length ? group.Record.Prefix : prefix);
     }
 
     /// <summary>Group 0, and each group that has the keys, had them, or may get them.</summary>
     public static WatchSource[] All(SpaceTable table, ReadOnlyMemory<byte> prefix) =>
     [
-        new WatchSource(Space: null, prefix),
-        .. table.All.Where(space => MovedKeys.MayHaveKeys(space.Prefix.Span, prefix.Span)).Select(space => new WatchSource(space, prefix)),
+        .. table.Groups
+            .Where(group => group.Record is not { } space || MovedKeys.MayHaveKeys(space.Prefix.Span, prefix.Span))
+            .Select(group => new WatchSource(group, prefix)),
     ];
 }

@@ -144,7 +144,7 @@ internal sealed class Coordinator(IRoundPorts ports, GatewayOptions options, int
         }
 
         var shares = division.Divide(request.Transaction);
-        shares.Remove("");
+        shares.Remove(RaftGroup.MainName);
         var skipped = shares.Where(share => RoundRequest.IsOptional(share.Value) && IsGone(share.Key)).Select(share => share.Key).ToList();
         skipped.ForEach(group => shares.Remove(group));
         request.BlockedBy = shares.Keys.FirstOrDefault(group => participants.SilentFor(group) is not null);

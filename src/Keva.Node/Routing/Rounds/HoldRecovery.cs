@@ -1,4 +1,5 @@
 using Keva.Raft;
+using Keva.Store;
 using Keva.Store.Rounds;
 
 namespace Keva.Node.Routing.Rounds;
@@ -28,7 +29,7 @@ internal sealed class HoldRecovery(IRoundPorts ports)
             }
             else if (isKnown && (seen.Term != term || ports.Now - seen.At >= Timeout))
             {
-                ports.Write("", new RoundCommand.Abort(hold.Round), _ => Resolve(group));
+                ports.Write(RaftGroup.MainName, new RoundCommand.Abort(hold.Round), _ => Resolve(group));
             }
         }
     }

@@ -5,7 +5,7 @@ using Keva.Store.Rounds;
 
 namespace Keva.Node.Routing.Rounds;
 
-/// <summary>The cluster as the classes for rounds see it. The empty name stands for group 0.</summary>
+/// <summary>The cluster as the classes for rounds see it. They name groups, because a group may be rebuilt during a round.</summary>
 internal interface IRoundPorts
 {
     /// <summary>Monotonic time.</summary>

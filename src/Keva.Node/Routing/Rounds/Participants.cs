@@ -93,6 +93,6 @@ internal sealed class Participants(IRoundPorts ports, TimeSpan patience)
     {
         var isUnchanged = Condition.RevisionIs(decision.Key, decision.ModRevision);
         var deletion = new Transaction([isUnchanged], [TransactionStep.Delete(decision.Key)], []);
-        ports.Write("", new ClientWrite(deletion, WriteRouting.Forward), static _ => { });
+        ports.Write(RaftGroup.MainName, new ClientWrite(deletion, WriteRouting.Forward), static _ => { });
     }
 }

@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Raft;
+using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Rounds;
 
@@ -49,7 +50,7 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
         {
             if (!ballots.TryGetValue(group, out var ballot))
             {
-                ballots[group] = ballot = new Ballot(ports.Table.Named(group)?.Group ?? 0);
+                ballots[group] = ballot = new Ballot(ports.Table.GroupNamed(group).Number);
             }
 
             ballot.Shares.Add(share);
@@ -169,7 +170,7 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
             Silent = [.. skipped],
         };
         var write = new ClientWrite(decide.ToTransaction(), WriteRouting.Forward) { OnlyInTerm = term };
-        ports.Write("", write, outcome => OnDecided(ready, outcome));
+        ports.Write(RaftGroup.MainName, write, outcome => OnDecided(ready, outcome));
     }
 
     private void OnDecided(RoundRequest[] ready, WriteOutcome outcome)
@@ -213,7 +214,7 @@ internal sealed class Round(IRoundPorts ports, Participants participants, Term t
         }
     }
 
-    private void Abort() => ports.Write("", new RoundCommand.Abort(number), _ => End());
+    private void Abort() => ports.Write(RaftGroup.MainName, new RoundCommand.Abort(number), _ => End());
 
     private void End()
     {

@@ -10,14 +10,12 @@ using Keva.Store.Rounds;
 
 namespace Keva.Node.Routing.Rounds;
 
-/// <param name="Cluster">The gateway of group 0.</param>
 /// <param name="FindStore">Returns the store actor of group 0.</param>
 /// <param name="Statistics">The statistics of group 0.</param>
 internal sealed record RoundsSetup(
     ForwardingSetup Forwarding,
     SpaceDirectory Directory,
     ClusterViewHolder Views,
-    IActorRef Cluster,
     Func<IActorRef?> FindStore,
     NodeStatistics Statistics);
 
@@ -69,8 +67,7 @@ internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
 
     public void Write(string group, ClientWrite write, Action<WriteOutcome> done)
     {
-        var route = Table.Named(group) is { } space ? setup.Directory.Find(space) : null;
-        if ((group.Length == 0 ? setup.Cluster : route?.Gateway) is { } gateway)
+        if (setup.Directory.GatewayOf(Table.FindGroup(group)) is { } gateway)
         {
             gateway.Tell(write, ReplyTo(done));
         }
@@ -164,7 +161,7 @@ internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
         recovery.Tick(holds, setup.Views.Current.Term);
         if (isSweepDue && LedTerm is not null)
         {
-            Sweep("", setup.FindStore());
+            Sweep(RaftGroup.MainName, setup.FindStore());
         }
     }
 
@@ -174,7 +171,7 @@ internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
         if (found.Sessions.Count > 0)
         {
             var read = new ClientReadSeveral([.. found.Sessions.Select(SystemKeys.Session)]);
-            setup.Cluster.Tell(read, ReplyTo<SeveralOutcome>(outcome => OnSessionsRead(group, found.Sessions, outcome)));
+            setup.Directory.MainGateway.Tell(read, ReplyTo<SeveralOutcome>(outcome => OnSessionsRead(group, found.Sessions, outcome)));
         }
     }));
 

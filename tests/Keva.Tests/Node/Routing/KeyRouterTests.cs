@@ -207,7 +207,7 @@ public sealed class KeyRouterTests
         var both = new Transaction([], [Set("new/a"), Set("other")], []);
 
         Assert.Null(new KeyGroups(before).Validate(both));
-        Assert.Null(new KeyGroups(before).SpaceOf(both));
+        Assert.Null(new KeyGroups(before).GroupOf(both).Record);
         Assert.NotNull(new KeyGroups(after).Validate(both));
         Assert.Empty(keys.Keys);
     }

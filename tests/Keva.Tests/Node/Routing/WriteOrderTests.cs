@@ -73,13 +73,13 @@ public sealed class WriteOrderTests : IGroupRevisions
         Assert.False(counter.StampsWrites);
     }
 
-    Task<ReadOutcome> IGroupRevisions.ReadRevisionAsync(Space? space, ReadConsistency consistency)
+    Task<ReadOutcome> IGroupRevisions.ReadRevisionAsync(RaftGroup group, ReadConsistency consistency)
     {
         reads++;
         return leader.Task;
     }
 
-    Task<KevaFailure?> IGroupRevisions.AdvanceAsync(Space? space, long revision) => throw new NotSupportedException();
+    Task<KevaFailure?> IGroupRevisions.AdvanceAsync(RaftGroup group, long revision) => throw new NotSupportedException();
 
     private WriteOrder CreateOrder(NodeAbilities? announced = null)
     {

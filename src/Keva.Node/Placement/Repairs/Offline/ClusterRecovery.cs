@@ -52,7 +52,7 @@ public sealed class ClusterRecovery
     /// copies of a slice stay, because they may be the only ones.
     /// </summary>
     public IEnumerable<KeyValueRecord> Records => State.From(default).Select(record => record.KeySpan.SequenceEqual(SystemKeys.Layout.Span)
-        ? LayoutRecord.Create("", State.Spaces.Layout.InDoubt(), record.ModRevision)
+        ? LayoutRecord.Create(RaftGroup.MainName, State.Spaces.Layout.InDoubt(), record.ModRevision)
         : record);
 
     /// <summary>The journal write that resets the log for the new cluster. It must be atomic.</summary>

@@ -201,7 +201,7 @@ public sealed class StoppedNode : IDisposable
             state.Revision,
             directory.LastWrite,
             ReplicaInventory.Encode(GroupsWithoutLayout.LayoutToCopy(state.Spaces)));
-        List<StoredGroupModel> groups = [new("", 0, Refill: null, main)];
+        List<StoredGroupModel> groups = [new(RaftGroup.MainName, 0, Refill: null, main)];
         foreach (var (space, stored) in spaces.Where(one => !one.Space.IsEnding))
         {
             var replica = stored is null ? null : ReplicaInventory.ModelOf(space, stored, directory.LastWrite);
@@ -281,7 +281,7 @@ public sealed class StoppedNode : IDisposable
                 Replicas = BackupSpace.ReplicasOf(one.Space),
             }),
         .. (layout?.Homes.Groups ?? [])
-            .Where(name => name.Length > 0 && recovery.State.Spaces.Named(name) is null)
+            .Where(name => recovery.State.Spaces.FindGroup(name) is null)
             .Select(name => new BackupSpace(name, Group: 0, LastTerm: 0, LastIndex: 0, IsMissing: true)),
     ];
 

@@ -32,7 +32,7 @@ public sealed class SharedWatchesTests
                 unanswered.Enqueue((Subscription)request.Watcher);
             }
         });
-        var groups = new MergedGroups(new SpaceDirectory(), group, self, new MergeMailbox(self, long.MaxValue));
+        var groups = new MergedGroups(new SpaceDirectory { MainGateway = group }, self, new MergeMailbox(self, long.MaxValue));
         watches = new SharedWatches(groups, TimeSpan.FromSeconds(1), long.MaxValue);
     }
 

@@ -24,33 +24,14 @@ internal sealed class RevisionClock(TimeProvider clock)
     private long highest;
     private long required;
     private long mainRevision;
-    private volatile bool isEnabled;
-    private volatile bool hasGroups;
-    private volatile bool hasRounds;
+    private volatile ClusterFeatures features = new();
 
-    /// <summary>Whether the cluster's command version has the one order.</summary>
-    public bool IsEnabled
+    /// <summary>Only the store actor of group 0 sets this property.</summary>
+    public ClusterFeatures Features
     {
-        get => isEnabled;
-        set => isEnabled = value;
+        get => features;
+        set => features = value;
     }
-
-    /// <summary>Whether the cluster's command version lets one revision change keys of several groups.</summary>
-    public bool HasRounds
-    {
-        get => hasRounds;
-        set => hasRounds = value;
-    }
-
-    /// <summary>Whether the cluster has a space or a part.</summary>
-    public bool HasGroups
-    {
-        get => hasGroups;
-        set => hasGroups = value;
-    }
-
-    /// <summary>Whether writes take their revisions from this counter. In a cluster with one group, revisions rise by one.</summary>
-    public bool IsInUse => isEnabled && hasGroups;
 
     /// <summary>The revision of this node's replica of group 0.</summary>
     public long MainRevision
@@ -59,10 +40,8 @@ internal sealed class RevisionClock(TimeProvider clock)
         set => Volatile.Write(ref mainRevision, value);
     }
 
-    /// <summary>
-    /// Like <see cref="IsInUse"/>, but also true if a write comes from a node that has heard of an upgrade or of a new group earlier.
-    /// </summary>
-    public bool StampsWrites => IsInUse || Volatile.Read(ref required) > (hasGroups ? 0 : MainRevision);
+    /// <summary>Also true if a write comes from a node that has heard of an upgrade or of a new group earlier.</summary>
+    public bool StampsWrites => Features.UsesClock || Volatile.Read(ref required) > (Features.HasGroups ? 0 : MainRevision);
 
     /// <summary>The revision that a write must exceed if this node forwards it; 0 for none.</summary>
     public long Floor => StampsWrites ? Volatile.Read(ref highest) : 0;

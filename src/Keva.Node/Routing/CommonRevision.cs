@@ -57,21 +57,23 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
     public async Task<KevaFailure?> ValidateReachedAsync(IEnumerable<RaftGroup> groups, long revision)
     {
         var clock = directory.Revisions;
-        var reached = clock.IsInUse ? clock.Now : (await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Stale)).StoreRevision;
+        var reached = clock.Features.UsesClock
+            ? clock.Now
+            : (await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Stale)).StoreRevision;
         if (revision <= reached)
         {
             return null;
         }
 
         var reads = await ReadAsync([.. groups], ReadConsistency.Linearizable);
-        if (clock.HasRounds && clock.IsInUse && revision > clock.Now)
+        if (clock.Features is { HasRounds: true, UsesClock: true } && revision > clock.Now)
         {
             // Until a round is resolved, only group 0 has its revision.
             await ReadAsync([RaftGroup.Main], ReadConsistency.Linearizable);
         }
 
         var latest = reads.Max(read => read.StoreRevision);
-        return revision <= (clock.IsInUse ? clock.Now : latest)
+        return revision <= (clock.Features.UsesClock ? clock.Now : latest)
             ? null
             : reads.Select(read => read.Error).FirstOrDefault(error => error is not null) ?? WatchRouter.NotReached(revision, latest);
     }

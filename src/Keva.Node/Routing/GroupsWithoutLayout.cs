@@ -5,20 +5,13 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Routing;
 
 /// <summary>
-/// What differs while a cluster has never moved keys. Its groups then store no layout, and must get no command that needs one: such a
-/// command would end the way back to an older release. The node routes by <see cref="SpaceTable.Layout"/> all the same. No other
-/// class of the node asks whether a layout is stored.
+/// What differs while a cluster has never moved keys. Its groups then store no layout, and the node derives one from the table of spaces.
+/// No other class of the node reads the stored layout.
 /// </summary>
 internal static class GroupsWithoutLayout
 {
     /// <summary>The layout to copy into a backup, a report or the state of a group; null if there must be none.</summary>
     public static Layout? LayoutToCopy(SpaceTable table) => table.StoredLayout;
-
-    public static bool CanDeleteRanges(SpaceTable table) => table.StoredLayout is not null;
-
-    public static bool CanKeepRefusals(SpaceTable table) => table.StoredLayout is not null;
-
-    public static bool CanBeRebuiltEmpty(SpaceTable table) => table.StoredLayout is not null;
 
     /// <summary>If not, the node needs no mover, and only a client's mistake explains a cursor that lacks a space.</summary>
     public static bool MayHaveMovedKeys(SpaceTable table) => table.StoredLayout is not null;

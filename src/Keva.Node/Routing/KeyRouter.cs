@@ -47,26 +47,26 @@ internal sealed class KeyRouter(
     public ClusterView View => readiness.AddTo(cluster.View);
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
-        directory.Table.IsEmpty
+        !directory.Features.HasGroups
             ? cluster.SetAsync(key, value, routing)
             : WriteAsync(key, new SetCommand(key, value), store => store.SetAsync(key, value, routing));
 
     public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
-        directory.Table.IsEmpty
+        !directory.Features.HasGroups
             ? cluster.DeleteAsync(key, routing)
             : WriteAsync(key, new DeleteCommand(key), store => store.DeleteAsync(key, routing));
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        directory.Table.IsEmpty ? cluster.GetAsync(key, consistency) : ReadAsync(key, consistency);
+        !directory.Features.HasGroups ? cluster.GetAsync(key, consistency) : ReadAsync(key, consistency);
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
     {
         directory.Usage.Record(transaction);
-        return directory.Table.IsEmpty ? cluster.TransactAsync(transaction, routing) : TransactInGroupAsync(transaction, routing);
+        return directory.Features.HasGroups ? TransactInGroupAsync(transaction, routing) : cluster.TransactAsync(transaction, routing);
     }
 
     public Task<ListOutcome> ListAsync(KeyRange range, ReadConsistency consistency = ReadConsistency.Linearizable) =>
-        directory.Table.IsEmpty || SystemKeys.Contains(range.Prefix.Span)
+        !directory.Features.HasGroups || SystemKeys.Contains(range.Prefix.Span)
             ? cluster.ListAsync(range, consistency)
             : ListAndCountAsync(range, consistency);
 
@@ -96,17 +96,17 @@ internal sealed class KeyRouter(
 
     private async Task<T> WatchAsync<T>(Func<Task<T>> inOneOrder, Func<Task<T>> byGroup, Func<T, KevaFailure?> errorOf)
     {
-        if (!directory.Revisions.IsEnabled)
+        if (!directory.Features.HasOneOrder)
         {
             var watch = await RetryAsync(byGroup, errorOf);
-            if (errorOf(watch)?.Error is not (KevaError.BadRequest or KevaError.Compacted) || directory.Table.IsEmpty)
+            if (errorOf(watch)?.Error is not (KevaError.BadRequest or KevaError.Compacted) || !directory.Features.HasGroups)
             {
                 return watch;
             }
 
             // Clients take these refusals as final, and this node may be the last to hear of an upgrade.
             await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Linearizable);
-            if (!directory.Revisions.IsEnabled)
+            if (!directory.Features.HasOneOrder)
             {
                 return watch;
             }
@@ -123,7 +123,7 @@ internal sealed class KeyRouter(
         }
 
         if (transaction is { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
-            && GroupsWithoutLayout.CanDeleteRanges(directory.Table))
+            && directory.Features.HasLayout)
         {
             return DeleteEachAsync(new PrefixDeletion(stores, step.Key, Coordinator));
         }
@@ -138,13 +138,13 @@ internal sealed class KeyRouter(
     {
         var groups = Groups;
         var maySpanGroups = Coordinator is not null && StemRules.AreLiftedByRounds(transaction);
-        var hasRounds = maySpanGroups && directory.Revisions.HasRounds;
+        var hasRounds = maySpanGroups && directory.Features.HasRounds;
         if (!hasRounds && groups.Validate(transaction) is { } refusal)
         {
             if (transaction.IsConditionalRead)
             {
                 var each = new MultiGroupRead(stores, groups, reads => TransactAsync(reads with { IsBatch = transaction.IsBatch }));
-                var isAtOneRevision = directory.Revisions.IsEnabled && !transaction.IsBatch;
+                var isAtOneRevision = directory.Features.HasOneOrder && !transaction.IsBatch;
                 return await ConditionalRead.RunAsync(transaction, reads => each.ReadAsync(reads, isAtOneRevision));
             }
 
@@ -152,7 +152,7 @@ internal sealed class KeyRouter(
             {
                 // Clients take the refusal as final, and this node may be the last to hear of an upgrade.
                 await stores.ReadRevisionAsync(RaftGroup.Main, ReadConsistency.Linearizable);
-                refusal = directory.Revisions.HasRounds ? KevaFailure.WrongGroup : StemRules.AdviseUpgrade(refusal);
+                refusal = directory.Features.HasRounds ? KevaFailure.WrongGroup : StemRules.AdviseUpgrade(refusal);
             }
 
             // The keys may have been in one group when the client first sent this transaction.
@@ -206,7 +206,7 @@ internal sealed class KeyRouter(
     /// </summary>
     private async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, KevaFailure refusal)
     {
-        if (!GroupsWithoutLayout.CanKeepRefusals(groups.Table) || transaction.IdempotencyKey.IsEmpty || refusal.IsWrongGroup)
+        if (!directory.Features.HasLayout || transaction.IdempotencyKey.IsEmpty || refusal.IsWrongGroup)
         {
             return WriteOutcome.Failed(refusal);
         }
@@ -367,7 +367,7 @@ internal sealed class KeyRouter(
     {
         var table = directory.Table;
         var lists = new MultiGroupList(stores, table, consistency);
-        var listed = await (directory.Revisions.IsInUse
+        var listed = await (directory.Features.UsesClock
             ? lists.ListAtOneRevisionAsync(range, directory)
             : lists.ListAsync(range));
         return listed.Error is null && GroupsWithoutLayout.MayHaveMissedSpace(table, directory.Table)

@@ -49,13 +49,15 @@ internal sealed class SpaceDirectory
         get => table;
         set
         {
-            Revisions.HasGroups = !value.IsEmpty;
+            Revisions.Features = Features with { HasGroups = !value.IsEmpty, HasLayout = GroupsWithoutLayout.MayHaveMovedKeys(value) };
             table = value;
             WakeWaiters();
         }
     }
 
     public RevisionClock Revisions { get; init; } = new(TimeProvider.System);
+
+    public ClusterFeatures Features => Revisions.Features;
 
     public OneGroupWatches Watches { get; } = new();
 

@@ -28,7 +28,7 @@ internal sealed class WriteOrder(IGroupRevisions groups, SpaceDirectory director
     private volatile Support? support;
 
     /// <summary>If false, the caller must ignore the client's revision.</summary>
-    public bool IsAvailable => Revisions.IsInUse && IsSupportedIn(views.Current);
+    public bool IsAvailable => directory.Features.UsesClock && IsSupportedIn(views.Current);
 
     /// <inheritdoc cref="RevisionClock.MainRevision"/>
     public long MainRevision => Revisions.MainRevision;

@@ -59,7 +59,7 @@ internal sealed class ServiceLayer
 
     private IActorRef? FindSpaces() => setup.Actors.TryGet<SpacesActor>(out var spaces) ? spaces : null;
 
-    private IActorRef? FindSuccessor() => setup.Spaces.Revisions.IsInUse && !setup.Views.Current.IsStopping ? FindSpaces() : null;
+    private IActorRef? FindSuccessor() => setup.Spaces.Features.UsesClock && !setup.Views.Current.IsStopping ? FindSpaces() : null;
 
     private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
         new KeyValueService(gateway, setup.Views, setup.AnswerTimeout, setup.Clock, requests)

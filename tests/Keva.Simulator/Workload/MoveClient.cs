@@ -51,7 +51,7 @@ internal sealed class MoveClient(SimulatedCluster cluster, MovePlan plan, MoveRu
     public void List(SimulatedMachine machine, string prefix, Action<bool> done) => List(
         machine, new KeyRange { Prefix = Encoding.UTF8.GetBytes(prefix), WithValues = true, Limit = random.Pick([2, 5, 1000]) }, done);
 
-    private static bool IsOrdered(SimulatedMachine machine) => machine.Process?.Spaces.Revisions.IsEnabled == true;
+    private static bool IsOrdered(SimulatedMachine machine) => machine.Process?.Spaces.Features.HasOneOrder == true;
 
     private static ClientWrite Forwarded(ICommand command) => new(command, WriteRouting.Forward);
 

@@ -49,7 +49,7 @@ internal sealed class CheckpointWriter(StoreActorSetup setup, CheckpointHistory 
         lag.OnApplied(commandBytes);
         if (hasChangedKeys)
         {
-            cuts.OnChanged(previous, state.Revision, setup.Revisions.IsInUse);
+            cuts.OnChanged(previous, state.Revision, setup.Revisions.Features.UsesClock);
         }
 
         cuts.TakeDue(state, Configuration, unpublished);

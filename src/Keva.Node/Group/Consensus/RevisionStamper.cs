@@ -33,8 +33,8 @@ internal sealed class RevisionStamper(
     /// </summary>
     public RaftMessage WithReading(RaftMessage message) => message switch
     {
-        HeartbeatRequest heartbeat when clock.IsEnabled => heartbeat with { Reading = clock.Now },
-        HeartbeatResponse heartbeat when clock.IsEnabled => heartbeat with { Reading = clock.Now },
+        HeartbeatRequest heartbeat when clock.Features.HasOneOrder => heartbeat with { Reading = clock.Now },
+        HeartbeatResponse heartbeat when clock.Features.HasOneOrder => heartbeat with { Reading = clock.Now },
         _ => message,
     };
 
@@ -45,7 +45,7 @@ internal sealed class RevisionStamper(
     /// <summary>The other node may have restarted, or missed a reading.</summary>
     public void OnConnected(PeerConnected peer)
     {
-        if (clock.IsInUse)
+        if (clock.Features.UsesClock)
         {
             Announce(peer, clock.Now);
         }

@@ -304,8 +304,10 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         if (memory.Group == GroupId.Zero)
         {
             setup.Revisions.MainRevision = state.Revision;
-            setup.Revisions.IsEnabled = checkpoints.Configuration.CommandVersion >= CommandVersions.OneOrder;
-            setup.Revisions.HasRounds = checkpoints.Configuration.CommandVersion >= CommandVersions.Rounds;
+            if (checkpoints.Configuration.CommandVersion is var version && version != setup.Revisions.Features.CommandVersion)
+            {
+                setup.Revisions.Features = setup.Revisions.Features with { CommandVersion = version };
+            }
         }
     }
 

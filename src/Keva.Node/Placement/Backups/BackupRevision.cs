@@ -17,7 +17,7 @@ internal sealed class BackupRevision(GroupStores stores, SpaceDirectory director
     /// <param name="lead">How far the revision lies ahead. Unless this is zero, <see cref="AdvanceAsync"/> must follow.</param>
     public async Task<ReadPoint?> ChooseAsync(IEnumerable<BackupGroup> groups, TimeSpan lead)
     {
-        if (!directory.Revisions.IsInUse)
+        if (!directory.Features.UsesClock)
         {
             return null;
         }

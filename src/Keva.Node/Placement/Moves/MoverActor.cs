@@ -23,8 +23,8 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
         var pageBytes = (int)Math.Min(setup.Raft.MaxAppendBytes, MaxPageBytes);
         mover = new Mover(requests, pageBytes, space => health.Evaluate(space, setup.Views.Current).HasMajority == true)
         {
-            MovesSessions = () => setup.Directory.Revisions.HasRounds,
-            EmptyRetention = () => setup.Directory.Revisions.IsEnabled ? setup.Groups.Store.EmptyGroupLifetime : TimeSpan.Zero,
+            MovesSessions = () => setup.Directory.Features.HasRounds,
+            EmptyRetention = () => setup.Directory.Features.HasOneOrder ? setup.Groups.Store.EmptyGroupLifetime : TimeSpan.Zero,
         };
         Receive<CheckSpace>(_ => Tick());
         Receive<MoverAnswer>(answer =>

@@ -189,7 +189,7 @@ internal sealed class SpaceRecovery(
 
     private KevaFailure? ValidateSurvivor(LostSpace lost, bool mayBeEmpty) => lost.Best switch
     {
-        null when !GroupsWithoutLayout.CanBeRebuiltEmpty(directory.Table) => NoSurvivor,
+        null when !directory.Features.HasLayout => NoSurvivor,
         _ when mayBeEmpty => null,
         null => NoSurvivorWithLayout,
         var best when lost.LacksMovedKeys(best) => new KevaFailure(

@@ -259,7 +259,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
         // The last revision of the space is unknown. But group 0 takes over the prefix, and must continue with revisions that are higher
         // than any revision of the space. So group 0's revision jumps far ahead, as it does after a backup is restored.
         var revision = RestoredRevision.After(Math.Max(space.Start.Revision, directory.Revisions.Now), clock.GetUtcNow());
-        var outcome = await cluster.TransactAsync(directory.Revisions.IsEnabled
+        var outcome = await cluster.TransactAsync(directory.Features.HasOneOrder
             ? SpaceChanges.Drop(space, revision, unchangedAfter: space.IsPart ? revision : null)
             : SpaceChanges.Drop(space, revision));
         return outcome.Error ?? ValidateChanged(outcome);
@@ -331,7 +331,7 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
                 + $"It ends with a slash, such as cache/, and has at most {MaxPrefixBytes} bytes.");
         }
 
-        if (!directory.Revisions.HasRounds && (Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases)))
+        if (!directory.Features.HasRounds && (Leases.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(Leases)))
         {
             return new KevaFailure(
                 KevaError.BadRequest,

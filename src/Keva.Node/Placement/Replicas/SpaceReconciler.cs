@@ -172,7 +172,7 @@ internal sealed class SpaceReconciler(
 
     private Transaction DropAfter(long end, SpaceTable own)
     {
-        if (!setup.Directory.Revisions.IsEnabled)
+        if (!setup.Directory.Features.HasOneOrder)
         {
             // The group refuses requests now, but its keys still expire, and a node of an older release shows that to watchers.
             return SpaceChanges.Drop(Space, end + RevisionsAfterEnd);

@@ -130,7 +130,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         mover ??= hasMoves ? Context.ActorOf(ActorProps.Create(() => new MoverActor(setup, health)), "mover") : null;
 
         // Even if no part is left, a move may have brought keys of an ended session to group 0.
-        rounds ??= hasMoves && setup.Directory.Revisions.HasRounds ? StartRounds() : null;
+        rounds ??= hasMoves && setup.Directory.Features.HasRounds ? StartRounds() : null;
         if (isOnlyLayout)
         {
             return;
@@ -159,7 +159,7 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
-        rounds ??= setup.Directory.Revisions is { HasRounds: true, HasGroups: true } ? StartRounds() : null;
+        rounds ??= setup.Directory.Features is { HasRounds: true, HasGroups: true } ? StartRounds() : null;
         hosted.Tick();
         WriteNextChange();
     }

@@ -3,6 +3,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Store;
+using Keva.Store.Commands;
 using Keva.Tests.Node.Fronts.Http;
 
 namespace Keva.Tests.Node.Routing;
@@ -16,7 +17,7 @@ public sealed class WriteOrderTests : IGroupRevisions
     private readonly RevisionClock counter;
     private int reads;
 
-    public WriteOrderTests() => counter = new RevisionClock(time) { IsEnabled = true, HasGroups = true };
+    public WriteOrderTests() => counter = new RevisionClock(time) { Features = new(CommandVersions.OneOrder, HasGroups: true) };
 
     [Fact]
     public async Task A_counter_that_lags_by_the_delay_of_a_message_catches_up_without_a_request()
@@ -62,7 +63,7 @@ public sealed class WriteOrderTests : IGroupRevisions
     [Fact]
     public void A_leader_that_knows_no_second_group_stamps_writes_until_it_has_passed_a_forwarded_revision()
     {
-        counter.HasGroups = false;
+        counter.Features = counter.Features with { HasGroups = false };
         Assert.False(counter.StampsWrites);
 
         counter.OrderWritesAfter(Far);

@@ -39,7 +39,7 @@ public sealed class CheckpointCutTests : IDisposable
             host.TimeProvider,
             NullLogger.Instance,
             new StoreStatistics());
-        setup.Revisions.HasGroups = true;
+        setup.Revisions.Features = setup.Revisions.Features with { HasGroups = true };
         store =
             host.StartSystem("keva").ActorOf(ActorProps.Create(() => new StoreActor(setup, ActorRefs.Nobody, ActorRefs.Nobody)), "store");
     }

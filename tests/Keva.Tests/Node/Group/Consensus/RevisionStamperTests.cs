@@ -17,7 +17,7 @@ public sealed class RevisionStamperTests
         PeerConnected[] peers =
             [Peer(1, CommandVersions.OneOrder), Peer(2, CommandVersions.OneOrder - 1), Peer(3, CommandVersions.OneOrder)];
         var stamps = new RevisionStamper(
-            new RevisionClock(time) { IsEnabled = true, HasGroups = true },
+            new RevisionClock(time) { Features = new(CommandVersions.OneOrder, HasGroups: true) },
             peers.ToDictionary(peer => peer.Peer),
             (node, reading) => received.Add((node.Value, ((RevisionReading)reading).Revision)));
         Proposal[] write = [new(default, new DeleteCommand("key"u8.ToArray()).Encode(default))];

@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Raft;
 using Keva.Store;
 
@@ -107,31 +108,34 @@ public readonly record struct ReadOutcome(
 /// <param name="Limit">If something is too large, or the store is full: the limit in bytes.</param>
 public sealed record KevaFailure(KevaError Error, string Message, long? Limit = null)
 {
-    /// <summary>The keys are in another Raft group, or on their way to one. The router then repeats the request.</summary>
+    /// <summary>The keys are in another Raft group, or on their way to one.</summary>
     internal static KevaFailure WrongGroup { get; } =
-        new(KevaError.NotReady, "The keys are moving to another Raft group; nothing was done, try again.") { IsWrongGroup = true };
+        new(KevaError.NotReady, "The keys are moving to another Raft group; nothing was done, try again.") { Obstacle = Obstacle.Moved };
 
-    /// <summary>A round holds the keys. The router then hands a write to the coordinator.</summary>
+    /// <summary>A round holds the keys.</summary>
     internal static KevaFailure Held { get; } =
         new(KevaError.NotReady, "The keys are held by a transaction that waits for the main Raft group; nothing was done, try again.")
         {
-            IsWrongGroup = true,
-            IsHeld = true,
+            Obstacle = Obstacle.Held,
         };
 
     /// <summary>Like <see cref="Held"/>, for a request that has waited long enough.</summary>
-    internal static KevaFailure StillHeld { get; } = Held with { IsWrongGroup = false };
+    internal static KevaFailure StillHeld { get; } = Held with { Obstacle = Obstacle.StillHeld };
 
-    internal bool IsHeld { get; init; }
+    internal static KevaFailure NoRoute { get; } =
+        new(KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
 
-    /// <summary>Whether the coordinator of rounds has answered. The failure then need not concern the group of the first key.</summary>
-    internal bool IsOfCoordinator { get; init; }
+    internal Obstacle Obstacle { get; init; }
+
+    internal bool IsHeld => Obstacle is Obstacle.Held or Obstacle.StillHeld;
+
+    internal FailureSource Source { get; init; }
 
     /// <summary>For <see cref="KevaError.StoreFull"/>: how many bytes the fullest node uses.</summary>
     internal long? Used { get; init; }
 
-    /// <summary>Whether the keys belong to another Raft group. Nothing was done, so the request may be sent to that group.</summary>
-    internal bool IsWrongGroup { get; init; }
+    /// <summary>Whether the request must take another way than to the group that has refused it. Nothing was done.</summary>
+    internal bool IsWrongGroup => Obstacle is Obstacle.Moved or Obstacle.Held;
 
     /// <summary>For <see cref="KevaError.PreconditionFailed"/>: the revision of the key's last change; 0 if there is no such key.</summary>
     public long? Revision { get; init; }
@@ -147,7 +151,4 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
     /// of the session's id.
     /// </summary>
     public string? Holder { get; init; }
-
-    /// <summary>Whether the metrics have counted this failure already, as that of a part of a larger request.</summary>
-    internal bool IsCounted { get; init; }
 }

@@ -1,4 +1,5 @@
 using Keva.Node.Base.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Store;
 
@@ -22,7 +23,7 @@ internal static class GroupRefusals
             return failure with { Message = InDoubt };
         }
 
-        return failure is { IsHeld: false, IsOfCoordinator: false } && table.OwnerOf(key) is { IsMain: false } group
+        return failure is { IsHeld: false, Source: FailureSource.Group } && table.OwnerOf(key) is { IsMain: false } group
             ? failure with { Message = $"This key needs {NameList.JoinSpaces([group.Name])}: {failure.Message}" }
             : failure;
     }

@@ -14,9 +14,6 @@ internal sealed class GroupStores(
     IKeyValueStore cluster, SpaceDirectory directory, TimeSpan timeout, TimeProvider clock, Func<SpaceRoute, IKeyValueStore> open)
     : IGroupRevisions
 {
-    public static readonly KevaFailure StillLoading = new(
-        KevaError.Joining, "this node is still loading the space of these keys; nothing was done, ask another node");
-
     private readonly ConditionalWeakTable<SpaceRoute, IKeyValueStore> spaces = [];
 
     public IKeyValueStore Main => cluster;
@@ -39,7 +36,7 @@ internal sealed class GroupStores(
     public async Task<ListOutcome> ListAsync(RaftGroup group, KeyRange range, ReadConsistency consistency) =>
         await GetAsync(group) is { } store
             ? await store.ListAsync(range, consistency)
-            : new ListOutcome { Error = StillLoading, Served = consistency };
+            : new ListOutcome { Error = KevaFailure.NoRoute, Served = consistency };
 
     public Task<ReadOutcome> ReadRevisionAsync(RaftGroup group, ReadConsistency consistency) =>
         GetKeyAsync(group, SystemKeys.Spaces, consistency);
@@ -47,18 +44,18 @@ internal sealed class GroupStores(
     public async Task<ReadOutcome> GetKeyAsync(RaftGroup group, ReadOnlyMemory<byte> key, ReadConsistency consistency) =>
         await GetAsync(group) is { } store
             ? await store.GetAsync(key, consistency)
-            : ReadOutcome.Failed(StillLoading, consistency);
+            : ReadOutcome.Failed(KevaFailure.NoRoute, consistency);
 
     public async Task<KevaFailure?> AdvanceAsync(RaftGroup group, long revision)
     {
         var failure = await GetAsync(group) is KeyValueService store
             ? (await store.WriteAsync(new ClientWrite(new AdvanceCommand(revision), WriteRouting.Forward))).Error
-            : StillLoading;
+            : KevaFailure.NoRoute;
 
         // Only reads advance a group, and their clients have nothing to doubt.
         return failure?.Error == KevaError.OutcomeUnknown ? new KevaFailure(KevaError.NotReady, "no answer came in time") : failure;
     }
 
     public async Task<WriteOutcome> TransactAsync(RaftGroup group, Transaction transaction, WriteRouting routing = WriteRouting.Forward) =>
-        await GetAsync(group) is { } store ? await store.TransactAsync(transaction, routing) : WriteOutcome.Failed(StillLoading);
+        await GetAsync(group) is { } store ? await store.TransactAsync(transaction, routing) : WriteOutcome.Failed(KevaFailure.NoRoute);
 }

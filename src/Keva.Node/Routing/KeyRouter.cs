@@ -87,7 +87,7 @@ internal sealed class KeyRouter(
     Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) => RetryAsync(
         async () => await stores.GetAsync(Groups.Find(key)) is { } store
             ? await store.WatchKeyAsync(key, since, cancellation)
-            : KeyWatch.Refused(GroupStores.StillLoading),
+            : KeyWatch.Refused(KevaFailure.NoRoute),
         watch => watch.Error);
 
     /// <summary>Reads a transaction's idempotency record, which is in the group of the first key.</summary>
@@ -181,7 +181,7 @@ internal sealed class KeyRouter(
         return IsForCoordinator(outcome) ? await Coordinator!.WriteAsync(transaction, spansGroups: group.IsMain) : outcome;
     }
 
-    private bool IsForCoordinator(WriteOutcome outcome) => outcome.Error is { IsHeld: true, IsWrongGroup: true } && Coordinator is not null;
+    private bool IsForCoordinator(WriteOutcome outcome) => RetryRules.ByCoordinator(outcome.Error) && Coordinator is not null;
 
     /// <param name="keeper">The group of the first key.</param>
     private async Task<WriteOutcome> RunInRoundAsync(RaftGroup keeper, Transaction transaction)
@@ -266,7 +266,7 @@ internal sealed class KeyRouter(
     {
         if (await stores.GetAsync(group) is not { } store)
         {
-            return WriteOutcome.Failed(GroupStores.StillLoading);
+            return WriteOutcome.Failed(KevaFailure.NoRoute);
         }
 
         var search = new Transaction([], [.. possible.Select(step => TransactionStep.Get(step.Key))], []);
@@ -284,14 +284,14 @@ internal sealed class KeyRouter(
     {
         var outcome = await stores.GetAsync(Groups.Find(key)) is { } store
             ? await ask(store)
-            : WriteOutcome.Failed(GroupStores.StillLoading);
+            : WriteOutcome.Failed(KevaFailure.NoRoute);
         return IsForCoordinator(outcome) ? await Coordinator!.WriteAsync(command, spansGroups: false) : outcome;
     });
 
     private async Task<WriteOutcome> RetryWriteAsync(ReadOnlyMemory<byte> key, Func<Task<WriteOutcome>> attempt, bool onlyReads = false)
     {
         var written = await RetryAsync(attempt, outcome => outcome.Error);
-        if (written.Error is not { IsCounted: false } failure)
+        if (written.Error is not { Source: not FailureSource.Subrequest } failure)
         {
             return written;
         }
@@ -310,7 +310,7 @@ internal sealed class KeyRouter(
         var read = await RetryAsync(
             async () => await stores.GetAsync(Groups.Find(key)) is { } store
                 ? await store.GetAsync(key, consistency)
-                : ReadOutcome.Failed(GroupStores.StillLoading, consistency),
+                : ReadOutcome.Failed(KevaFailure.NoRoute, consistency),
             outcome => outcome.Error);
         if (read.Error is not { } failure)
         {
@@ -326,7 +326,7 @@ internal sealed class KeyRouter(
     }
 
     private bool IsUncounted(KevaFailure failure, ReadOnlyMemory<byte> key) =>
-        failure.IsWrongGroup || failure.IsOfCoordinator || !Groups.Find(key).IsMain;
+        failure.IsWrongGroup || failure.Source == FailureSource.Coordinator || !Groups.Find(key).IsMain;
 
     /// <summary>
     /// Retries a request if its keys have changed their Raft group, or are about to. Retrying is safe because the attempt changed nothing
@@ -339,7 +339,8 @@ internal sealed class KeyRouter(
         {
             var table = directory.Table;
             var outcome = await attempt();
-            if (!IsOutdated(errorOf(outcome), table) || clock.GetElapsedTime(refusedAt ??= clock.GetTimestamp()) > timeout)
+            if (!RetryRules.ByRouter(errorOf(outcome), !ReferenceEquals(table, directory.Table))
+                || clock.GetElapsedTime(refusedAt ??= clock.GetTimestamp()) > timeout)
             {
                 return outcome;
             }
@@ -347,10 +348,6 @@ internal sealed class KeyRouter(
             await directory.WaitUntilAsync(() => !ReferenceEquals(table, directory.Table), RetryInterval, clock);
         }
     }
-
-    // If a space ends or moves while a request is on its way, the request meets a replica that is stopping, or finds no route.
-    private bool IsOutdated(KevaFailure? failure, SpaceTable routedBy) => failure is { IsWrongGroup: true }
-        || ((failure?.Error == KevaError.Stopping || failure == GroupStores.StillLoading) && !ReferenceEquals(routedBy, directory.Table));
 
     private async Task<ListOutcome> ListAndCountAsync(KeyRange range, ReadConsistency consistency)
     {

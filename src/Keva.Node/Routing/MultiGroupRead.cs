@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -20,7 +21,7 @@ internal sealed class MultiGroupRead(GroupStores stores, KeyGroups groups, Func<
         var reads = await Task.WhenAll(shares.Select(share => readNow(share.Reads)));
         if (reads.FirstOrDefault(read => read.Error is not null) is { Error: { } failure } failed)
         {
-            return failed with { Error = failure with { IsCounted = true } };
+            return failed with { Error = failure with { Source = FailureSource.Subrequest } };
         }
 
         var revision = reads.Max(read => read.Revision);
@@ -59,7 +60,8 @@ internal sealed class MultiGroupRead(GroupStores stores, KeyGroups groups, Func<
             ? WriteOutcome.Failed(failure)
             : await stores.TransactAsync(share.Group, share.Reads with { ReadsAt = revision });
         return read.Error is { IsWrongGroup: false } error
-            ? read with { Error = GroupRefusals.Explain(error, groups.Table, share.Reads.FirstKey.Span)! with { IsCounted = true } }
+            ? WriteOutcome.Failed(
+                GroupRefusals.Explain(error, groups.Table, share.Reads.FirstKey.Span)! with { Source = FailureSource.Subrequest })
             : read;
     }
 

@@ -143,7 +143,7 @@ internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
     {
         if (await stores.GetAsync(group) is not { } store)
         {
-            return KeyWatch.Refused(GroupStores.StillLoading);
+            return KeyWatch.Refused(KevaFailure.NoRoute);
         }
 
         if (since > 0 && await ValidateReachedAsync(store, group.IsMain ? SystemKeys.Spaces : prefix, since.Value) is { } future)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;
@@ -200,22 +201,19 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                 continue;
             }
 
-            switch (reason)
+            if (RetryRules.ByGateway(reason))
             {
-                case ProposalRefusal.Busy:
-                    answers.Add(Finish(write, Failed(KevaError.Busy, "the leader has too many writes under way; try again in a moment")));
-                    break;
-                case ProposalRefusal.DiskFull:
-                    answers.Add(Finish(
-                        write, Failed(KevaError.DiskFull, "the disks of too many voters are full or hang; see keva cluster status")));
-                    break;
-                case ProposalRefusal.StoreFull:
-                    answers.Add(Finish(write, WriteOutcome.Failed(storeFull ?? StoreFullErrors.OnUnknownNode)));
-                    break;
-                default:
-                    Repropose(write, atOnce: false, answers);
-                    break;
+                Repropose(write, atOnce: false, answers);
+                continue;
             }
+
+            answers.Add(Finish(write, reason switch
+            {
+                ProposalRefusal.Busy => Failed(KevaError.Busy, "the leader has too many writes under way; try again in a moment"),
+                ProposalRefusal.DiskFull =>
+                    Failed(KevaError.DiskFull, "the disks of too many voters are full or hang; see keva cluster status"),
+                _ => WriteOutcome.Failed(storeFull ?? StoreFullErrors.OnUnknownNode),
+            }));
         }
 
         return answers;

@@ -54,7 +54,7 @@ internal sealed class MoverActor : ReceiveActor, IWithTimers
         void Answer(object outcome) => self.Tell(new MoverAnswer(round, group, outcome), ActorRefs.NoSender);
         if (gateway is null)
         {
-            Answer(WriteOutcome.Failed(GroupStores.StillLoading));
+            Answer(WriteOutcome.Failed(KevaFailure.NoRoute));
         }
 
         gateway?.Tell(request, new ReplyRef(self.Provider, Answer));

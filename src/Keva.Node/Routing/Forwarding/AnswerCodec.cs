@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Raft;
@@ -20,8 +21,11 @@ internal static class AnswerCodec
         {
             Revision = failure.HasRevision ? failure.Revision : null,
             Used = failure.HasUsed ? failure.Used : null,
-            IsWrongGroup = failure.IsElsewhere,
-            IsHeld = failure.IsHeld,
+            Obstacle = failure switch
+            {
+                { IsHeld: true } => failure.IsElsewhere ? Obstacle.Held : Obstacle.StillHeld,
+                _ => failure.IsElsewhere ? Obstacle.Moved : Obstacle.None,
+            },
         }
         : null;
 

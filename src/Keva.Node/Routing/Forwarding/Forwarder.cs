@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Remoting;
@@ -172,14 +173,6 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     private static bool PrefersLeader(ForwardedRequest request) =>
         request.Request is ClientListing { Consistency: not ReadConsistency.Stale, Range.Within: not null };
 
-    /// <summary>Whether nothing was done, and another member or a later attempt may succeed.</summary>
-    private static bool MayRetry(ForwardedRequest request, KevaFailure failure) => failure.Error switch
-    {
-        _ when failure.IsWrongGroup || failure.IsHeld || !request.OnlyMember.IsNone => false,
-        KevaError.Busy => request.Kind.Delivery == Delivery.Read,
-        var error => error is KevaError.Stopping or KevaError.Joining or KevaError.NotReady or KevaError.NoLeader or KevaError.NotLeader,
-    };
-
     private bool HasTimedOut(ForwardedRequest request, TimeSpan now) => now - request.Arrived >=
         (request.SentTo.IsNone && request.LastFailure?.Error != KevaError.Busy
             ? setup.Gateway.LeaderWait
@@ -187,7 +180,8 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
 
     private void OnAnswer(ForwardedRequest request, NodeId from, Wire.Answer wire, TimeSpan now)
     {
-        if (AnswerCodec.DecodeFailure(wire) is { } failure && MayRetry(request, failure))
+        if (AnswerCodec.DecodeFailure(wire) is { } failure
+            && request.OnlyMember.IsNone && RetryRules.ByForwarder(failure, request.Kind.Delivery == Delivery.Read))
         {
             request.LastFailure = failure.Error == KevaError.NotLeader ? NoLeader : failure;
         }

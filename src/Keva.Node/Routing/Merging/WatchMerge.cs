@@ -223,7 +223,7 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
             stream.Subscription = groups.Subscribe(this, stream, followsAllGroups: !isNarrow);
             if (stream.Subscription is null)
             {
-                stream.LastFailure = GroupStores.StillLoading;
+                stream.LastFailure = KevaFailure.NoRoute;
             }
         }
     }

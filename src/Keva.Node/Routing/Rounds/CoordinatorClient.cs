@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
@@ -28,6 +29,6 @@ internal sealed class CoordinatorClient(
             statistics.CountRequest(spansGroups);
         }
 
-        return outcome.Error is { } failure ? outcome with { Error = failure with { IsOfCoordinator = true } } : outcome;
+        return outcome.Error is { } failure ? outcome with { Error = failure with { Source = FailureSource.Coordinator } } : outcome;
     }
 }

@@ -1,4 +1,5 @@
 using Keva.Node.Base.Text;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 
 namespace Keva.Node.Routing.Rounds;
@@ -9,7 +10,7 @@ internal static class RoundErrors
     public static readonly KevaFailure NoCoordinator =
         new(KevaError.NoLeader, "The request needs the main Raft group: no leader was found in time; nothing was done.")
         {
-            IsWrongGroup = true,
+            Obstacle = Obstacle.Moved,
         };
 
     public static readonly KevaFailure NoAnswer =

@@ -5,6 +5,7 @@ using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
 using Keva.Node.Service.Access;
 using Keva.Node.Service.Keys;
@@ -57,9 +58,9 @@ internal sealed class ServiceLayer
 
     private KeyValueService Open(IActorRef actor) => new(actor, setup.Views, setup.AnswerTimeout, setup.Clock) { Backlog = setup.Backlog };
 
-    private IActorRef? FindSpaces() => setup.Actors.TryGet<SpacesActor>(out var spaces) ? spaces : null;
+    private IActorRef? FindMerges() => setup.Actors.TryGet<WatchMergeActor>(out var merges) ? merges : null;
 
-    private IActorRef? FindSuccessor() => setup.Spaces.Features.UsesClock && !setup.Views.Current.IsStopping ? FindSpaces() : null;
+    private IActorRef? FindSuccessor() => setup.Spaces.Features.UsesClock && !setup.Views.Current.IsStopping ? FindMerges() : null;
 
     private GroupStores OpenGroups(RequestsUnderWay? requests) => new(
         new KeyValueService(gateway, setup.Views, setup.AnswerTimeout, setup.Clock, requests)
@@ -77,7 +78,7 @@ internal sealed class ServiceLayer
             FindSuccessor = route.Replica is null ? static () => null : FindSuccessor,
         })
     {
-        Merges = () => Open(FindSpaces() ?? gateway),
+        Merges = () => Open(FindMerges() ?? gateway),
     };
 
     private CheckedStore OpenKeys(GroupStores groups)
@@ -85,7 +86,8 @@ internal sealed class ServiceLayer
         var router = new KeyRouter(groups, setup.Spaces, setup.Readiness, setup.LeaderWait, setup.Clock)
         {
             Statistics = setup.Statistics.Gateway,
-            Coordinator = new CoordinatorClient(FindSpaces, setup.Views, setup.AnswerTimeout, setup.Clock, setup.Statistics.Gateway.Rounds),
+            Coordinator = new CoordinatorClient(
+                setup.Actors, setup.Views, setup.AnswerTimeout, setup.Clock, setup.Statistics.Gateway.Rounds),
         };
         return new CheckedStore(router, setup.Rules)
         {

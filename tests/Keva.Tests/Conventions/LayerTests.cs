@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Keva.Store;
 
 namespace Keva.Tests.Conventions;
 
 /// <summary>The top folders of Keva.Node are the layers in the first diagram of ARCHITECTURE.md. Each uses only those below it.</summary>
-public sealed class LayerTests
+public sealed partial class LayerTests
 {
     private const int MaxFilesInCycle = 19;
 
@@ -28,6 +29,33 @@ public sealed class LayerTests
             .ToArray();
 
         Assert.True(upwards.Length == 0, $"These files use a folder that is not below their own: {string.Join("; ", upwards)}");
+    }
+
+    // An actor's parent is the actor that creates it. Only Hosting connects layers.
+    [Fact]
+    public void Each_actor_is_started_in_its_own_layer_or_by_Hosting()
+    {
+        var files = Sources().ToArray();
+        var layers = files
+            .SelectMany(file => ActorDeclaration().Matches(file.Text), (file, match) => (Actor: match.Groups["name"].Value, file.Path))
+            .ToDictionary(one => one.Actor, one => FolderOf(one.Path), StringComparer.Ordinal);
+
+        Assert.Equal("Routing", layers["RoundsActor"]);
+        Assert.Empty(
+            from file in files
+            from actor in layers
+            where FolderOf(file.Path) is var folder && folder != "Hosting" && folder != actor.Value
+            where file.Text.Contains($"new {actor.Key}(", StringComparison.Ordinal)
+            select $"{file.Path} starts {actor.Key}");
+    }
+
+    [Fact]
+    public void No_actor_above_Routing_takes_the_request_of_a_client()
+    {
+        var addressees = Sources().Where(file => ActorDeclaration().IsMatch(file.Text) && RequestHandler().IsMatch(file.Text)).ToArray();
+
+        Assert.Contains(addressees, file => file.Path.EndsWith("/HttpGatewayActor.cs", StringComparison.Ordinal));
+        Assert.DoesNotContain(addressees.Select(file => file.Path), path => LayerOf(FolderOf(path)) < LayerOf("Routing"));
     }
 
     // Below the fronts, the order of the layers rules out Keva's own HTTP types. That leaves the libraries.
@@ -82,6 +110,14 @@ public sealed class LayerTests
             references.Select(reference => (reference.From, reference.To)).Order());
         Assert.Equal(["D.cs", "E.cs"], FileReferences.LargestCycle(references));
     }
+
+    [GeneratedRegex(@"class (?<name>\w+)[^{;]*?: (?:ReceiveActor|UntypedActor)\b", RegexOptions.NonBacktracking)]
+    private static partial Regex ActorDeclaration();
+
+    [GeneratedRegex(
+        @"(?:Receive<|case |is |or )(?:Client(?:Write|Read\w*|Listing)|\w*Watch(?:Keys)?|CoordinateWrite|RequestReceived)\b",
+        RegexOptions.NonBacktracking)]
+    private static partial Regex RequestHandler();
 
     private static IEnumerable<(string Path, string Text)> Sources()
     {

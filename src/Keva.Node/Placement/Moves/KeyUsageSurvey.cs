@@ -79,7 +79,7 @@ internal sealed class KeyUsageSurvey(IReadOnlyActorRegistry actors, ClusterViewH
             ServesEtcd);
     }
 
-    private Task<T> AskAsync<T>(MemberView member, object request, T noAnswer) => actors.TryGet<SpacesActor>(out var spaces)
-        ? spaces.AskLightly(new AskMember(member.Id, request), Timeout, clock, inTurn: false, _ => noAnswer)
+    private Task<T> AskAsync<T>(MemberView member, object request, T noAnswer) => actors.TryGet<ForwarderActor>(out var others)
+        ? others.AskLightly(new AskMember(member.Id, request), Timeout, clock, inTurn: false, _ => noAnswer)
         : Task.FromResult(noAnswer);
 }

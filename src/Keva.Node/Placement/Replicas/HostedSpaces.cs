@@ -14,7 +14,7 @@ namespace Keva.Node.Placement.Replicas;
 
 /// <summary>Starts and stops this node's replicas, so that they match the table of spaces. It publishes the route to each space.</summary>
 /// <param name="context">The context of the <see cref="SpacesActor"/>, which becomes the parent of the replicas.</param>
-internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setup, SpaceHealthMonitor health, ForwardingActors forwarding)
+internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setup, SpaceHealthMonitor health, RoutingActors routing)
 {
     /// <summary>Once in this many ticks, the node asks the members of the other spaces for their status.</summary>
     private const int TicksPerSurvey = 4;
@@ -58,7 +58,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
             var change = new SpaceChanged(space, leaders[space.Group]);
             var host = hosted.GetValueOrDefault(space.Group) ?? Add(change);
             host.Change = change;
-            forwarding.Forwarder.Tell(change);
+            routing.Forwarder.Tell(change);
             host.Replica?.Tell(change);
             Host(host);
         }
@@ -177,7 +177,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
             host.PublishRoute(setup.Directory, ThisNode, IsConfirmed);
         }
 
-        forwarding.Responder.Forward(message);
+        routing.Responder.Forward(message);
     }
 
     public void OnReplicaGone(IActorRef sender)
@@ -251,7 +251,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
 
     private HostedSpace Add(SpaceChanged change)
     {
-        var remote = ForwarderActor.GatewayOf(forwarding.Forwarder, new GroupId(change.Space.Group));
+        var remote = ForwarderActor.GatewayOf(routing.Forwarder, new GroupId(change.Space.Group));
         var host = new HostedSpace(change, remote, new ClusterViewHolder(setup.InitialView))
         {
             HadReplica = setup.HasCheckpoint(new GroupId(change.Space.Group)),
@@ -265,7 +265,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         hosted.Remove(group);
         health.Remove(group);
         setup.Directory.Remove(group);
-        forwarding.Forwarder.Tell(new GroupDropped(new GroupId(group)));
+        routing.Forwarder.Tell(new GroupDropped(new GroupId(group)));
         var isOrigin = SuccessorOf(group) is not null;
         if (host.Replica is { } replica)
         {
@@ -319,7 +319,7 @@ internal sealed class HostedSpaces(IActorContext context, SpaceReplicaSetup setu
         // Random is not thread-safe, so each actor gets its own instance.
         var own = setup with { Gateway = setup.Gateway with { Session = session }, Random = new Random(setup.Random.Next()) };
         var change = host.Change;
-        var responder = forwarding.Responder;
+        var responder = routing.Responder;
         var checkpoint = CheckpointsOf(host.Space.Group);
         host.Replica = context.ActorOf(
             ActorProps.Create(() => new SpaceReplicaActor(own, change, checkpoint, responder)),

@@ -21,9 +21,6 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
 
-    // A replica answers this read only when it has applied everything that its group has committed.
-    private static readonly ClientRead Probe = new(SystemKeys.Spaces, ReadConsistency.Linearizable);
-
     /// <summary>Waits until all replicas of these groups serve, and all members have the current table of spaces.</summary>
     public async Task WaitAsync(params IEnumerable<string> groups)
     {
@@ -57,13 +54,13 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
     {
         // Only releases with this capability answer requests for group 0.
         var cannotAnswer = views.Current.FindMember(node)?.Capabilities?.HasFlag(NodeAbilities.WatchCount) == false;
-        if (cannotAnswer || !actors.TryGet<SpacesActor>(out var spaces))
+        if (cannotAnswer || !actors.TryGet<ForwarderActor>(out var forwarder))
         {
             return true;
         }
 
         // A starting node answers "joining", to clients as well. So do the releases up to 0.5, which cannot serve this read.
-        return await AskAsync(spaces, node, Probe) is ReadOutcome { Error: null or { Error: KevaError.Joining } };
+        return await AskAsync(forwarder, node, AwaitTable.Instance) is ReadOutcome { Error: null or { Error: KevaError.Joining } };
     }
 
     private async Task<bool> HasCaughtUpAsync(string name, NodeId voter)
@@ -79,7 +76,7 @@ internal sealed class ReplicaBarrier(ClusterViewHolder views, SpaceDirectory dir
         return directory.Find(space!) is { Others: var group }
             && await AskAsync(group, voter, AskSpaceStatus.Instance) is SpaceStatus { Error: null, Leader: not null, Health: var health }
             && voters.All(id => health.Members.Any(member => member.Id == id && member.Standing == MemberStanding.Serves))
-            && await AskAsync(group, voter, Probe) is ReadOutcome { Error: null };
+            && await AskAsync(group, voter, AwaitTable.Probe) is ReadOutcome { Error: null };
     }
 
     private Task<object?> AskAsync(IActorRef group, NodeId node, object request) =>

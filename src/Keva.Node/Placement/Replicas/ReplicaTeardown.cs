@@ -61,7 +61,7 @@ internal sealed class ReplicaTeardown(
         if (!HasStarted && host.Actors is not null)
         {
             HasStarted = true;
-            context.Parent.Tell(new ReplicaCloses(group));
+            context.Parent.Tell(new ReplicaCloses(group, host.Gateway));
         }
     }
 

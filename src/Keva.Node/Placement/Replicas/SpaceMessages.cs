@@ -8,12 +8,6 @@ using Keva.Store;
 
 namespace Keva.Node.Placement.Replicas;
 
-/// <summary>
-/// Lists all spaces. The store actor of the cluster's main Raft group (group 0) sends this message when it starts, and after each change to
-/// the table of spaces.
-/// </summary>
-internal sealed record SpacesChanged(SpaceTable Table);
-
 /// <summary>The space was removed from the table of spaces.</summary>
 internal sealed record SpaceDropped
 {

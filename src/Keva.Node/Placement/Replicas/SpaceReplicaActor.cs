@@ -25,12 +25,6 @@ namespace Keva.Node.Placement.Replicas;
 /// </summary>
 internal sealed class SpaceReplicaActor : ReceiveActor
 {
-    /// <summary>
-    /// A node without a replica fetches the changes for its clients' watches in pages of at most this many bytes. With this limit, clients
-    /// that read slowly cost that node little memory.
-    /// </summary>
-    private const int MaxPageBytes = 64 * 1024;
-
     private readonly SpaceReplicaSetup setup;
     private readonly IActorRef responder;
     private readonly GroupId group;
@@ -42,7 +36,6 @@ internal sealed class SpaceReplicaActor : ReceiveActor
     private readonly ReplicaTeardown teardown;
     private SpaceTable moved = SpaceTable.Empty;
     private IActorRef? snapshots;
-    private IActorRef? watches;
     private bool isComplete;
     private bool hasConsensusStarted;
     private bool isConfirmed;
@@ -67,12 +60,10 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         Receive<ConsensusStarted>(_ => OnMayTakePart(() => hasConsensusStarted = true));
         Receive<TableConfirmed>(_ => OnMayTakePart(() => isConfirmed = true));
         Receive<PrepareToStop>(OnPrepareToStop);
-        Receive<GatewayClosing>(OnClosing);
+        Receive<GatewayClosing>(_ => OnClosing());
         Receive<object>(
             request => Snapshots().Forward(request),
             request => request is OpenSpaceSnapshot or KeepSpaceSnapshot or ReadSpaceSnapshot or CloseSpaceSnapshot);
-        Receive<object>(request => (watches ??= StartWatches()).Forward(request), request => request is ReadWatch or EndWatch);
-        Receive<ReplicaCloses>(_ => (watches ?? host.Gateway).Tell(GatewayClosing.Instance));
         Receive<SpaceChanged>(OnSpace);
         Receive<SpaceDropped>(_ => teardown.Drop());
         Receive<RetireReplica>(_ => teardown.Retire());
@@ -199,9 +190,6 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         return snapshots;
     }
 
-    private IActorRef StartWatches() =>
-        Context.ActorOf(ActorProps.Create(() => new WatchPagesActor(host.Gateway, MaxPageBytes, setup.Now)), "watches");
-
     private void OnPrepareToStop(PrepareToStop message)
     {
         if (host.Actors is { } running && !teardown.HasStarted)
@@ -214,7 +202,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         }
     }
 
-    private void OnClosing(GatewayClosing message)
+    private void OnClosing()
     {
         if (teardown.HasStarted)
         {
@@ -222,7 +210,7 @@ internal sealed class SpaceReplicaActor : ReceiveActor
         }
         else
         {
-            (watches ?? host.Gateway).Forward(message);
+            responder.Forward(new DrainReplica(group, host.Gateway));
         }
     }
 

@@ -16,8 +16,8 @@ using Keva.Store;
 namespace Keva.Node.Placement.Replicas;
 
 /// <summary>
-/// The parent of this node's actors for all spaces and parts. It passes each message to <see cref="HostedSpaces"/> or to the forwarding,
-/// and writes what the <see cref="SpaceTableReconciler"/> decides.
+/// The parent of this node's replicas of spaces and parts. It passes each message to <see cref="HostedSpaces"/>, and writes what the
+/// <see cref="SpaceTableReconciler"/> decides.
 /// </summary>
 internal sealed class SpacesActor : ReceiveActor, IWithTimers
 {
@@ -25,7 +25,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private readonly SpaceReplicaSetup setup;
     private readonly SpaceHealthMonitor health;
-    private readonly RoundsSetup roundsSetup;
     private readonly HostedSpaces hosted;
     private readonly SpaceTableReconciler reconciler;
     private readonly TableConfirmation confirmation;
@@ -33,18 +32,13 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     private readonly BroadcastRequest drains = new(GatewayDrained.Instance);
     private SpaceTable table = SpaceTable.Empty;
     private IActorRef? mover;
-    private IActorRef? merges;
-    private IActorRef? rounds;
     private bool isWriting;
 
-    public SpacesActor(
-        SpaceReplicaSetup setup, SpaceHealthMonitor health, ForwardingSetup forwardingSetup, RoundsSetup roundsSetup, InboundPeers inbound)
+    public SpacesActor(SpaceReplicaSetup setup, SpaceHealthMonitor health, RoutingActors routing)
     {
         this.setup = setup;
         this.health = health;
-        this.roundsSetup = roundsSetup;
-        var forwarding = new ForwardingActors(Context, forwardingSetup, inbound);
-        hosted = new HostedSpaces(Context, setup, health, forwarding);
+        hosted = new HostedSpaces(Context, setup, health, routing);
         reconciler = new SpaceTableReconciler(setup, health);
         confirmation = new TableConfirmation(setup, hosted.Confirm);
         Receive<SpacesChanged>(OnSpaces);
@@ -52,23 +46,15 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<ReadOutcome>(outcome => confirmation.OnRead(outcome, Timers));
         Receive<ConfirmTable>(_ => confirmation.SendRead());
         Receive<WriteOutcome>(OnWritten);
-        Receive<ClientWrite>(write => (rounds ??= StartRounds()).Forward(write));
-        Receive<object>(request => (merges ??= StartMerges()).Forward(request), request => request is WatchKeys or UnwatchKeys);
+        Receive<AwaitTable>(_ => OnAwaitTable());
         ReceiveFromReplicas();
-        ReceiveFromPeers(forwarding);
         ReceiveStop();
-        setup.MembershipActor.Tell(WatchPeers.Instance);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     // If a replica fails, the whole node fails.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
-
-    private IActorRef StartMerges() => Context.ActorOf(
-        ActorProps.Create(() => new WatchMergeActor(setup.Groups, setup.Directory, setup.Gateway.LeaderWait)), "merges");
-
-    private IActorRef StartRounds() => Context.ActorOf(ActorProps.Create(() => new RoundsActor(roundsSetup)), "rounds");
 
     private void ReceiveFromReplicas()
     {
@@ -85,19 +71,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         Receive<RefillDone>(OnRefillDone);
     }
 
-    private void ReceiveFromPeers(ForwardingActors forwarding)
-    {
-        var started = setup.Now();
-        Receive<PeersChanged>(forwarding.OnPeers);
-        Receive<PeerConnected>(forwarding.OnConnected);
-        Receive<PeerDisconnected>(forwarding.OnDisconnected);
-        Receive<RequestReceived>(message => forwarding.Responder.Tell(message));
-        Receive<AskMember>(message => ForwarderActor.GatewayOf(forwarding.Forwarder, GroupId.Zero).Forward(message));
-        Receive<ClientRead>(OnBarrier);
-        Receive<CountWatches>(message => Sender.Tell(new WatchCount(setup.Directory.Watches.CountAbove(message.Prefix))));
-        Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(setup.Now() - started).TotalSeconds, setup.Directory.Usage.All)));
-    }
-
     private void ReceiveStop()
     {
         Receive<PrepareToStop>(message => handovers.Begin(message, Sender, hosted.Replicas));
@@ -107,10 +80,10 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Some node's <see cref="ReplicaBarrier"/> waits until this node has heard of a change.</summary>
-    private void OnBarrier(ClientRead probe)
+    private void OnAwaitTable()
     {
         hosted.Refresh();
-        setup.Cluster.Forward(probe);
+        setup.Cluster.Forward(AwaitTable.Probe);
     }
 
     // A replica may end while the node stops, before its actors have answered. The node must not wait for those answers.
@@ -128,9 +101,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
         ReportReplacements(message.Table);
         table = message.Table;
         mover ??= hasMoves ? Context.ActorOf(ActorProps.Create(() => new MoverActor(setup, health)), "mover") : null;
-
-        // Even if no part is left, a move may have brought keys of an ended session to group 0.
-        rounds ??= hasMoves && setup.Directory.Features.HasRounds ? StartRounds() : null;
         if (isOnlyLayout)
         {
             return;
@@ -159,7 +129,6 @@ internal sealed class SpacesActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
-        rounds ??= setup.Directory.Features is { HasRounds: true, HasGroups: true } ? StartRounds() : null;
         hosted.Tick();
         WriteNextChange();
     }

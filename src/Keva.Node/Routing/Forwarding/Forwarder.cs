@@ -72,7 +72,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
     /// <param name="message">A request of <see cref="SpaceRequests"/>, or an <see cref="AskMember"/> with such a request.</param>
     public void Add(GroupId id, object message, IActorRef requester, TimeSpan now)
     {
-        var (only, content) = message is AskMember one ? (one.Member, one.Request) : (NodeId.None, message);
+        var (only, content) = message is AskMember one ? (one.Member, NodeRequests.ToWire(one.Request)) : (NodeId.None, message);
         var group = groups.GetValueOrDefault(id) ?? new RemoteGroup(id, setup.ElectionTimeout) { IsDropped = id != GroupId.Zero };
         var request = new ForwardedRequest(++lastNumber, group, content, only, requester)
         {

@@ -49,6 +49,9 @@ internal sealed class ForwarderActor : UntypedActor, IWithTimers
             case ToGroup message:
                 forwarder.Add(message.Group, message.Request, Sender, setup.Now());
                 break;
+            case AskMember forNode:
+                forwarder.Add(GroupId.Zero, forNode, Sender, setup.Now());
+                break;
             case AnswerReceived message:
                 forwarder.OnAnswer(message, setup.Now());
                 break;

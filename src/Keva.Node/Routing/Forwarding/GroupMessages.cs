@@ -3,6 +3,12 @@ using Keva.Store;
 
 namespace Keva.Node.Routing.Forwarding;
 
+/// <summary>
+/// Lists all spaces. The store actor of the cluster's main Raft group (group 0) sends this message when it starts, and after each change to
+/// the table of spaces.
+/// </summary>
+internal sealed record SpacesChanged(SpaceTable Table);
+
 /// <summary>This space's record in the table of spaces has changed.</summary>
 /// <param name="Space">The new record.</param>
 /// <param name="PreferredLeader">The member that should lead the space.</param>

@@ -15,9 +15,12 @@ namespace Keva.Node.Routing.Forwarding;
 /// Passes the requests that other nodes forward to this node's replicas, and sends the answers back. It outlives every replica, so a
 /// replica that moves away loses no answer. Its parent answers the questions about the node itself.
 /// </summary>
-internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
+internal sealed class ResponderActor(ForwardingSetup setup, IActorRef coordinator) : UntypedActor
 {
     private const int ShortAnswerBytes = 1024;
+
+    // With pages of this size, watchers that read slowly cost the other node little memory.
+    private const int MaxPageBytes = 64 * 1024;
 
     private static readonly KevaFailure NotServed =
         new(KevaError.Joining, "this node has no replica of the space yet; nothing was done, ask another node");
@@ -27,11 +30,14 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
 
     private readonly PeerLinks peers = new(setup.Self, setup.Inbound);
     private readonly Dictionary<GroupId, ServedReplica> replicas = [];
+    private readonly Dictionary<GroupId, IActorRef> watches = [];
     private readonly List<RequestReceived> arrived = [];
     private bool isFlushScheduled;
     private long receivedCount;
 
     protected override void PreStart() => setup.Fitness?.Watch(new ActorProgress(Self, () => Volatile.Read(ref receivedCount)));
+
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
 
     protected override void OnReceive(object received)
     {
@@ -57,7 +63,10 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
                 break;
             case ReplicaCloses message:
                 replicas.Remove(message.Group);
-                Sender.Tell(message);
+                Drain(message.Group, message.Gateway);
+                break;
+            case DrainReplica message:
+                Drain(message.Group, message.Gateway);
                 break;
             case var report when !peers.TryHandle(report):
                 Unhandled(received);
@@ -87,31 +96,44 @@ internal sealed class ResponderActor(ForwardingSetup setup) : UntypedActor
             MaxBytes = request is ClientListing { Range.MaxAnswerBytes: > 0 and var bytes } ? bytes : int.MaxValue,
         };
         var replica = replicas.GetValueOrDefault(message.Group) is { HasData: true } served ? served : null;
-        if (request is DescribeReplica)
+        switch (NodeRequests.FromWire(message.Group, request))
         {
-            Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(requester));
+            case CoordinateWrite coordinated:
+                setup.Revisions.OrderWritesAfter(coordinated.Write.After);
+                coordinator.Tell(coordinated, ReplyTo(requester));
+                break;
+            case DescribeReplica:
+                Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(requester));
+                break;
+            case var question and (AwaitTable or CountWatches or AskKeyUsage):
+                Context.Parent.Tell(question, ReplyTo(requester));
+                break;
+            case AskSpaceStatus when replica is not null:
+                Answer(requester, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);
+                break;
+            case ReadWatch when replica is { Views.Current.IsReady: true }:
+                WatchesOf(replica).Tell(request, ReplyTo(requester));
+                break;
+            case EndWatch when replica is not null:
+                watches.GetValueOrDefault(replica.Group)?.Tell(request);
+                break;
+            case not ReadWatch when replica?.ReceiverOf(request) is { } receiver:
+                Pass(request, replica, receiver, ReplyTo(requester));
+                break;
+            default:
+                Answer(requester, NotServed);
+                break;
         }
-        else if (request is CountWatches or AskKeyUsage || (request is ClientRead && message.Group == GroupId.Zero))
-        {
-            Context.Parent.Tell(request, ReplyTo(requester));
-        }
-        else if (request is ClientWrite forCoordinator && message.Group == GroupId.Zero)
-        {
-            setup.Revisions.OrderWritesAfter(forCoordinator.After);
-            Context.Parent.Tell(request, ReplyTo(requester));
-        }
-        else if (request is AskSpaceStatus && replica is not null)
-        {
-            Answer(requester, SpaceStatus.Of(replica.Views, replica.Statistics) ?? (object)NotServed);
-        }
-        else if (replica?.ReceiverOf(request) is { } receiver)
-        {
-            Pass(request, replica, receiver, ReplyTo(requester));
-        }
-        else
-        {
-            Answer(requester, NotServed);
-        }
+    }
+
+    private IActorRef WatchesOf(ServedReplica replica) => watches.GetValueOrDefault(replica.Group) ?? (watches[replica.Group] =
+        Context.ActorOf(ActorProps.Create(() => new WatchPagesActor(replica.Gateway, MaxPageBytes, setup.Now))));
+
+    // The watches of other nodes end first. Their actor then passes the message on to the gateway.
+    private void Drain(GroupId group, IActorRef gateway)
+    {
+        (watches.Remove(group, out var pages) ? pages : gateway).Forward(GatewayClosing.Instance);
+        pages?.Tell(PoisonPill.Instance);
     }
 
     private void Pass(object request, ServedReplica replica, IActorRef receiver, ReplyRef reply)

@@ -6,7 +6,7 @@ using Keva.Raft;
 namespace Keva.Node.Routing.Forwarding;
 
 /// <summary>Notifies the <see cref="ResponderActor"/> that this replica takes requests from other nodes, or that it has changed.</summary>
-/// <param name="Host">Gets the requests for snapshots and for pages of watches.</param>
+/// <param name="Host">Gets the requests for snapshots.</param>
 /// <param name="IsComplete">Whether the replica had the space's data when it started.</param>
 /// <param name="IsWanted">Whether the table of spaces assigns a replica to this node.</param>
 internal sealed record ServedReplica(
@@ -20,12 +20,15 @@ internal sealed record ServedReplica(
     {
         // If this follower is no longer wanted, the group may have removed it already. It would then never learn of a commit.
         Delivery.Write or Delivery.Read => IsWanted || Views.Current.Leader == Views.Current.Self ? Gateway : null,
-        _ => request is not ReadWatch || Views.Current.IsReady ? Host : null,
+        _ => Host,
     };
 }
 
 /// <summary>
 /// The replica takes no more requests. Its parent sends this node's clients elsewhere, and forwards this message to the
-/// <see cref="ResponderActor"/>. That actor sends the message back to the replica after the last request that it passes on.
+/// <see cref="ResponderActor"/>. That actor closes the gateway after the last request that it passes on.
 /// </summary>
-internal sealed record ReplicaCloses(GroupId Group);
+internal sealed record ReplicaCloses(GroupId Group, IActorRef Gateway);
+
+/// <summary>The node stops, so the <see cref="ResponderActor"/> must end the watches of other nodes, and close the gateway.</summary>
+internal sealed record DrainReplica(GroupId Group, IActorRef Gateway);

@@ -20,8 +20,8 @@ internal sealed record RoundsSetup(
     NodeStatistics Statistics);
 
 /// <summary>
-/// Runs the node's <see cref="Coordinator"/> and <see cref="HoldRecovery"/>, and deletes keys that have outlived their session. It takes
-/// a <see cref="ClientWrite"/> like a gateway. Requests that arrive together share a round.
+/// Runs the node's <see cref="Coordinator"/> and <see cref="HoldRecovery"/>, and deletes keys that have outlived their session. Requests
+/// that arrive together share a round.
 /// </summary>
 internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
 {
@@ -77,8 +77,6 @@ internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
         }
     }
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Signal.Check, Signal.Check, CheckInterval, CheckInterval);
-
     protected override void OnReceive(object received)
     {
         Table = setup.Directory.Table;
@@ -87,16 +85,26 @@ internal sealed class RoundsActor : UntypedActor, IWithTimers, IRoundPorts
             case Signal.Flush:
                 OnFlush();
                 return;
-            case ClientWrite write:
+            case CoordinateWrite { Write: var write }:
                 var client = Sender;
                 coordinator.Add(write, outcome => client.Tell(outcome, ActorRefs.NoSender));
                 break;
+            case SpacesChanged:
+                // A cluster with one group has no rounds, and must not wake up for them. A move may have left keys of ended sessions.
+                if (setup.Directory.Features is { HasGroups: true } or { HasLayout: true } && !Timers.IsTimerActive(Signal.Check))
+                {
+                    Timers.StartPeriodicTimer(Signal.Check, Signal.Check, CheckInterval, CheckInterval);
+                }
+
+                return;
             case Answered message:
                 message.Handle();
                 break;
             case Signal.Tick:
                 OnTick();
                 break;
+            case Signal.Check when !setup.Directory.Features.HasRounds:
+                return;
             case Signal.Check:
                 OnCheck();
                 break;

@@ -1,0 +1,48 @@
+using Akka.Actor;
+using Keva.Node.Dispatch;
+using Keva.Node.Group;
+using Keva.Node.Remoting;
+using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Merging;
+using Keva.Node.Routing.Rounds;
+
+namespace Keva.Node.Routing;
+
+/// <summary>The children of the <see cref="RoutingActor"/>, which sends this message to its parent.</summary>
+internal sealed record RoutingActors(IActorRef Forwarder, IActorRef Responder, IActorRef Rounds, IActorRef Merges);
+
+/// <summary>The node is in a cluster, and takes forwarded requests from now on.</summary>
+/// <param name="Membership">Reports which peers are connected.</param>
+/// <param name="Placement">Answers the questions of the placement on other nodes.</param>
+internal sealed record OpenRouting(InboundPeers Inbound, IActorRef Membership, IActorRef Placement);
+
+/// <summary>The parent of the actors that route. Clients' requests go straight to them; it only answers questions about the node.</summary>
+internal sealed class RoutingActor : ReceiveActor
+{
+    private IActorRef placement = ActorRefs.Nobody;
+    private TimeSpan openedAt;
+
+    public RoutingActor(RoundsSetup setup, GroupSetup groups)
+    {
+        var (forwarding, directory) = (setup.Forwarding, setup.Directory);
+        var rounds = Context.ActorOf(ActorProps.Create(() => new RoundsActor(setup)), "rounds");
+        var actors = new RoutingActors(
+            Context.ActorOf(ActorProps.Create(() => new ForwarderActor(forwarding)), "forwarder"),
+            Context.ActorOf(ActorProps.Create(() => new ResponderActor(forwarding, rounds)), "responder"),
+            rounds,
+            Context.ActorOf(ActorProps.Create(() => new WatchMergeActor(groups, directory, forwarding.Gateway.LeaderWait)), "merges"));
+        Context.Parent.Tell(actors);
+        Receive<OpenRouting>(message =>
+        {
+            (placement, openedAt) = (message.Placement, groups.Now());
+            message.Inbound.Route(actors.Responder, actors.Forwarder);
+            message.Membership.Tell(WatchPeers.Instance, actors.Forwarder);
+            message.Membership.Tell(WatchPeers.Instance, actors.Responder);
+        });
+        Receive<object>(question => placement.Forward(question), question => question is FindReplica or AwaitTable);
+        Receive<CountWatches>(message => Sender.Tell(new WatchCount(directory.Watches.CountAbove(message.Prefix))));
+        Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(groups.Now() - openedAt).TotalSeconds, directory.Usage.All)));
+    }
+
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
+}

@@ -75,8 +75,16 @@ internal sealed class CommonRevision(IGroupRevisions stores, SpaceDirectory dire
         var latest = reads.Max(read => read.StoreRevision);
         return revision <= (clock.Features.UsesClock ? clock.Now : latest)
             ? null
-            : reads.Select(read => read.Error).FirstOrDefault(error => error is not null) ?? WatchRouter.NotReached(revision, latest);
+            : reads.Select(read => read.Error).FirstOrDefault(error => error is not null) ?? NotReached(revision, latest);
     }
+
+    public static KevaFailure NotReached(long revision, long latest) => new(
+        KevaError.Compacted,
+        $"These keys are at revision {latest}, so revision {revision} is of another space or cluster; "
+        + "list the keys again, and watch from the revision of that list.")
+    {
+        Revision = latest,
+    };
 
     private async Task<ReadOutcome[]> ReadAsync(IReadOnlyList<RaftGroup> groups, ReadConsistency consistency)
     {

@@ -25,7 +25,7 @@ internal sealed class MultiGroupList(GroupStores stores, SpaceTable table, ReadC
     {
         var isInOneGroup = table.Layout.OwnerOfAll(range.Prefix) is not null;
         var isStale = consistency == ReadConsistency.Stale;
-        if (range.Revision == 0 ? isInOneGroup || isStale : isInOneGroup && isStale)
+        if (table.IsEmpty || (range.Revision == 0 ? isInOneGroup || isStale : isInOneGroup && isStale))
         {
             return await ListAsync(range);
         }

@@ -9,6 +9,9 @@ namespace Keva.Node.Routing;
 /// <summary>Begins watches in a cluster whose Raft groups share one order of revisions.</summary>
 internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory directory)
 {
+    public static readonly KevaFailure SpaceIsGone = new(
+        KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
+
     public async Task<MergedWatch> WatchAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation)
     {
         var ahead = since?.ByGroup;
@@ -59,7 +62,7 @@ internal sealed class OrderedWatches(GroupStores stores, SpaceDirectory director
             return unread;
         }
 
-        return since.Spaces.Any(IsUnknown) ? WatchRouter.SpaceIsGone : null;
+        return since.Spaces.Any(IsUnknown) ? SpaceIsGone : null;
 
         bool IsUnknown(KeyValuePair<uint, long> named) => directory.Table.Groups.All(group => group.Number != named.Key);
     }

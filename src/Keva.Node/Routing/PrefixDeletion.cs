@@ -7,7 +7,7 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Routing;
 
 /// <summary>Deletes all keys with a prefix, group by group. An attempt may be repeated, and the counts add up.</summary>
-internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> prefix, CoordinatorClient? coordinator)
+internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> prefix, CoordinatorClient coordinator)
 {
     private int deleted;
     private long revision;
@@ -27,7 +27,7 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
             }
         }
 
-        if (failure is { IsHeld: true } && coordinator is not null)
+        if (failure is { IsHeld: true })
         {
             // Some key of a busy prefix may always be held, so a round deletes the rest.
             var rest = await coordinator.WriteAsync(Transaction.Of(TransactionStep.DeletePrefix(prefix)), spansGroups: true);

@@ -77,9 +77,6 @@ internal static class StemRules
         && (!transaction.IsBatch || transaction.Then.Any(Shares.IsPrefix))
         && !transaction.Then.Concat(transaction.Else).Any(step => Leases.IsLease(step.Session));
 
-    public static KevaFailure AdviseUpgrade(KevaFailure refusal) =>
-        refusal with { Message = $"{refusal.Message.TrimEnd('.')}. To allow this on any keys: keva cluster upgrade" };
-
     /// <summary>For a prefix that is not in one group: why no watch can follow it; null if a watch of several groups can.</summary>
     public static KevaFailure? ValidateWatch(Layout layout, ReadOnlyMemory<byte> prefix)
     {

@@ -12,9 +12,6 @@ namespace Keva.Node.Routing;
 /// </summary>
 internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
 {
-    public static readonly KevaFailure SpaceIsGone = new(
-        KevaError.Compacted, "A space with some of these keys was deleted or rebuilt; begin a new watch, and list the keys again.");
-
     private const int MaxSpacesShown = 5;
 
     private static readonly KevaFailure KeysHaveMoved = new(
@@ -54,7 +51,7 @@ internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
         if (first.Error is null && since?.Spaces.Keys.Except(spaces.Select(space => space.Group)).Any() == true)
         {
             first.Dispose();
-            return MergedWatch.Refused(SpaceIsGone);
+            return MergedWatch.Refused(OrderedWatches.SpaceIsGone);
         }
 
         // These waits are short. Cancelling one would leave the other parts open.
@@ -68,14 +65,6 @@ internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
         merged.Dispose();
         return MergedWatch.Refused(error);
     }
-
-    public static KevaFailure NotReached(long revision, long latest) => new(
-        KevaError.Compacted,
-        $"These keys are at revision {latest}, so revision {revision} is of another space or cluster; "
-        + "list the keys again, and watch from the revision of that list.")
-    {
-        Revision = latest,
-    };
 
     private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
         KevaError.BadRequest,
@@ -96,7 +85,7 @@ internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
         }
 
         var latest = await store.GetAsync(key);
-        return latest.Error ?? (latest.StoreRevision >= revision ? null : NotReached(revision, latest.StoreRevision));
+        return latest.Error ?? (latest.StoreRevision >= revision ? null : CommonRevision.NotReached(revision, latest.StoreRevision));
     }
 
     private async Task<KevaFailure?> ValidateMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)

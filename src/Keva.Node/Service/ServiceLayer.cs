@@ -5,6 +5,7 @@ using Keva.Node.Group.Requests;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Legacy;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
 using Keva.Node.Service.Access;
@@ -83,11 +84,12 @@ internal sealed class ServiceLayer
 
     private CheckedStore OpenKeys(GroupStores groups)
     {
-        var router = new KeyRouter(groups, setup.Spaces, setup.Readiness, setup.LeaderWait, setup.Clock)
+        var coordinator = new CoordinatorClient(
+            setup.Actors, setup.Views, setup.AnswerTimeout, setup.Clock, setup.Statistics.Gateway.Rounds);
+        var router = new KeyRouter(groups, setup.Spaces, setup.Readiness, coordinator, setup.LeaderWait, setup.Clock)
         {
             Statistics = setup.Statistics.Gateway,
-            Coordinator = new CoordinatorClient(
-                setup.Actors, setup.Views, setup.AnswerTimeout, setup.Clock, setup.Statistics.Gateway.Rounds),
+            ChooseRoutes = LegacyRoutes.Choose,
         };
         return new CheckedStore(router, setup.Rules)
         {

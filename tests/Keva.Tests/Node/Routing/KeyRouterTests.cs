@@ -1,7 +1,10 @@
 using System.Text;
 using Akka.Actor;
+using Akka.Hosting;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
+using Keva.Node.Routing.Legacy;
+using Keva.Node.Routing.Rounds;
 using Keva.Node.Service.Keys;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -22,7 +25,11 @@ public sealed class KeyRouterTests
     {
         var timeout = TimeSpan.FromSeconds(20);
         var groups = new GroupStores(cluster, directory, timeout, clock, route => spaces[route]);
-        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, TimeProvider.System), timeout, clock);
+        var coordinator = new CoordinatorClient(new ActorRegistry(), new ClusterViewHolder(cluster.View), timeout, clock, new());
+        store = new KeyRouter(groups, directory, new SpaceReadiness(directory, clock), coordinator, timeout, clock)
+        {
+            ChooseRoutes = LegacyRoutes.Choose,
+        };
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

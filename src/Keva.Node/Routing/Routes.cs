@@ -1,0 +1,25 @@
+using Keva.Node.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Routing.Rounds;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Rounds;
+
+namespace Keva.Node.Routing;
+
+/// <summary>Makes one attempt at each kind of request that can need several Raft groups.</summary>
+internal record Routes(GroupStores Stores, SpaceDirectory Directory, TransactionRouter Transactions)
+{
+    public virtual Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing) =>
+        Transactions.AttemptAsync(new KeyGroups(Directory.Table), transaction, routing);
+
+    public virtual Task<ListOutcome> ListAsync(MultiGroupList groups, KeyRange range) => groups.ListAtOneRevisionAsync(range, Directory);
+
+    public virtual async Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since, CancellationToken cancellation) =>
+        (await WatchGroupsAsync(prefix, WatchCursor.At(since), cancellation)).Watches[0].Watch;
+
+    public virtual Task<MergedWatch> WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
+        new OrderedWatches(Stores, Directory).WatchAsync(prefix, since, cancellation);
+}

@@ -1,0 +1,75 @@
+using Keva.Node.Contracts;
+using Keva.Node.Gateway;
+using Keva.Node.Group.Requests;
+using Keva.Node.Routing.Rounds;
+using Keva.Node.Watching;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Rounds;
+
+namespace Keva.Node.Routing;
+
+/// <summary>Makes one attempt at a transaction: in the group that has all its keys, as a read of several groups, or in a round.</summary>
+/// <param name="router">Gets the parts of a read.</param>
+internal sealed class TransactionRouter(GroupStores stores, CoordinatorClient coordinator, StoredAnswers answers, IKeyValueStore router)
+{
+    public Task<WriteOutcome> AttemptAsync(KeyGroups groups, Transaction transaction, WriteRouting routing)
+    {
+        if (StemRules.AreLiftedByRounds(transaction))
+        {
+            return RunAsync(groups.GroupOf(transaction), transaction, routing, Shares.SpanGroups(groups.Table.Layout, transaction));
+        }
+
+        return groups.Validate(transaction) switch
+        {
+            null => RunAsync(groups.GroupOf(transaction), transaction, routing, spansGroups: false),
+            _ when transaction.IsConditionalRead => ReadAsync(groups, transaction, isAtOneRevision: !transaction.IsBatch),
+            var refusal => RefuseAsync(groups, transaction, routing, refusal),
+        };
+    }
+
+    /// <param name="group">The group of the first key.</param>
+    public async Task<WriteOutcome> RunAsync(RaftGroup group, Transaction transaction, WriteRouting routing, bool spansGroups)
+    {
+        if (answers.RecordWrite(group, transaction) && await answers.FindDoneInGroupZeroAsync(transaction, routing) is { } done)
+        {
+            return done;
+        }
+
+        if (spansGroups)
+        {
+            return await RunInRoundAsync(group, transaction);
+        }
+
+        // Group 0 holds no keys. It gives this refusal to the end of a session with keys in other groups.
+        var outcome = await stores.TransactAsync(group, transaction, routing);
+        return RetryRules.ByCoordinator(outcome.Error) ? await coordinator.WriteAsync(transaction, spansGroups: group.IsMain) : outcome;
+    }
+
+    public Task<WriteOutcome> ReadAsync(KeyGroups groups, Transaction transaction, bool isAtOneRevision)
+    {
+        var each = new MultiGroupRead(stores, groups, reads => router.TransactAsync(reads with { IsBatch = transaction.IsBatch }));
+        return ConditionalRead.RunAsync(transaction, reads => each.ReadAsync(reads, isAtOneRevision));
+    }
+
+    // The keys may have been in one group when the client first sent this transaction.
+    public async Task<WriteOutcome> RefuseAsync(KeyGroups groups, Transaction transaction, WriteRouting routing, KevaFailure refusal) =>
+        await answers.FindDoneInGroupZeroAsync(transaction, routing)
+            ?? await answers.RefuseAsync(groups.GroupOf(transaction), transaction, refusal);
+
+    private async Task<WriteOutcome> RunInRoundAsync(RaftGroup first, Transaction transaction)
+    {
+        var outcome = await coordinator.WriteAsync(transaction, spansGroups: true);
+        if (transaction.IdempotencyKey.IsEmpty
+            || outcome.Error?.Error is not (KevaError.StoreFull or KevaError.DiskFull or KevaError.ValueTooLarge))
+        {
+            return outcome;
+        }
+
+        // Clients take these refusals as final, and the group that has refused cannot know whether an earlier attempt was done.
+        var stored = await answers.FindAsync(first, transaction);
+        return stored.Found
+            ? await stores.TransactAsync(first, KeptAnswers.RefusalOf(transaction))
+            : WriteOutcome.Failed(stored.Error ?? outcome.Error);
+    }
+}

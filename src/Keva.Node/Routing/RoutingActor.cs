@@ -3,6 +3,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Group;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Legacy;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
 

@@ -5,6 +5,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
+using Keva.Node.Routing.Legacy;
 using Keva.Node.State;
 using Keva.Store;
 

@@ -77,22 +77,6 @@ internal static class StemRules
         && (!transaction.IsBatch || transaction.Then.Any(Shares.IsPrefix))
         && !transaction.Then.Concat(transaction.Else).Any(step => Leases.IsLease(step.Session));
 
-    /// <summary>For a prefix that is not in one group: why no watch can follow it; null if a watch of several groups can.</summary>
-    public static KevaFailure? ValidateWatch(Layout layout, ReadOnlyMemory<byte> prefix)
-    {
-        if (HasSpread(layout, prefix, isPrefix: true))
-        {
-            return Refusal(
-                layout,
-                prefix,
-                $"Keys under '{KeyGroups.Excerpt(prefix)}' are spread, so a watch can cover only one stem "
-                + "until you run keva cluster upgrade");
-        }
-
-        var isMoving = layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.ForPrefix(prefix)).IsEmpty);
-        return isMoving ? KevaFailure.WrongGroup : null;
-    }
-
     private static string NameOf(ReadOnlyMemory<byte> key) =>
         SystemKeys.Contains(key.Span) ? "the session or lock" : $"'{KeyGroups.Excerpt(key)}'";
 
@@ -103,7 +87,7 @@ internal static class StemRules
     private static bool StaysInMain(Layout layout, ReadOnlySpan<byte> key) =>
         SystemKeys.Contains(key) || (layout.Homes.At(key) == Home.Main && layout.Rules.Map.At(key) == Home.Main);
 
-    private static bool HasSpread(Layout layout, ReadOnlyMemory<byte> key, bool isPrefix) =>
+    public static bool HasSpread(Layout layout, ReadOnlyMemory<byte> key, bool isPrefix) =>
         isPrefix ? layout.Homes.In(KeyInterval.ForPrefix(key)).Any(range => range.Home.IsSpread) : HomeOf(layout, key.Span).IsSpread;
 
     /// <summary>A key or prefix of the transaction that is not together with its first key; null if there is none.</summary>
@@ -136,7 +120,7 @@ internal static class StemRules
         ReadOnlySpan<byte> StemOf(ReadOnlyMemory<byte> key) => key.Span[..(home.StemLengthOf(key.Span) ?? key.Length)];
     }
 
-    private static KevaFailure Refusal(Layout layout, ReadOnlyMemory<byte> key, string reason)
+    public static KevaFailure Refusal(Layout layout, ReadOnlyMemory<byte> key, string reason)
     {
         var prefix = KeyGroups.Excerpt(key.Span.LastIndexOfAny("/:"u8) is >= 0 and var at ? key[..(at + 1)] : key);
         var space = HomeOf(layout, key.Span).Group;

@@ -5,6 +5,7 @@ using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Legacy;
 using Keva.Node.State;
 using Keva.Store.Commands;
 

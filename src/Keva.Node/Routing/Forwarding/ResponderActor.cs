@@ -5,6 +5,7 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Fitness;
 using Keva.Node.Remoting;
+using Keva.Node.Routing.Legacy;
 using Keva.Raft;
 using Keva.Raft.Messages;
 using Keva.Store.Commands;

@@ -4,6 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Remoting.Codec;
+using Keva.Node.Routing.Legacy;
 using Keva.Raft;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

@@ -3,6 +3,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
+using Keva.Node.Routing.Legacy;
 using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Checkpoints;

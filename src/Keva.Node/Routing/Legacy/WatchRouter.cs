@@ -3,8 +3,9 @@ using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Watching;
 using Keva.Store;
+using Keva.Store.Layouts;
 
-namespace Keva.Node.Routing;
+namespace Keva.Node.Routing.Legacy;
 
 /// <summary>
 /// Begins the watch of a prefix while each Raft group counts its own revisions. <see cref="OrderedWatches"/> takes over once the operator
@@ -24,7 +25,7 @@ internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
         directory.Usage.Record(prefix.Span, KeepReason.Watches);
         if (!groups.IsInOneGroup(prefix, out var group))
         {
-            return KeyWatch.Refused(StemRules.ValidateWatch(groups.Table.Layout, prefix) ?? SeveralGroups(groups, prefix));
+            return KeyWatch.Refused(ValidateWatch(groups.Table.Layout, prefix) ?? SeveralGroups(groups, prefix));
         }
 
         var watch = await BeginAsync(groups, group, prefix, since, cancellation);
@@ -66,6 +67,22 @@ internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
         return MergedWatch.Refused(error);
     }
 
+    /// <summary>For a prefix that is not in one group: why no watch can follow it; null if a watch of several groups can.</summary>
+    private static KevaFailure? ValidateWatch(Layout layout, ReadOnlyMemory<byte> prefix)
+    {
+        if (StemRules.HasSpread(layout, prefix, isPrefix: true))
+        {
+            return StemRules.Refusal(
+                layout,
+                prefix,
+                $"Keys under '{KeyGroups.Excerpt(prefix)}' are spread, so a watch can cover only one stem "
+                + "until you run keva cluster upgrade");
+        }
+
+        var isMoving = layout.Pending.Any(pending => !pending.Keys.Intersect(KeyInterval.ForPrefix(prefix)).IsEmpty);
+        return isMoving ? KevaFailure.WrongGroup : null;
+    }
+
     private static KevaFailure SeveralGroups(KeyGroups groups, ReadOnlyMemory<byte> prefix) => new(
         KevaError.BadRequest,
         $"The keys under '{KeyGroups.Excerpt(prefix)}' are in several Raft groups, which share no revisions until an operator runs "
@@ -90,7 +107,7 @@ internal sealed class WatchRouter(GroupStores stores, SpaceDirectory directory)
 
     private async Task<KevaFailure?> ValidateMergeAsync(KeyGroups groups, ReadOnlyMemory<byte> prefix, WatchCursor? since)
     {
-        if (StemRules.ValidateWatch(groups.Table.Layout, prefix) is { } refusal)
+        if (ValidateWatch(groups.Table.Layout, prefix) is { } refusal)
         {
             return refusal;
         }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Keva.Node.Watching;
 
-namespace Keva.Node.Routing;
+namespace Keva.Node.Routing.Legacy;
 
 /// <summary>Asks a node how many of its watches a space with this prefix would end. The answer is a <see cref="WatchCount"/>.</summary>
 internal sealed record CountWatches(ReadOnlyMemory<byte> Prefix);

@@ -1,12 +1,5 @@
-using System.Runtime.InteropServices;
-using Keva.Etcd.Transport;
-using Keva.Journal.Directories;
 using Keva.Node.Configuration;
-using Keva.Node.Hosting;
-using Keva.Node.Membership;
 using Keva.Node.Telemetry;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Cli.Hosting;

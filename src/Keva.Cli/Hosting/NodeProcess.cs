@@ -4,7 +4,6 @@ using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
-using Keva.Node.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,4 @@
 using Keva.Node.Gateway;
-using Keva.Raft.Driver;
 using Keva.Raft.Messages;
 
 namespace Keva.Node.Contracts;

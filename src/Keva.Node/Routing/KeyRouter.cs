@@ -1,11 +1,9 @@
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
 using Keva.Node.Routing.Rounds;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
-using Keva.Store.Rounds;
 
 namespace Keva.Node.Routing;
 

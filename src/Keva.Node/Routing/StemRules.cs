@@ -1,5 +1,4 @@
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
 using Keva.Store;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;

@@ -3,7 +3,6 @@ using Keva.Node.Contracts.Messages;
 using Keva.Node.Gateway;
 using Keva.Node.State;
 using Keva.Raft;
-using Keva.Store;
 using Keva.Store.Ranges;
 using Keva.Store.Rounds;
 

@@ -1,4 +1,3 @@
-using Keva.Store;
 using Keva.Store.Backups;
 
 namespace Keva.Node.Placement.Backups;

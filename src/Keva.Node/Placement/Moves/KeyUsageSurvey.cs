@@ -1,7 +1,6 @@
 using Akka.Hosting;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;

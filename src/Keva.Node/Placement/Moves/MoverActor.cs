@@ -2,7 +2,6 @@ using Akka.Actor;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Replicas;
-using Keva.Node.Routing;
 
 namespace Keva.Node.Placement.Moves;
 

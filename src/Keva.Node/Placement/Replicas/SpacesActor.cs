@@ -4,13 +4,8 @@ using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Events;
 using Keva.Node.Placement.Moves;
-using Keva.Node.Remoting;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
-using Keva.Node.Routing.Merging;
-using Keva.Node.Routing.Rounds;
-using Keva.Node.Watching;
-using Keva.Raft;
 using Keva.Store;
 
 namespace Keva.Node.Placement.Replicas;

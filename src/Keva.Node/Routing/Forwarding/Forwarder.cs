@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Rounds;
 using Keva.Raft;

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
 using Keva.Node.Remoting;
 using Keva.Node.Watching;
 using Keva.Raft;

@@ -2,7 +2,6 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Requests;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Watching;
 

@@ -80,7 +80,8 @@ public sealed class ClusterStatusReportTests
         Assert.Equal(
             [
                 "start host3 again with its directory, and kill a process that hangs first; if it answers on its own machine, "
-                    + "look at the network instead; if a disk is lost for good: keva cluster down host3",
+                    + "look at the network instead; if a disk is lost for good, replace its node: start it under the same name "
+                    + "with an empty directory and --join",
                 "until then, do not stop host1 or host2",
             ],
             report.Advice);

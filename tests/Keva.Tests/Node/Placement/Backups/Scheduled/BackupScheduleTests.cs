@@ -95,7 +95,7 @@ public sealed class BackupScheduleTests
 
         Assert.NotNull(node.Problem);
         Assert.Null(node.Schedule.StatusAt(node.Now).AgeSeconds);
-        Assert.InRange(node.Files.Count, 23, 25);
+        Assert.InRange(node.Written.Count, 23, 25);
     }
 
     [Fact]

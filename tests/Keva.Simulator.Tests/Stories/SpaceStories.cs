@@ -19,6 +19,10 @@ public sealed class SpaceStories
         var (main, far) = (cluster.Leader, cluster.LeaderOfSpace(prefix));
         Assert.NotEqual(main, far);
         cluster.Simulated.Network.Distance = (from, to) => TimeSpan.FromMilliseconds(from == far.Machine || to == far.Machine ? 60 : 0);
+
+        // The far node hears of this jump late, so its counter lags from now on.
+        var counter = main.Process.Spaces.Revisions;
+        counter.AdvanceTo(counter.Now + 1_000_000);
         var session = main.Call("a session", services => services.Sessions.CreateAsync(TimeSpan.FromHours(1))).Session;
         var bound = Transaction.Of(TransactionStep.Set(ScriptedNode.Bytes(prefix + "first"), default) with { Session = session });
 

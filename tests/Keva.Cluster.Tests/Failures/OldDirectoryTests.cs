@@ -124,7 +124,12 @@ public sealed class OldDirectoryTests(ITestOutputHelper output)
     private static void Copy(NodeUnderTest node)
     {
         var copy = Directory.CreateDirectory(node.DataDirectory + ".copy").FullName;
-        Array.ForEach(Directory.GetFiles(node.DataDirectory), file => File.Copy(file, Path.Combine(copy, Path.GetFileName(file))));
+
+        // A paused node still holds its lock.
+        foreach (var file in Directory.GetFiles(node.DataDirectory).Where(file => Path.GetFileName(file) != "lock"))
+        {
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        }
     }
 
     private static void RollBack(NodeUnderTest node)

@@ -154,7 +154,7 @@ public sealed partial class SpreadExampleTests(ITestOutputHelper output) : IAsyn
     [Fact]
     public async Task Only_the_unmarked_batches_of_the_client_are_refused_instead_of_taking_a_round()
     {
-        const string Client = "0123456789abcdef0123456789abcdef";
+        const string Client = "0123456789ab4def8123456789abcdef";
         var keys = TransferLoad.AccountsBelow("batch/", 40);
 
         // A released client retries without the sets that were cancelled, so each attempt may have another first key.

@@ -96,13 +96,15 @@ public sealed class OldDirectoryTests(ITestOutputHelper output)
         var leader = await cluster.LeaderAsync();
         var node = cluster.AllBut(leader)[0];
         await node.StopAsync();
-        await Eventually.BecomesTrueAsync(
-            async () => (await leader.Client.SetAsync("key", new string('v', 10_000))).IsSuccess
-                && await CommitIndexAsync(leader) > 100 && await RetainedEntriesAsync(leader) < 50,
-            "the leader trims its log");
 
         foreach (var program in new[] { await Releases.ProgramOfAsync(Releases.Neighbour), null })
         {
+            var before = await CommitIndexAsync(leader);
+            await Eventually.BecomesTrueAsync(
+                async () => (await leader.Client.SetAsync("key", new string('v', 10_000))).IsSuccess
+                    && await CommitIndexAsync(leader) > before + 100
+                    && (await Task.WhenAll(cluster.AllBut(node).Select(RetainedEntriesAsync))).Max() < 50,
+                "the others trim their logs");
             node.Program = program;
             node.Start();
             await node.WaitUntilReadyAsync();

@@ -41,7 +41,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
         Assert.DoesNotContain(leader.Name, await page.TextAsync("#source-text"), StringComparison.Ordinal);
         await page.WaitForTextAsync("#advice > :first-child", "do not stop");
         await page.WaitForTextAsync("#steps > :first-child", $"Start {leader.Name} again");
-        await page.WaitForTextAsync("#steps > :nth-child(3) code", $"keva cluster down {leader.Name}");
+        await page.WaitForTextAsync("#steps > :nth-child(3)", "replace its node");
         await page.WaitForTextAsync("#events", $"{successor.Name} leads");
         await page.SaveScreenshotAsync(Path.Combine(Screenshots, "failover.png"));
 

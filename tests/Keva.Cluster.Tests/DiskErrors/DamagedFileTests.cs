@@ -9,6 +9,7 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
 {
     private const int Keys = 3_000;
     private const string Needle = "a value that can be found in a file";
+    private const string Victim = "the one value that gets damaged";
 
     [Fact]
     public async Task A_node_with_a_damaged_file_refuses_to_start_and_names_the_file()
@@ -17,6 +18,7 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
             output, settings: [.. ElectionTimeouts.Quick, "journal.checkpoint-interval=200ms"]);
         var damaged = cluster.AllBut(await cluster.LeaderAsync())[0];
         var others = cluster.AllBut(damaged);
+        Assert.True((await others[0].Client.SetAsync("victim", Victim)).IsSuccess);
         await BulkLoad.RunAsync(others.Select(node => node.UserPort).ToArray(), connections: 16, Keys, Encoding.ASCII.GetBytes(Needle));
         Assert.Equal(Needle, (await damaged.Client.GetAsync(BulkLoad.KeyOf(Keys - 1))).Text);
 
@@ -26,10 +28,10 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
         {
             var file = Path.Combine(damaged.DataDirectory, name);
             var whole = await File.ReadAllBytesAsync(file);
-            foreach (var damage in new Action<byte[]>[] { FlipByteInValue, OverwritePage })
+            foreach (var damage in new Action<byte[], int>[] { FlipByteInValue, OverwritePage })
             {
                 var bytes = whole.ToArray();
-                damage(bytes);
+                CopiesOfVictim(whole).ForEach(at => damage(bytes, at));
                 await File.WriteAllBytesAsync(file, bytes);
                 await RefusesToStartAsync(damaged, file);
             }
@@ -81,17 +83,20 @@ public sealed class DamagedFileTests(ITestOutputHelper output)
         Assert.InRange(end.ErrorLines.Count(line => line.Contains("   at ", StringComparison.Ordinal)), 0, 1);
     }
 
-    private static void OverwritePage(byte[] bytes)
+    // SQLite leaves old copies of a value in unused space, where damage does no harm. Only one of the copies is in use.
+    private static List<int> CopiesOfVictim(byte[] file)
     {
-        const int PageSize = 4096;
-        var page = bytes.AsSpan().LastIndexOf(Encoding.ASCII.GetBytes(Needle)) / PageSize;
-        bytes.AsSpan(page * PageSize, PageSize).Fill(0xA5);
+        var value = Encoding.ASCII.GetBytes(Victim);
+        var copies = Enumerable.Range(0, file.Length).Where(at => file.AsSpan(at).StartsWith(value)).ToList();
+        Assert.NotEmpty(copies);
+        return copies;
     }
 
-    private static void FlipByteInValue(byte[] bytes)
+    private static void OverwritePage(byte[] bytes, int at)
     {
-        var at = bytes.AsSpan().LastIndexOf(Encoding.ASCII.GetBytes(Needle));
-        Assert.True(at >= 0, "the values are in the file");
-        bytes[at + 5] ^= 0x20;
+        const int PageSize = 4096;
+        bytes.AsSpan(at / PageSize * PageSize, PageSize).Fill(0xA5);
     }
+
+    private static void FlipByteInValue(byte[] bytes, int at) => bytes[at + 5] ^= 0x20;
 }

@@ -1,3 +1,4 @@
+using Keva.Benchmarks.Locks;
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
@@ -17,7 +18,7 @@ internal static class BenchRun
         new ScaleScenario(isSpread: true), new FootprintScenario(), new GrpcScenario(), new CheckpointScenario(),
         new OrderScenario(), new PartsScenario(), new BrokenLinkScenario(), new JoinScenario(), new OverloadScenario(),
         new QueueScenario(), new TransferScenario(), new PrefixDeleteScenario(), new OrderScenario(isLocal: true),
-        new SteadyMemoryScenario(), new SoakScenario(),
+        new LockScenario(), new SteadyMemoryScenario(), new SoakScenario(),
     ];
 
     public static IScenario[] ScenariosFor(BenchOptions options) =>
@@ -94,14 +95,23 @@ internal static class BenchRun
         if (options.IsAgainstEtcd)
         {
             yield return "etcd is driven over its own gRPC, with one connection to each node and one stream for each request under way.";
-            yield return $"'{EtcdCluster.UnsharedName}' has one gRPC connection for each request instead. Compare with the faster one.";
+        }
+
+        if (options.IsAgainstZooKeeper)
+        {
+            yield return "ZooKeeper is driven over its own protocol, with one session at each node. A read is a sync and a get.";
+        }
+
+        if (options.IsAgainstEtcd || options.IsAgainstZooKeeper)
+        {
+            yield return $"'*{Workload.UnsharedSuffix}' has a connection for each request instead. Compare with the faster one.";
         }
 
         yield return "Every write is synced to disk on a majority before it is acknowledged; reads are linearizable."
             + (options.IsAgainstEtcd ? " etcd has a larger quota than its default." : "");
         yield return FormattableString.Invariant(
             $"{options.Rounds} rounds of {options.Seconds:0.##} s each, in which the systems take turns; median (minimum–maximum).");
-        yield return "'CPU s/10k': processor seconds of all nodes together for 10,000 requests. "
+        yield return "'CPU µs/request': the processor time of all nodes together. "
             + "'disk B/B': bytes that the disk wrote, per byte of key and value.";
         if (options.Rounds < RoundsToCompare)
         {

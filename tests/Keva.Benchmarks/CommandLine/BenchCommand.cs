@@ -20,9 +20,9 @@ internal static class BenchCommand
 
     private static readonly Option<string[]> Against = new("--against")
     {
-        Description = "Also measure 'etcd', the 'ordinary' build of today's sources, or a git commit or tag, built like today's program. "
-            + "The systems take turns. Can be given once for each of the three.",
-        HelpName = "etcd|ordinary|COMMIT",
+        Description = "Also measure 'etcd', 'zookeeper', the 'ordinary' build of today's sources, or a git commit or tag, built like "
+            + "today's program. The systems take turns. Can be given once for each of the four.",
+        HelpName = "etcd|zookeeper|ordinary|COMMIT",
     };
 
     private static readonly Option<bool> EtcdUnshared = new("--etcd-unshared")
@@ -180,6 +180,10 @@ internal static class BenchCommand
         FsyncGuard.Verify(directory);
         var against = result.GetValue(Against) ?? [];
         var isAgainstEtcd = against.Contains(EtcdCluster.SystemName, StringComparer.Ordinal) && HasEtcd();
+        var isAgainstZooKeeper = against.Contains(ZooKeeperCluster.SystemName, StringComparer.Ordinal);
+        BenchmarkException.ThrowUnless(
+            !isAgainstZooKeeper || ZooKeeperCluster.Program is not null,
+            $"--against zookeeper needs {ZooKeeperCluster.Jar} and Java (on Debian: apt-get install zookeeper)");
         var ordinary = against.Contains(KevaBuild.OrdinaryName, StringComparer.Ordinal) ? KevaBuild.FindOrdinary() : null;
 
         // Check the machine before building anything, because a build would make it look busy.
@@ -195,6 +199,7 @@ internal static class BenchCommand
             Only = result.GetValue(ForBudgets) ? Budgets.WorkloadsForRelease : result.GetValue(Only) ?? [],
             IsWithBareServer = !result.GetValue(ForBudgets),
             IsAgainstEtcd = isAgainstEtcd,
+            IsAgainstZooKeeper = isAgainstZooKeeper,
             IsWithUnsharedEtcd = result.GetValue(EtcdUnshared),
             Release = release,
             Ordinary = ordinary,
@@ -216,7 +221,7 @@ internal static class BenchCommand
     }
 
     private static string[] CommitsIn(string[]? against) =>
-        [.. (against ?? []).Where(name => name is not (EtcdCluster.SystemName or KevaBuild.OrdinaryName))];
+        [.. (against ?? []).Where(name => name is not (EtcdCluster.SystemName or ZooKeeperCluster.SystemName or KevaBuild.OrdinaryName))];
 
     private static bool HasEtcd()
     {

@@ -28,6 +28,10 @@ internal sealed class FigureSet
         figure.Rounds.Add(value);
     }
 
+    /// <summary>Adds the processor time of all servers for each request.</summary>
+    public void AddCost(string workload, string system, double processorSeconds, double requests) =>
+        Add(workload, system, Metric.ProcessorPerRequest, processorSeconds / Math.Max(1, requests) * 1e6);
+
     public Figure? Find(string workload, string system, Metric metric) =>
         figures.Find(figure => figure.Workload == workload && figure.System == system && figure.Metric == metric);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Benchmarks.Figures;
+using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
 
 namespace Keva.Benchmarks.Reports;
@@ -81,8 +82,10 @@ internal static class TextReport
     {
         KevaBuild.Name => 0,
         EtcdCluster.SystemName => 2,
-        EtcdCluster.UnsharedName => 3,
-        BareKestrel.SystemName => 4,
+        EtcdCluster.SystemName + Workload.UnsharedSuffix => 3,
+        ZooKeeperCluster.SystemName => 4,
+        ZooKeeperCluster.SystemName + Workload.UnsharedSuffix => 5,
+        BareKestrel.SystemName => 6,
         _ => 1,
     };
 }

@@ -25,7 +25,8 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
         (KevaCluster)await StartAsync(new KevaCluster(KevaBuild.Current, Options.Directory, size));
 
     /// <summary>Starts a new cluster of each compared store.</summary>
-    public async Task<ServerCluster[]> StartStoresAsync(bool speaksEtcd = false)
+    /// <param name="suitsZooKeeper">Whether the scenario can drive ZooKeeper.</param>
+    public async Task<ServerCluster[]> StartStoresAsync(bool speaksEtcd = false, bool suitsZooKeeper = false)
     {
         var stores = new List<ServerCluster>();
         try
@@ -33,6 +34,11 @@ internal sealed class BenchContext(BenchOptions options, GeneratorProcess genera
             foreach (var start in StoresFor(speaksEtcd))
             {
                 stores.Add(await start());
+            }
+
+            if (suitsZooKeeper && Options.IsAgainstZooKeeper)
+            {
+                stores.Add(await StartAsync(new ZooKeeperCluster(Options.Directory)));
             }
         }
         catch

@@ -19,6 +19,9 @@ internal sealed record BenchOptions
 
     public bool IsAgainstEtcd { get; init; }
 
+    /// <summary>ZooKeeper takes part only in plain reads and writes, and in locks.</summary>
+    public bool IsAgainstZooKeeper { get; init; }
+
     /// <summary>Whether every load also measures etcd with a separate connection for each request in flight.</summary>
     public bool IsWithUnsharedEtcd { get; init; }
 

@@ -3,6 +3,7 @@ using System.Text;
 using Keva.Client;
 using Keva.LoadGenerator.Http;
 using Keva.LoadGenerator.Jobs;
+using Keva.LoadGenerator.Loops;
 
 namespace Keva.Benchmarks.Scenarios;
 
@@ -19,14 +20,29 @@ internal static class ClientLoad
         var began = Stopwatch.GetTimestamp();
         try
         {
-            await Task.WhenAll(Enumerable.Range(0, job.Connections).Select(caller => Task.Run(() => CallAsync(caller), cancellation)));
+            var callers = Enumerable.Range(0, job.Connections).Select(caller => Task.Run(() => CallAsync(caller), cancellation)).ToArray();
+            var begin = await UsageAtAsync(seconds: 0);
+            var end = await UsageAtAsync(job.Seconds);
+            await Task.WhenAll(callers);
+            return end.ResultSince(begin, new LoadCounts()) with
+            {
+                Requests = writes,
+                Writes = writes,
+                Errors = errors,
+                FirstError = firstError,
+                Seconds = job.Seconds,
+            };
         }
         finally
         {
             Array.ForEach(clients, client => client.Dispose());
         }
 
-        return new LoadResult { Requests = writes, Writes = writes, Errors = errors, FirstError = firstError, Seconds = job.Seconds };
+        async Task<MachineUsage> UsageAtAsync(double seconds)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(Math.Max(0, seconds - Measured())), cancellation);
+            return MachineUsage.Now(job.ServerProcesses);
+        }
 
         double Measured() => Stopwatch.GetElapsedTime(began).TotalSeconds - job.WarmUpSeconds;
 

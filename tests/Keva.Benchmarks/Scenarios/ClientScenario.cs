@@ -48,6 +48,7 @@ internal sealed class ClientScenario : IScenario
         await context.TakeTurnsAsync([Generator, cluster.Name], context.Options.Rounds, async (system, round) =>
         {
             await load.WaitUntilQuietAsync([cluster]);
+            var used = cluster.ProcessorSeconds;
             double throughput;
             if (system == Generator)
             {
@@ -64,6 +65,7 @@ internal sealed class ClientScenario : IScenario
             }
 
             context.Figures.Add(workload.Name, system, Metric.Throughput, throughput);
+            context.Figures.AddCost(workload.Name, system, cluster.ProcessorSeconds - used, throughput * context.Options.Seconds);
             BenchContext.Progress($"{workload.Name} round {round + 1} {system}: {throughput:#,0}/s");
         });
     }

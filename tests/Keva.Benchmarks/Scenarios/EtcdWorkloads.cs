@@ -1,14 +1,12 @@
-using System.Diagnostics;
 using System.Text;
 using Keva.LoadGenerator.Jobs;
-using Keva.LoadGenerator.Loops;
 using static Keva.LoadGenerator.Grpc.Protobuf;
 
 namespace Keva.Benchmarks.Scenarios;
 
 /// <summary>What programs on etcd do most, besides single reads and writes. An instance measures one round.</summary>
 /// <remarks>The numbers of the fields are those of <c>src/Keva.Etcd/etcd.proto</c>.</remarks>
-internal sealed class EtcdWorkloads(BenchContext context, int port, int[] serverProcesses, double warmUpSeconds) : IDisposable
+internal sealed class EtcdWorkloads(BlockingRound round, int port) : IDisposable
 {
     private const int InFlight = 64;
     private const int LeaseCount = 1000;
@@ -119,33 +117,5 @@ internal sealed class EtcdWorkloads(BenchContext context, int port, int[] server
         return connections[^1];
     }
 
-    /// <summary>Repeats each operation on a thread of its own.</summary>
-    private async Task<LoadResult> MeasureAsync(params Action[] operations)
-    {
-        await RepeatAllAsync(warmUpSeconds);
-        var begin = MachineUsage.Now(serverProcesses);
-        var counts = await RepeatAllAsync(context.Options.Seconds);
-        var end = MachineUsage.Now(serverProcesses);
-        var total = new LoadCounts();
-        Array.ForEach(counts, total.Add);
-        return end.ResultSince(begin, total);
-
-        Task<LoadCounts[]> RepeatAllAsync(double seconds) => Task.WhenAll(operations.Select(operation => Task.Factory.StartNew(
-            () => Repeat(operation, seconds), context.Cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
-    }
-
-    private LoadCounts Repeat(Action operation, double seconds)
-    {
-        var counts = new LoadCounts();
-        var first = Stopwatch.GetTimestamp();
-        do
-        {
-            context.Cancellation.ThrowIfCancellationRequested();
-            var began = Stopwatch.GetTimestamp();
-            operation();
-            counts.Success(isWrite: false, (long)Stopwatch.GetElapsedTime(began).TotalNanoseconds);
-        }
-        while (Stopwatch.GetElapsedTime(first).TotalSeconds < seconds);
-        return counts;
-    }
+    private Task<LoadResult> MeasureAsync(params Action[] operations) => round.MeasureAsync(operations);
 }

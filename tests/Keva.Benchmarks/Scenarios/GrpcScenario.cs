@@ -76,10 +76,7 @@ internal sealed class GrpcScenario : IScenario
             await context.TakeTurnsAsync(clusters, context.Options.Rounds, async (cluster, round) =>
             {
                 var port = cluster.PortOf(await cluster.LeaderAsync(context.Cancellation));
-
-                // The first round also waits for the compiler, in this process and in an ordinary build.
-                var warmUpSeconds = context.Options.WarmUpSeconds + (round == 0 ? context.Options.Seconds : 0);
-                using var client = new EtcdWorkloads(context, port, [.. cluster.ProcessIds], warmUpSeconds);
+                using var client = new EtcdWorkloads(new BlockingRound(context, cluster, round), port);
                 if (prepared.Add(cluster))
                 {
                     await load.PrepareAsync(workloads[0], cluster);

@@ -35,7 +35,7 @@ internal sealed class LoadMeasurement(BenchContext context)
     [
         .. clusters.Select(cluster => (workload, cluster)),
         .. clusters
-            .Where(cluster => cluster is EtcdCluster && (context.Options.IsWithUnsharedEtcd || workload.ValueBytes >= LargeValueBytes))
+            .Where(cluster => MayBeFasterUnshared(workload, cluster))
             .Select(cluster => (workload with { IsUnshared = true }, cluster)),
     ]);
 
@@ -110,7 +110,13 @@ internal sealed class LoadMeasurement(BenchContext context)
             await LoadAsync(
                 workload with { WriteShare = 0.5, Target = Target.AllNodes, Connections = WarmUpConnections },
                 cluster,
-                context.Options.ClusterWarmUpSeconds);
+                context.Options.ClusterWarmUpSeconds * cluster.WarmUpFactor);
+        }
+
+        if (cluster.WarmUpFactor > 1)
+        {
+            // Such a server optimises its code for each kind of load anew.
+            await LoadAsync(workload, cluster, context.Options.ClusterWarmUpSeconds * cluster.WarmUpFactor / 2);
         }
     }
 
@@ -164,6 +170,13 @@ internal sealed class LoadMeasurement(BenchContext context)
         }
     }
 
+    private bool MayBeFasterUnshared(Workload workload, ServerCluster cluster) => cluster switch
+    {
+        EtcdCluster => context.Options.IsWithUnsharedEtcd || workload.ValueBytes >= LargeValueBytes,
+        ZooKeeperCluster => workload.Connections > 1,
+        _ => false,
+    };
+
     private async Task MeasureAsync(Workload workload, ServerCluster cluster, int round)
     {
         var job = await JobAsync(workload, cluster, Math.Max(context.Options.Seconds, workload.MinimumSeconds));
@@ -176,7 +189,7 @@ internal sealed class LoadMeasurement(BenchContext context)
                 DiskCounters = DiskUsage.CountersOf(context.Options.Directory),
             },
             context.Cancellation);
-        var system = workload.IsUnshared && cluster is EtcdCluster ? EtcdCluster.UnsharedName : cluster.Name;
+        var system = workload.IsUnshared && cluster is not KevaCluster ? cluster.Name + Workload.UnsharedSuffix : cluster.Name;
         Record(workload.Name, system, round, result);
         if (result.Writes > 0 && system != BareKestrel.SystemName)
         {
@@ -216,10 +229,10 @@ internal sealed class LoadMeasurement(BenchContext context)
         Add(Metric.P99, result.P99 / 1000);
         Add(Metric.P999, result.P999 / 1000);
         Add(Metric.Maximum, result.Maximum / 1000);
-        Add(Metric.ProcessorCost, result.ServerProcessorSeconds / result.Requests * 10_000);
+        context.Figures.AddCost(workload, system, result.ServerProcessorSeconds, result.Requests);
         Add(Metric.ContextSwitches, (double)result.ServerContextSwitches / result.Requests);
         Add(Metric.PageFaults, (double)result.ServerPageFaults / result.Requests);
-        Add(Metric.DriverCost, result.GeneratorProcessorSeconds / result.Requests * 10_000);
+        Add(Metric.DriverCost, result.GeneratorProcessorSeconds / result.Requests * 1e6);
         var speed = FormattableString.Invariant(
             $"{result.Requests / result.Seconds:#,0}/s, p50 {result.P50 / 1000:0.000} ms, p99 {result.P99 / 1000:0.000} ms");
         BenchContext.Progress($"{workload} round {round + 1} {system}: {speed}, {result.Errors} errors {result.FirstError}");

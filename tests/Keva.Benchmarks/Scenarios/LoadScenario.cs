@@ -25,7 +25,7 @@ internal sealed class LoadScenario : IScenario
 
     public async Task RunAsync(BenchContext context)
     {
-        var stores = await context.StartStoresAsync();
+        var stores = await context.StartStoresAsync(suitsZooKeeper: true);
         try
         {
             await using var bare = context.Options.IsWithBareServer ? await context.StartBareAsync() : null;

@@ -79,6 +79,7 @@ internal sealed class OrderScenario(bool isLocal = false) : IScenario
         WriteShare = writeShare,
         Keys = Keys,
         ValueBytes = ValueBytes,
+        ServerProcesses = [.. cluster.ProcessIds],
     };
 
     private sealed class Turn(BenchContext context, string workload, KevaCluster cluster)
@@ -122,6 +123,7 @@ internal sealed class OrderScenario(bool isLocal = false) : IScenario
                 job with { Seconds = context.Options.Seconds, WarmUpSeconds = context.Options.WarmUpSeconds }, context.Cancellation);
             Add(Metric.Throughput, result.Requests / result.Seconds);
             Add(Metric.Errors, result.Errors);
+            context.Figures.AddCost(workload, cluster.Name, result.ServerProcessorSeconds, result.Requests);
         }
 
         // The client of release 332313e batches single reads in this form.

@@ -80,6 +80,7 @@ internal sealed class PartsScenario : IScenario
                 limits.ForEach(limit => limit.Set(null));
                 context.Figures.Add(name, side.Name, Metric.Throughput, result.Requests / result.Seconds);
                 context.Figures.Add(name, side.Name, Metric.Errors, result.Errors);
+                context.Figures.AddCost(name, side.Name, result.ServerProcessorSeconds, result.Requests);
             });
         }
     }
@@ -95,5 +96,6 @@ internal sealed class PartsScenario : IScenario
         WriteShare = 1,
         Keys = Keys,
         ValueBytes = ValueBytes,
+        ServerProcesses = [.. cluster.ProcessIds],
     };
 }

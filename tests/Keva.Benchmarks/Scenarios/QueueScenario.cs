@@ -40,15 +40,21 @@ internal sealed class QueueScenario : IScenario
             await AddAsync(url, name, name is ReadyBacklog or DelayedBacklog ? Backlog : 0, delay);
         }
 
-        await MeasureRateAsync(url, "warm-up", context.Options.ClusterWarmUpSeconds, context.Cancellation);
+        await RunJobsAsync(cluster, url, "warm-up", context.Options.ClusterWarmUpSeconds, context.Cancellation);
         await context.TakeTurnsAsync(wanted, context.Options.Rounds, async (workload, round) =>
         {
             await load.WaitUntilQuietAsync([cluster]);
-            var (metric, value) = workload.Name == Idle
-                ? (Metric.Writes, await CountIdleWritesAsync(url, context.Options.Seconds, context.Cancellation))
-                : (Metric.Jobs, await MeasureRateAsync(url, workload.Name, context.Options.Seconds, context.Cancellation));
-            context.Figures.Add(workload.Name, KevaBuild.Name, metric, value);
-            BenchContext.Progress($"{workload.Name} round {round + 1}: {value:#,0} {metric.Heading}");
+            if (workload.Name == Idle)
+            {
+                var writes = await CountIdleWritesAsync(url, context.Options.Seconds, context.Cancellation);
+                context.Figures.Add(Idle, KevaBuild.Name, Metric.Writes, writes);
+                return;
+            }
+
+            var (jobs, seconds, used) = await RunJobsAsync(cluster, url, workload.Name, context.Options.Seconds, context.Cancellation);
+            context.Figures.Add(workload.Name, KevaBuild.Name, Metric.Jobs, jobs / seconds);
+            context.Figures.AddCost(workload.Name, KevaBuild.Name, used, jobs);
+            BenchContext.Progress($"{workload.Name} round {round + 1}: {jobs / seconds:#,0} {Metric.Jobs.Heading}");
         });
     }
 
@@ -62,15 +68,16 @@ internal sealed class QueueScenario : IScenario
         }
     }
 
-    private static async Task<double> MeasureRateAsync(string url, string name, double seconds, CancellationToken cancellation)
+    private static async Task<(int Jobs, double Seconds, double ProcessorSeconds)> RunJobsAsync(
+        KevaCluster cluster, string url, string name, double seconds, CancellationToken cancellation)
     {
         var jobs = (int)Math.Ceiling(seconds * JobsPerSecondOfRound);
         await AddAsync(url, name, jobs, TimeSpan.Zero);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var finished = 0;
-        var began = Stopwatch.GetTimestamp();
+        var (began, used) = (Stopwatch.GetTimestamp(), cluster.ProcessorSeconds);
         await WorkAsync(url, name, () => Interlocked.Increment(ref finished) == jobs ? stop.CancelAsync() : Task.CompletedTask, stop.Token);
-        return finished / Stopwatch.GetElapsedTime(began).TotalSeconds;
+        return (finished, Stopwatch.GetElapsedTime(began).TotalSeconds, cluster.ProcessorSeconds - used);
     }
 
     private static async Task<double> CountIdleWritesAsync(string url, double seconds, CancellationToken cancellation)

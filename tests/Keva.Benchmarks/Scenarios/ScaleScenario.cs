@@ -53,7 +53,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
 
     private Load[] Loads => isSpread ? SpreadLoads : SpaceLoads;
 
-    /// <summary>Adds each arrangement's throughput relative to the arrangement of three nodes with the highest median.</summary>
+    /// <summary>Adds each arrangement's throughput relative to the better arrangement of three nodes, and to three clusters.</summary>
     public static void AddRatios(FigureSet figures, string workload)
     {
         var best = new[] { ThreeAtLeader, ThreeAtAny }.Select(Throughput).MaxBy(figure => figure?.Median);
@@ -62,6 +62,11 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
             foreach (var ratio in Measurement.Ratio(Throughput(system), best)?.Rounds ?? [])
             {
                 figures.Add(workload, system, Metric.OverBestOfThree, ratio);
+            }
+
+            foreach (var ratio in Measurement.Ratio(Throughput(system), Throughput(ThreeClusters))?.Rounds ?? [])
+            {
+                figures.Add(workload, system, Metric.OverThreeClusters, ratio);
             }
         }
 
@@ -72,7 +77,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
     {
         // Create the cgroups first: if that fails, no time is lost. They can be removed only after the nodes have ended.
         var parent = CgroupParent.OfThisProcess();
-        var hasThreeClusters = Array.Exists(Loads, load => load.HasThreeClusters && context.IsWanted(load.Name));
+        var hasThreeClusters = Array.Exists(Loads, load => load.IsSpread && context.IsWanted(load.Name));
         var limits = new List<ProcessorLimit>();
         try
         {
@@ -132,7 +137,7 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
             // With spread keys, only the .NET client finds the leaders. It does so from any one address.
             var impossible = !isSpread ? null : load.UsesClient ? NineAtAny : NineAtLeaders;
             Arrangement[] possible = [.. arrangements.Where(arrangement => arrangement.System != impossible)];
-            possible = load.HasThreeClusters ? [.. possible, new(ThreeClusters, small, IsAtLeaders: load.UsesClient)] : possible;
+            possible = load.IsSpread ? [.. possible, new(ThreeClusters, small, IsAtLeaders: load.UsesClient)] : possible;
             await context.TakeTurnsAsync(possible, context.Options.Rounds, async (arrangement, round) =>
             {
                 await measurement.WaitUntilQuietAsync([.. small.Clusters, .. nine.Clusters]);
@@ -189,14 +194,10 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         var perSecond = result.Requests / result.Seconds;
         Add(Metric.Throughput, perSecond);
         Add(Metric.Errors, result.Errors);
-        if (!load.UsesClient)
-        {
-            Add(Metric.ProcessorPerRequest, result.ServerProcessorSeconds / result.Requests * 1e6);
-            Add(Metric.ContextSwitches, (double)result.ServerContextSwitches / result.Requests);
-            Add(Metric.PageFaults, (double)result.ServerPageFaults / result.Requests);
-            Add(Metric.Processor, result.ServerProcessorSeconds / result.Seconds / side.Nodes.Count * 100);
-        }
-
+        context.Figures.AddCost(load.Name, system, result.ServerProcessorSeconds, result.Requests);
+        Add(Metric.ContextSwitches, (double)result.ServerContextSwitches / result.Requests);
+        Add(Metric.PageFaults, (double)result.ServerPageFaults / result.Requests);
+        Add(Metric.Processor, result.ServerProcessorSeconds / result.Seconds / side.Nodes.Count * 100);
         BenchContext.Progress($"{load.Name} round {round + 1} {system}: {perSecond:#,0}/s, {result.Errors} errors {result.FirstError}");
 
         void Add(Metric metric, double value) => context.Figures.Add(load.Name, system, metric, value);
@@ -231,8 +232,6 @@ internal sealed class ScaleScenario(bool isSpread = false) : IScenario
         public int Keys { get; init; } = IsSpread ? SpreadKeys : FewKeys;
 
         public bool IsUnbatched { get; init; }
-
-        public bool HasThreeClusters => IsSpread && !IsUnbatched;
 
         public string Title => (WriteShare > 0 ? "durable writes" : "linearizable reads") + FormattableString.Invariant(
             $", {Connections} {Callers}: 9 nodes with {Division} against 3 nodes, each node held to {ShareOfCore * 100:0}% of a core")

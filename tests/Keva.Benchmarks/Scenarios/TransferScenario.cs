@@ -51,12 +51,13 @@ internal sealed class TransferScenario : IScenario
             await new LoadMeasurement(context).WaitUntilQuietAsync([unspread, spread]);
             await using var keva = new KevaClient((await cluster.LeaderAsync(context.Cancellation)).Url);
             await CallAsync(keva, load, context.Options.WarmUpSeconds, context.Cancellation);
-            var began = Stopwatch.GetTimestamp();
+            var (began, used) = (Stopwatch.GetTimestamp(), cluster.ProcessorSeconds);
             var times = await CallAsync(keva, load, context.Options.Seconds, context.Cancellation);
             context.Figures.Describe(load.Name, load.Title);
             context.Figures.Add(load.Name, cluster.Name, Metric.Throughput, times.Length / Stopwatch.GetElapsedTime(began).TotalSeconds);
             context.Figures.Add(load.Name, cluster.Name, Metric.P50, times[times.Length / 2]);
             context.Figures.Add(load.Name, cluster.Name, Metric.P99, times[times.Length * 99 / 100]);
+            context.Figures.AddCost(load.Name, cluster.Name, cluster.ProcessorSeconds - used, times.Length);
         });
     }
 

@@ -14,6 +14,9 @@ internal enum Target
 /// <summary>A kind of load.</summary>
 internal sealed record Workload(string Name, double WriteShare, Target Target, int Connections)
 {
+    /// <summary>In reports, this follows the name of a peer that has a connection for each request.</summary>
+    public const string UnsharedSuffix = "-unshared";
+
     public int Keys { get; init; } = 1000;
 
     public int ValueBytes { get; init; } = 100;
@@ -21,7 +24,7 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
     /// <summary>Whether the generator sends each request by itself, as many separate clients do, instead of several at once.</summary>
     public bool IsUnbatched { get; init; }
 
-    /// <summary>Whether each gRPC request has its own connection. Otherwise all requests to a node share one connection.</summary>
+    /// <summary>Whether each request has its own connection, even if the protocol lets all requests share one.</summary>
     public bool IsUnshared { get; init; }
 
     /// <summary>The bytes of all values together.</summary>

@@ -14,9 +14,6 @@ internal sealed class EtcdCluster(string parentDirectory, HostNetwork? hosts = n
 {
     public const string SystemName = "etcd";
 
-    /// <summary>The name in reports if each request has its own connection.</summary>
-    public const string UnsharedName = "etcd-unshared";
-
     // The largest quota that etcd's documentation recommends.
     private const long QuotaBytes = 8L << 30;
 

@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Text.Json;
 using Keva.Benchmarks.Hosts;
 using Keva.LoadGenerator.Jobs;
+using Keva.LoadGenerator.Measuring;
 using Keva.Tests;
 
 namespace Keva.Benchmarks.Servers;
@@ -37,9 +39,15 @@ internal abstract class ServerCluster : IAsyncDisposable
 
     public abstract DialectName Dialect { get; }
 
+    /// <summary>How many times as long as the other systems this one needs to reach its full speed.</summary>
+    public virtual double WarmUpFactor => 1;
+
     public IReadOnlyList<ServerNode> Nodes { get; private set; }
 
     public IEnumerable<int> ProcessIds => Nodes.Select(node => node.ProcessId);
+
+    /// <summary>The processor time that all nodes have used so far.</summary>
+    public double ProcessorSeconds => ProcessUsage.OfAll(ProcessIds).ProcessorSeconds;
 
     protected string ClusterDirectory => directory;
 
@@ -159,7 +167,7 @@ internal abstract class ServerCluster : IAsyncDisposable
         {
             return await attempt();
         }
-        catch (Exception exception) when (exception is HttpRequestException or SocketException or System.Text.Json.JsonException
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or IOException or JsonException
             || (exception is TaskCanceledException && !cancellation.IsCancellationRequested))
         {
             return false;

@@ -4,7 +4,7 @@ namespace Keva.LoadGenerator.Http;
 /// A request in which only the keys change. All keys have the same length. So the next request only needs new digits in
 /// the bytes of the last one.
 /// </summary>
-/// <param name="bytes">A whole HTTP/1.1 request, or the body of a gRPC request.</param>
+/// <param name="bytes">A whole HTTP/1.1 request, the body of a gRPC request, or the frames of a request to ZooKeeper.</param>
 /// <param name="keyOffsets">Where the bytes contain a key of <paramref name="keySpace"/>.</param>
 internal sealed class RequestTemplate(byte[] bytes, int[] keyOffsets, KeySpace keySpace)
 {

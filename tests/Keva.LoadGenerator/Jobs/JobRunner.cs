@@ -27,8 +27,12 @@ internal static class JobRunner
         }
     }
 
-    public static IDialect DialectOf(DialectName name, KeySpace keys) =>
-        name == DialectName.Keva ? new KevaDialect(keys) : new EtcdDialect(keys);
+    public static IDialect DialectOf(DialectName name, KeySpace keys) => name switch
+    {
+        DialectName.Keva => new KevaDialect(keys),
+        DialectName.Etcd => new EtcdDialect(keys),
+        _ => new ZooKeeperDialect(keys),
+    };
 
     private static IEnumerable<ILoadConnection> ConnectionsOf(LoadJob job)
     {
@@ -39,11 +43,12 @@ internal static class JobRunner
             .ToArray();
         var callers = Enumerable.Range(0, job.Connections)
             .Select(number => new Caller(job, dialects[number % job.Ports.Length], fill, job.Ports[number % job.Ports.Length], number));
-        return job switch
+        IEnumerable<IEnumerable<Caller>> sharers = job.IsMultiplexed ? callers.GroupBy(caller => caller.Port) : callers.Chunk(1);
+        return job.Dialect switch
         {
-            { Dialect: DialectName.Keva } => callers.Select(caller => new HttpConnection(caller)),
-            { IsMultiplexed: true } => callers.GroupBy(caller => caller.Port).Select(group => new GrpcConnection(group)),
-            _ => callers.Select(caller => new GrpcConnection([caller])),
+            DialectName.Keva => callers.Select(caller => new HttpConnection(caller)),
+            DialectName.Etcd => sharers.Select(group => new GrpcConnection(group)),
+            _ => sharers.Select(group => new ZooKeeperConnection(group)),
         };
     }
 

@@ -8,6 +8,9 @@ internal enum DialectName
 
     /// <summary>etcd's gRPC.</summary>
     Etcd,
+
+    /// <summary>ZooKeeper's own protocol.</summary>
+    ZooKeeper,
 }
 
 /// <summary>What the connections of a job do.</summary>
@@ -39,7 +42,7 @@ internal sealed record LoadJob
     /// <summary>How many requests are in flight. Each has its own connection, unless <see cref="IsMultiplexed"/> applies.</summary>
     public required int Connections { get; init; }
 
-    /// <summary>Whether all gRPC requests to a port share one connection, as the requests of etcd's own client do.</summary>
+    /// <summary>Whether all requests to a port share one connection, as with etcd's and ZooKeeper's own clients.</summary>
     public bool IsMultiplexed { get; init; } = true;
 
     /// <summary>The number of threads. The connections are distributed evenly among them.</summary>

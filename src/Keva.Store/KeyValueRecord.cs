@@ -26,6 +26,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     private const int LifetimeFlags = 3;
     private const int KeyOnlyFlag = 4;
     private const int ReleasedFlag = 8;
+    private const int FastHashFlag = (int)(RecordHash.FastMark >> Lifetime.MarksShift);
 
     private readonly byte[]? memory;
     private readonly int start;
@@ -40,7 +41,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     public ReadOnlyMemory<byte> Key => memory.AsMemory(FindKey(out var length), length);
 
-    public ReadOnlyMemory<byte> Value => KeptValue[Lifetime.SizeOf(LifetimeMarks)..];
+    public ReadOnlyMemory<byte> Value => KeptValue[Lifetime.SizeOf(Marks)..];
 
     /// <summary>The value as it is stored: the record's <see cref="Lifetime"/>, if it has one, precedes the value.</summary>
     public ReadOnlyMemory<byte> KeptValue => memory.AsMemory(FindValue(out var length), length);
@@ -58,18 +59,19 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
     public long Version => ReadNumbers().Version;
 
     /// <summary>
-    /// The version as it is stored: its highest byte says which parts of a lifetime precede the value (see <see cref="Lifetime"/>).
+    /// The version as it is stored: its highest byte says which parts of a lifetime precede the value (see <see cref="Lifetime"/>), and
+    /// which hash the record has.
     /// </summary>
-    public long KeptVersion => Version | LifetimeMarks;
+    public long KeptVersion => Version | Marks;
 
-    public Lifetime Lifetime => HasLifetime ? Lifetime.Read(LifetimeMarks, ValueSpan) : default;
+    public Lifetime Lifetime => HasLifetime ? Lifetime.Read(Marks, ValueSpan) : default;
 
     public RecordView View
     {
         get
         {
             var (create, mod, version, _) = ReadNumbers();
-            return new RecordView(KeySpan, ValueSpan, create, mod, version | LifetimeMarks);
+            return new RecordView(KeySpan, ValueSpan, create, mod, version | Marks);
         }
     }
 
@@ -109,7 +111,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     private int Flags => memory![start];
 
-    private long LifetimeMarks => (long)(Flags & LifetimeFlags) << Lifetime.MarksShift;
+    private long Marks => (long)(Flags & (LifetimeFlags | FastHashFlag)) << Lifetime.MarksShift;
 
     private ReadOnlySpan<byte> ValueSpan => memory.AsSpan(FindValue(out var length), length);
 
@@ -195,7 +197,7 @@ public readonly struct KeyValueRecord : IEquatable<KeyValueRecord>
 
     public bool Equals(KeyValueRecord other) =>
         IsSameLocation(other)
-        || (!IsNone && !other.IsNone && LifetimeMarks == other.LifetimeMarks
+        || (!IsNone && !other.IsNone && Marks == other.Marks
             && memory.AsSpan(start + 1, Size - 1).SequenceEqual(other.memory.AsSpan(other.start + 1, other.Size - 1)));
 
     public override bool Equals(object? obj) => obj is KeyValueRecord other && Equals(other);

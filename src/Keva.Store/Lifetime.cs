@@ -32,11 +32,11 @@ public readonly record struct Lifetime(long EndsAt, UInt128 Session)
     /// <summary><see cref="EndsAt"/> as a date; null for never.</summary>
     public DateTimeOffset? EndDate => EndsAt == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(EndsAt);
 
-    /// <summary>The version without the lifetime flags in its highest byte.</summary>
+    /// <summary>The version without the flags in its highest byte.</summary>
     internal static long VersionOf(long keptVersion) => keptVersion & (ExpiryMark - 1);
 
     /// <summary>How many bytes of lifetime precede the value; -1 if the flags in the version are invalid.</summary>
-    internal static int SizeOf(long keptVersion) => (keptVersion >> MarksShift) switch
+    internal static int SizeOf(long keptVersion) => ((keptVersion & ~RecordHash.FastMark) >> MarksShift) switch
     {
         0 => 0,
         1 => ExpirySize,

@@ -23,6 +23,11 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     /// <summary>Whether a delta may name an interval instead of its keys (<see cref="CheckpointDelta.DeletedRanges"/>).</summary>
     public bool MayDeleteRanges { get; set; }
 
+    /// <summary>Whether the records that the present command writes get the fast hash.</summary>
+    public bool WritesFastHash { get; set; }
+
+    private long HashMark => WritesFastHash ? RecordHash.FastMark : 0;
+
     /// <summary>Sets the value of the key.</summary>
     /// <param name="revision">The revision of the change.</param>
     /// <param name="record">The new record.</param>
@@ -33,7 +38,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
         var previous = slot.Record;
         var (created, version) = slot.Found ? (previous.CreateRevision, previous.Version + 1) : (revision, 1);
         Span<byte> front = stackalloc byte[Lifetime.MaxSize];
-        var keptVersion = lifetime.Write(ref front, version);
+        var keptVersion = lifetime.Write(ref front, version) | HashMark;
         record = memory.Add(new RecordView(key, value, created, revision, keptVersion) { ValuePrefix = front });
         Replace(slot, previous, record);
         Changes.Add(KeyChangeKind.Set, revision, record, previous);
@@ -44,7 +49,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     public void SetExpiry(KeyValueRecord old, long endsAt)
     {
         Span<byte> front = stackalloc byte[Lifetime.MaxSize];
-        var keptVersion = (old.Lifetime with { EndsAt = endsAt }).Write(ref front, old.Version);
+        var keptVersion = (old.Lifetime with { EndsAt = endsAt }).Write(ref front, old.Version) | HashMark;
         var record = memory.Add(
             new RecordView(old.KeySpan, old.Value.Span, old.CreateRevision, old.ModRevision, keptVersion) { ValuePrefix = front });
 

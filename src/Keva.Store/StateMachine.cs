@@ -150,12 +150,8 @@ public sealed class StateMachine
     public ApplyResult Apply(long index, long term, ReadOnlyMemory<byte> payload, List<KeyChange>? changes = null)
     {
         table.Changes.Begin(changes);
-        CheckNext(index, term);
-        if (!CommandCodec.TryReadEnvelope(payload, out var envelope))
-        {
-            FailUnreadable(index);
-        }
-
+        var envelope = ReadNext(index, term, payload);
+        table.WritesFastHash = envelope.UsesFastHash;
         switch (envelope.Kind)
         {
             case CommandKind.Set when CommandCodec.TryReadSet(envelope.Body, out var set):
@@ -410,6 +406,17 @@ public sealed class StateMachine
     };
 
     private bool IsHeld(ReadOnlyMemory<byte> key) => Rounds.Hold?.Contains(key.Span) == true;
+
+    private CommandEnvelope ReadNext(long index, long term, ReadOnlyMemory<byte> payload)
+    {
+        CheckNext(index, term);
+        if (!CommandCodec.TryReadEnvelope(payload, out var envelope))
+        {
+            FailUnreadable(index);
+        }
+
+        return envelope;
+    }
 
     private void CheckNext(long index, long term)
     {

@@ -12,6 +12,8 @@ internal sealed record ClusterFeatures(int CommandVersion = CommandVersions.Firs
     /// <summary>Whether one revision can change keys of several groups.</summary>
     public bool HasRounds => CommandVersion >= CommandVersions.Rounds;
 
+    public bool HasFastHash => CommandVersion >= CommandVersions.FastHash;
+
     /// <summary>Whether writes take their revisions from the clock. In a cluster with one group, revisions rise by one.</summary>
     public bool UsesClock => HasOneOrder && HasGroups;
 }

@@ -7,7 +7,7 @@ namespace Keva.Store.Commands;
 /// <summary>
 /// Encodes and decodes commands. An encoded command is the payload of a log entry. Little endian:
 /// <code>
-/// origin session : uint64 | origin sequence : uint64 | version : byte = 1 | kind : byte | body
+/// origin session : uint64 | origin sequence : uint64 | version : byte = 1 or 2 | kind : byte | body
 /// body of Set (1)      key length : uint32 | key | value, to the end
 /// body of Delete (2)   key, to the end
 /// body of Transaction (3)   in the form of <see cref="TransactionCodec"/>
@@ -17,6 +17,7 @@ namespace Keva.Store.Commands;
 /// body of RangeTransaction (11) and RangeComparison (13)   time : int64 | in the form of <see cref="RangeTransactionCodec"/>
 /// body of Advance (14)   revision : int64
 /// </code>
+/// In version 2, the records that the command writes get the fast hash (<see cref="RecordHash"/>). Nothing else differs.
 /// These bytes may stay in a journal indefinitely. So each new command gets a new kind number. If the encoding of an existing command
 /// changes, the new encoding gets a new version, and the old version must remain readable. A node cannot apply a kind that it does not
 /// know. So a cluster may use a new kind of command only when all its members can read it (<see cref="CommandVersions"/>).
@@ -31,6 +32,7 @@ namespace Keva.Store.Commands;
 public static class CommandCodec
 {
     private const byte Version = 1;
+    private const byte VersionWithFastHash = 2;
     private const int VersionAt = 16;
     private const int KindAt = 17;
     private const int EnvelopeSize = 18;
@@ -154,7 +156,7 @@ public static class CommandCodec
     {
         envelope = default;
         var span = payload.Span;
-        if (span.Length < EnvelopeSize || span[VersionAt] != Version)
+        if (span.Length < EnvelopeSize || span[VersionAt] is not (Version or VersionWithFastHash))
         {
             return false;
         }
@@ -168,7 +170,7 @@ public static class CommandCodec
         var origin = new ProposalOrigin(
             BinaryPrimitives.ReadUInt64LittleEndian(span),
             BinaryPrimitives.ReadUInt64LittleEndian(span[8..]));
-        envelope = new CommandEnvelope(origin, kind, payload[EnvelopeSize..]);
+        envelope = new CommandEnvelope(origin, kind, payload[EnvelopeSize..]) { UsesFastHash = span[VersionAt] == VersionWithFastHash };
         return true;
     }
 
@@ -287,6 +289,12 @@ public static class CommandCodec
         bytes[KindAt] = (byte)kind;
         return bytes;
     }
+
+    /// <summary>
+    /// The records that the command writes get the fast hash. That needs <see cref="CommandVersions.FastHash"/>. The choice is part of the
+    /// log entry, so all replicas choose alike, whenever they have heard of the cluster's version.
+    /// </summary>
+    internal static void UseFastHash(Span<byte> payload) => payload[VersionAt] = VersionWithFastHash;
 
     internal static void WriteOrigin(Span<byte> bytes, ProposalOrigin origin)
     {

@@ -64,7 +64,8 @@ internal static class CommandKinds
         kind is >= CommandKind.Transaction and not (CommandKind.EndDue or Advance) && !kind.IsRangeTransaction();
 
     /// <summary>Whether this release can read commands of this kind.</summary>
-    public static bool IsKnown(this CommandKind kind) => kind >= CommandKind.Set && CommandVersions.Of(kind) <= CommandVersions.Latest;
+    public static bool IsKnown(this CommandKind kind) =>
+        kind >= CommandKind.Set && CommandVersions.Of(kind) <= CommandVersions.LatestWithKind;
 
     /// <summary>
     /// Whether the result that the store keeps for retries leaves out the values that are not sent to the client

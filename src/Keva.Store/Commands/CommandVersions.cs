@@ -37,11 +37,17 @@ public static class CommandVersions
     /// <summary>The opt-in version that has <see cref="StepKind.Round"/>, so that a transaction can span Raft groups.</summary>
     internal const int Rounds = 13;
 
+    /// <summary>The opt-in version in which new records get the fast hash (<see cref="RecordHash"/>). It has no step of its own.</summary>
+    internal const int FastHash = 14;
+
     // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 
+    /// <summary>The highest version that has a kind of command.</summary>
+    internal static int LatestWithKind { get; } = StepForm.All.Max(step => step.Version);
+
     /// <summary>The highest version that this release can read.</summary>
-    public static int Latest { get; } = StepForm.All.Max(step => step.Version);
+    public static int Latest { get; } = Math.Max(LatestWithKind, FastHash);
 
     /// <summary>
     /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when

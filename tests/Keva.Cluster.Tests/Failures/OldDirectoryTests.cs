@@ -91,8 +91,9 @@ public sealed class OldDirectoryTests(ITestOutputHelper output)
     [FactIfCommit(Releases.Neighbour)]
     public async Task Going_back_to_the_neighbouring_release_and_forward_again_causes_no_quarantine()
     {
+        var version = FormattableString.Invariant($"cluster.command-version={Releases.NeighbourCommandVersion}");
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: ["raft.retained-log-entries=10", "journal.checkpoint-interval=200ms"]);
+            output, settings: [version, "raft.retained-log-entries=10", "journal.checkpoint-interval=200ms"]);
         var leader = await cluster.LeaderAsync();
         var node = cluster.AllBut(leader)[0];
         await node.StopAsync();

@@ -58,14 +58,29 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
         }
 
         // The way back is open, even after a crash.
-        await cluster.Nodes[^1].KillAsync();
-        cluster.Nodes[^1].Program = older;
-        cluster.Nodes[^1].Start();
-        await cluster.Nodes[^1].WaitUntilReadyAsync();
+        await RestartAfterCrashAsync(cluster.Nodes[^1], older);
         await cluster.Nodes[^1].WriteToAllAsync(spaces);
 
         await cluster.Nodes[0].WaitForWholeSpacesAsync();
+
+        // After the upgrade, each group has records with both kinds of hash. A node must load them again after a crash.
+        await RestartAfterCrashAsync(cluster.Nodes[^1], program: null);
+        await Eventually.BecomesTrueAsync(
+            async () => (await cluster.Nodes[0].OperateAsync("cluster", "upgrade")).ExitCode == 0,
+            "all members can read the latest version",
+            pause: Eventually.ProgramPollInterval);
+        await cluster.Nodes[0].WriteToAllAsync(spaces);
+        await RestartAfterCrashAsync(cluster.Nodes[^1], program: null);
+        await cluster.Nodes[0].WaitForWholeSpacesAsync();
         await load.StopAsync();
         await load.AssertAllThereAsync(cluster.Nodes[^1]);
+    }
+
+    private static async Task RestartAfterCrashAsync(NodeUnderTest node, string? program)
+    {
+        await node.KillAsync();
+        node.Program = program;
+        node.Start();
+        await node.WaitUntilReadyAsync();
     }
 }

@@ -26,6 +26,7 @@ internal enum Situation
     RefusedAsBusy,
     RefusedForFullDisk,
     RefusedForFullStore,
+    FastHashReplacedSha256,
     CrashWhileWriting,
     UnreportedWriteRecovered,
     TornRowRefused,

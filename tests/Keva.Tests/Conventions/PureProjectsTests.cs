@@ -14,7 +14,7 @@ public sealed class PureProjectsTests
     [InlineData(typeof(Keva.Linearizability.LinearizabilityChecker))]
     [InlineData(typeof(Keva.Raft.RaftCore))]
     [InlineData(typeof(Keva.Serf.SerfNode), "MessagePack", "System.IO.Hashing")]
-    [InlineData(typeof(Keva.Store.StateMachine))]
+    [InlineData(typeof(Keva.Store.StateMachine), "System.IO.Hashing")]
     public void A_pure_project_references_nothing_but_the_base_library_and_its_codecs(Type anyOfItsTypes, params string[] codecs)
     {
         var references = anyOfItsTypes.Assembly.GetReferencedAssemblies()

@@ -66,8 +66,7 @@ public sealed class CommandCodecTests
             {
                 var changed = payload.ToArray();
                 changed[position] = (byte)other;
-                var known = position == 16 ? other == 1 : other is 1 or 2;
-                Assert.Equal(known, CommandCodec.IsWellFormed(changed));
+                Assert.Equal(other is 1 or 2, CommandCodec.IsWellFormed(changed));
             }
         }
     }

@@ -172,7 +172,7 @@ public sealed class StateMachineTests
     [InlineData("00000000000000000000000000000000" + "0101" + "05000000" + "6b")]
     [InlineData("00000000000000000000000000000000" + "0102")]
     [InlineData("00000000000000000000000000000000" + "0103" + "6b")]
-    [InlineData("00000000000000000000000000000000" + "0202" + "6b")]
+    [InlineData("00000000000000000000000000000000" + "0302" + "6b")]
     public void A_malformed_committed_command_throws_and_leaves_the_state_unchanged(string payload)
     {
         replica.Set("a", "1");

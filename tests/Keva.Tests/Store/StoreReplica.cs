@@ -16,6 +16,8 @@ internal sealed class StoreReplica(StateMachine machine)
 
     public StateMachine Machine { get; } = machine;
 
+    public bool UsesFastHash { get; set; }
+
     public ApplyResult Set(byte[] key, byte[] value) =>
         Apply(CommandCodec.Encode(NextOrigin(), new SetCommand(key, value)));
 
@@ -25,8 +27,17 @@ internal sealed class StoreReplica(StateMachine machine)
 
     public ApplyResult Delete(string key) => Delete(Encoding.UTF8.GetBytes(key));
 
-    public ApplyResult Apply(ReadOnlyMemory<byte> payload) =>
-        Machine.Apply(Machine.AppliedIndex + 1, Math.Max(1, Machine.AppliedTerm), payload);
+    public ApplyResult Apply(ReadOnlyMemory<byte> payload)
+    {
+        if (UsesFastHash)
+        {
+            var marked = payload.ToArray();
+            CommandCodec.UseFastHash(marked);
+            payload = marked;
+        }
+
+        return Machine.Apply(Machine.AppliedIndex + 1, Math.Max(1, Machine.AppliedTerm), payload);
+    }
 
     public void ApplyEmpty(long? term = null) =>
         Machine.ApplyEmpty(Machine.AppliedIndex + 1, term ?? Math.Max(1, Machine.AppliedTerm));

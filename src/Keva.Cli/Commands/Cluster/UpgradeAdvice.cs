@@ -16,6 +16,7 @@ internal static class UpgradeAdvice
         (12, "one order of revisions for all Raft groups"),
         (13, "transactions, prefix deletes and session keys over several Raft groups"),
         (13, "etcd's Compact without a new revision"),
+        (14, "a faster hash for new records"),
     ];
 
     /// <summary>Returns null if a cluster with this command version has every feature.</summary>

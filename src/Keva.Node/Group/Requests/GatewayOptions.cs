@@ -1,3 +1,4 @@
+using Keva.Node.Contracts;
 using Keva.Store;
 
 namespace Keva.Node.Gateway;
@@ -12,6 +13,9 @@ public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait
 {
     /// <summary>Returns the answer to all requests while the node is in quarantine; otherwise null.</summary>
     internal Func<KevaFailure?> QuarantineFailure { get; init; } = static () => null;
+
+    /// <summary>Returns what the cluster can do. A space's own configuration does not say that.</summary>
+    internal Func<ClusterFeatures> Features { get; init; } = static () => new();
 
     /// <summary>Returns the spaces (key prefixes) whose keys are in other Raft groups. This gateway cannot read those keys.</summary>
     public Func<SpaceTable> Spaces { get; init; } = static () => SpaceTable.Empty;

@@ -336,15 +336,16 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             ? transaction with { IsKeptInBrief = true }
             : command;
 
-    private static ReadOnlyMemory<byte> Encode(ClientWrite write, ICommand command, ProposalOrigin origin)
+    private ReadOnlyMemory<byte> Encode(ClientWrite write, ICommand command, ProposalOrigin origin)
     {
-        if (write.Encoded.IsEmpty || !ReferenceEquals(command, write.Command))
+        var payload = write.Encoded.IsEmpty || !ReferenceEquals(command, write.Command) ? command.Encode(origin) : write.Encoded;
+        CommandCodec.WriteOrigin(payload.Span, origin);
+        if (options.Features().HasFastHash)
         {
-            return command.Encode(origin);
+            CommandCodec.UseFastHash(payload.Span);
         }
 
-        CommandCodec.WriteOrigin(write.Encoded.Span, origin);
-        return write.Encoded;
+        return payload;
     }
 
     private bool MustRedirect(WriteRouting routing) =>

@@ -161,6 +161,11 @@ internal static class StoreTargets
             again = CommandCodec.Encode(envelope.Origin, delete);
         }
 
+        if (envelope.UsesFastHash)
+        {
+            CommandCodec.UseFastHash(again);
+        }
+
         FuzzCheck.Same(input, again, "a command has one form");
         var state = new StateMachine();
         state.Apply(1, 1, input);

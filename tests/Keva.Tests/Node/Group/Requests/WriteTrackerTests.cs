@@ -1,4 +1,5 @@
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Requests;
 using Keva.Node.Routing.Forwarding;
@@ -301,6 +302,25 @@ public sealed class WriteTrackerTests
 
         Assert.False(tracker.IsEmpty);
         Assert.Equal("proposed", Assert.Single(tracker.OnStateReplaced(At(600, 2))).Client);
+    }
+
+    [Theory]
+    [InlineData(13, false)]
+    [InlineData(14, true)]
+    public void Own_and_forwarded_writes_get_the_fast_hash_only_once_the_cluster_has_its_version(int version, bool expected)
+    {
+        var options = new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 1000, Session);
+        var ofSpace = new WriteTracker<string>(options with { Features = () => new ClusterFeatures(version) });
+        ofSpace.OnCommandVersion(CommandVersions.Latest);
+        ofSpace.OnLeadership(new Leadership(new Term(1), Leader), isSelf: true);
+
+        ofSpace.Add(Set(), "own", Start);
+        ofSpace.Add((ClientWrite)SpaceRequests.Decode(SpaceRequests.Encode(Set()))!, "forwarded", Start);
+
+        Assert.Equal(
+            [expected, expected],
+            ofSpace.TakeProposals(Start)!.Value.Proposals.Select(
+                proposal => CommandCodec.TryReadEnvelope(proposal.Payload, out var envelope) && envelope.UsesFastHash));
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyVa
     /// <summary>The memory that a change needs besides its key and its value.</summary>
     internal const int Overhead = 64;
 
-    private readonly byte[]? previous;
+    private readonly object? previous;
 
     /// <summary>
     /// The record that this change replaced or removed; none if the key was new, or if the record was not kept. It is a copy, because a
@@ -28,13 +28,8 @@ public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyVa
     /// </summary>
     internal KeyValueRecord Previous
     {
-        get => previous is null ? default : KeyValueRecord.At(previous, 0);
-        init => previous = value switch
-        {
-            { IsNone: true } => null,
-            _ when value.Size == value.Memory.Length => value.Memory,
-            _ => value.CopyTo(new byte[value.Size], 0).Memory,
-        };
+        get => KeyValueRecord.FromDetached(previous);
+        init => previous = value.Detach();
     }
 
     /// <summary>Whether the change came from a node of a release that sends 1 as the version of every record.</summary>
@@ -49,5 +44,5 @@ public readonly record struct KeyChange(KeyChangeKind Kind, long Revision, KeyVa
     /// </summary>
     internal bool IsSummary { get; init; }
 
-    internal long Bytes => Overhead + Record.Key.Length + Record.Value.Length + (previous is null ? 0 : (Overhead / 2) + previous.Length);
+    internal long Bytes => Overhead + Record.Key.Length + Record.Value.Length + (previous is null ? 0 : (Overhead / 2) + Previous.Size);
 }

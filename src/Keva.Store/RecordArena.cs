@@ -60,6 +60,14 @@ internal sealed class RecordArena
     /// <summary>Copies a record out of a buffer that belongs to the caller.</summary>
     public KeyValueRecord Add(RecordView view) => Reserve(view).Write(view);
 
+    /// <inheritdoc cref="KeyValueRecord.Borrow"/>
+    public KeyValueRecord Borrow(RecordView rest, ReadOnlyMemory<byte> value)
+    {
+        var record = KeyValueRecord.Borrow(rest, value);
+        recordBytes += record.Size;
+        return record;
+    }
+
     /// <summary>Reserves memory for a record. Any thread may then write the record into that memory.</summary>
     public KeyValueRecord Reserve(RecordView view)
     {

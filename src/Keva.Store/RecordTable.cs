@@ -26,6 +26,9 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     /// <summary>Whether the records that the present command writes get the fast hash.</summary>
     public bool WritesFastHash { get; set; }
 
+    /// <summary>Whether the bytes of commands never change, so that records may refer to their <see cref="LargeValues"/>.</summary>
+    public bool BorrowsLargeValues { get; set; }
+
     private long HashMark => WritesFastHash ? RecordHash.FastMark : 0;
 
     /// <summary>Sets the value of the key.</summary>
@@ -35,14 +38,26 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     public bool Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Lifetime lifetime, long revision, out KeyValueRecord record)
     {
         var slot = records.Locate(key);
-        var previous = slot.Record;
-        var (created, version) = slot.Found ? (previous.CreateRevision, previous.Version + 1) : (revision, 1);
+        var (created, version) = NumbersOfNext(slot, revision);
         Span<byte> front = stackalloc byte[Lifetime.MaxSize];
         var keptVersion = lifetime.Write(ref front, version) | HashMark;
         record = memory.Add(new RecordView(key, value, created, revision, keptVersion) { ValuePrefix = front });
-        Replace(slot, previous, record);
-        Changes.Add(KeyChangeKind.Set, revision, record, previous);
-        return slot.Found;
+        return Change(slot, record, revision);
+    }
+
+    /// <summary>Like <see cref="Set"/>, for a value that lies in a command.</summary>
+    public bool Put(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value, Lifetime lifetime, long revision, out KeyValueRecord record)
+    {
+        // A lifetime is stored in front of the value, where the command has other bytes.
+        if (!BorrowsLargeValues || lifetime != default || !LargeValues.MayBorrow(value))
+        {
+            return Set(key, value.Span, lifetime, revision, out record);
+        }
+
+        var slot = records.Locate(key);
+        var (created, version) = NumbersOfNext(slot, revision);
+        record = memory.Borrow(new RecordView(key, [], created, revision, version | HashMark), value);
+        return Change(slot, record, revision);
     }
 
     /// <summary>Changes the time at which a record expires. Its value and its revisions do not change.</summary>
@@ -152,6 +167,17 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     /// <summary>The records that belong to the session, in the order of their keys.</summary>
     public IEnumerable<KeyValueRecord> RecordsOf(UInt128 session) =>
         derived.Lifetimes.KeysOf(session).Select(key => records.Locate(key.Span).Record);
+
+    private static (long Created, long Version) NumbersOfNext(RecordSlot slot, long revision) =>
+        slot.Found ? (slot.Record.CreateRevision, slot.Record.Version + 1) : (revision, 1);
+
+    private bool Change(RecordSlot slot, KeyValueRecord record, long revision)
+    {
+        var previous = slot.Record;
+        Replace(slot, previous, record);
+        Changes.Add(KeyChangeKind.Set, revision, record, previous);
+        return slot.Found;
+    }
 
     private void RemoveRange(KeyInterval keys, int count, long revision, bool isSummary)
     {

@@ -161,7 +161,7 @@ public sealed class StateMachine
                 }
 
                 var revision = checked(Revision + 1);
-                var existed = table.Set(set.Key.Span, set.Value.Span, default, revision, out _);
+                var existed = table.Put(set.Key.Span, set.Value, default, revision, out _);
                 Revision = revision;
                 SetApplied(index, term);
                 return new ApplyResult(envelope.Origin, CommandKind.Set, Revision, existed, Previous: default);
@@ -292,6 +292,9 @@ public sealed class StateMachine
         table.Derived.DiscardIndexes();
         table = new RecordTable(new KeyValueMap(), new RecordArena(), table.Derived, AppliedIndex);
     }
+
+    /// <summary>From now on, records may refer to the payloads of <see cref="Apply"/>, so the caller must never change a payload.</summary>
+    internal void BorrowLargeValues() => table.BorrowsLargeValues = true;
 
     /// <summary>From now on, each change comes with a copy of the record that it replaces (<see cref="KeyChange.Previous"/>).</summary>
     internal void KeepPreviousRecords() => table.Changes.KeepsPrevious = true;

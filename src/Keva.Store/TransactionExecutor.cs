@@ -190,7 +190,7 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
         switch (step.Kind)
         {
             case StepKind.Set:
-                table.Set(key, step.Value.Span, new Lifetime(ExpiryOf(step.TimeToLive), step.Session), revision, out result);
+                table.Put(key, step.Value, new Lifetime(ExpiryOf(step.TimeToLive), step.Session), revision, out result);
                 if (SystemKeys.IsSession(key, out _))
                 {
                     Sessions.SaveTerm(table, term, revision);

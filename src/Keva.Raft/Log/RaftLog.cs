@@ -15,7 +15,7 @@ public sealed class RaftLog
 {
     // The log remembers this many recent batches, so that it can send them without encoding their entries again. That is enough for
     // followers that keep up with the leader. For a follower that lags further behind, the log builds a new batch.
-    private const int RememberedBatches = 8;
+    private const int RememberedBatches = 64;
 
     private readonly List<LogEntry> entries = [];
     private readonly Queue<EntryBatch> recentBatches = new();

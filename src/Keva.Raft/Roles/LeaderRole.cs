@@ -15,6 +15,7 @@ namespace Keva.Raft.Roles;
 internal sealed class LeaderRole : Role
 {
     private readonly ProgressTracker followers;
+    private readonly BatchBuilder nextBatch = new();
     private readonly ReadIndexQueue reads;
     private readonly LogSender sender;
     private readonly HistoryWitness witness;
@@ -79,12 +80,10 @@ internal sealed class LeaderRole : Role
     public void Propose(IReadOnlyList<Proposal> proposals, List<(ProposalId Id, ProposalRefusal Reason)> refused)
     {
         var refusalOfAll = proposals is [{ IsPreface: true } preface, ..] ? RefusalOf(preface, bytesBefore: 0) : null;
-        var entries = new List<LogEntry>(proposals.Count);
         var index = State.Log.LastIndex;
-        var bytes = 0L;
         foreach (var proposal in proposals)
         {
-            if ((refusalOfAll ?? RefusalOf(proposal, bytes)) is { } reason)
+            if ((refusalOfAll ?? RefusalOf(proposal, nextBatch.Bytes)) is { } reason)
             {
                 refused.Add((proposal.Id, reason));
                 continue;
@@ -92,21 +91,17 @@ internal sealed class LeaderRole : Role
 
             index = index.Next();
             var entry = new LogEntry(index, State.Term, EntryKind.Command, proposal.Payload);
-            if (bytes + entry.Size > State.Options.MaxAppendBytes && entries.Count > 0)
+            if (!nextBatch.HasRoomFor(entry, State.Options.MaxAppendBytes))
             {
-                // A batch becomes a row in the journal and a message to each follower. So it must not be too large to send.
-                Append(entries.ToArray());
-                entries.Clear();
-                bytes = 0;
+                Append(nextBatch.Take());
             }
 
-            entries.Add(entry);
-            bytes += entry.Size;
+            nextBatch.Add(entry);
         }
 
-        if (entries.Count > 0)
+        if (nextBatch.Bytes > 0)
         {
-            Append(entries.ToArray());
+            Append(nextBatch.Take());
         }
     }
 

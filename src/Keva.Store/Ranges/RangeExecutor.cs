@@ -134,7 +134,7 @@ internal sealed class RangeExecutor(RecordTable table, RangeTransaction transact
 
         var value = put.KeepsValue ? previous.Value : put.Value;
         var lifetime = put.KeepsLifetime ? previous.Lifetime : new Lifetime(0, session);
-        (writes ??= []).Add(() => table.Set(put.Key.Span, value.Span, lifetime, next, out _));
+        (writes ??= []).Add(() => table.Put(put.Key.Span, value, lifetime, next, out _));
 
         // A short request can keep many long values, and each is copied. So a kept value counts like a value in the answer.
         var returned = selection.Take(put.ReturnsPrevious || put.KeepsValue ? previous : default);

@@ -15,6 +15,7 @@ internal sealed class ChangePublisher(StoreActorSetup setup, CheckpointHistory h
     public void Start(StateMachine state)
     {
         state.SummarizeRemovalsAbove(setup.Memory.Node.Budgets.MaxRevisionBytes);
+        state.BorrowLargeValues();
         if (setup.Memory.Node.Budgets.KeepsPreviousValues)
         {
             state.KeepPreviousRecords();

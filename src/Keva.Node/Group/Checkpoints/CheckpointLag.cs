@@ -19,6 +19,10 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     // With this share, the checkpoint costs about as many written bytes as the journal does.
     private const double LogPerRewrittenByte = 0.4;
 
+    // If the changed records are at most this share of the log, then keys are being overwritten, and the log may grow by this factor.
+    private const double MaxShareIfOverwritten = 0.8;
+    private const int LogPerOverwrittenByte = 4;
+
     private const long MinOutgrownBytes = 8 << 20;
     private const int OutgrownFactor = 8;
 
@@ -48,9 +52,11 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     /// <summary>How much log the group wants to hold. It falls only after a checkpoint, when the log has shrunk, too.</summary>
     public long WantedBytes => Math.Max(worthwhileBytes, running is null ? 0 : worthwhileAtBegin);
 
+    private long CommandBytesWaiting => appliedBytes - (running is null ? checkpointedBytes : bytesAtBegin);
+
     /// <summary>The memory that only a later checkpoint write can free.</summary>
     public long BytesWaiting(StateMachine state) => Math.Max(
-        appliedBytes - (running is null ? checkpointedBytes : bytesAtBegin),
+        CommandBytesWaiting,
         MinBytesPerChange * Math.Max(state.DirtyCount, state.AppliedIndex - (running?.Index ?? Checkpointed)));
 
     /// <summary>Whether the lag has reached one of the limits in the settings, and is worth a write.</summary>
@@ -65,6 +71,13 @@ internal sealed class CheckpointLag(JournalSettings settings, long checkpointed)
     /// <summary>Call this after the state has changed.</summary>
     public void OnChanged(StateMachine state)
     {
+        // A checkpoint copies only the last value of each key. Large values replay quickly, so waiting costs little but memory.
+        var areLarge = state.DirtyBytes >= (long)LargeValues.MinBytes * state.DirtyCount;
+        if (settings.LogGrowsWithData && areLarge && state.DirtyBytes <= MaxShareIfOverwritten * CommandBytesWaiting)
+        {
+            worthwhileBytes = Math.Max(worthwhileBytes, LogPerOverwrittenByte * state.DirtyBytes);
+        }
+
         if (!settings.LogGrowsWithData || state.DirtyCount < nextEstimateAt)
         {
             return;

@@ -41,6 +41,28 @@ public sealed class CheckpointLagTests
     }
 
     [Theory]
+    [InlineData(500, "store.max-bytes=auto", 128)]
+    [InlineData(100, "store.max-bytes=auto", 67)]
+    [InlineData(2000, "store.max-bytes=auto", 67)]
+    [InlineData(500, "journal.checkpoint-max-log-entries=199999", 67)]
+    public void The_log_grows_to_four_times_the_large_values_that_overwrite_each_other(int keys, string setting, int megabytes)
+    {
+        const int LargeBytes = 64_000;
+        var store = new FilledStore();
+        var lag = new CheckpointLag(SettingsWith(setting).Journal, store.State.AppliedIndex);
+        var commands = 0;
+
+        for (; !lag.IsDue(store.State); commands++)
+        {
+            store.Do(FilledStore.Set($"k{commands % keys:d5}", LargeBytes));
+            lag.OnApplied(LargeBytes);
+            lag.OnChanged(store.State);
+        }
+
+        Assert.Equal(megabytes, commands * LargeBytes / 1_000_000);
+    }
+
+    [Theory]
     [InlineData(384, 32)]
     [InlineData(3072, 256)]
     [InlineData(24_576, 512)]

@@ -264,7 +264,7 @@ public sealed class RaftLog
             count++;
         }
 
-        return new EntryBatch(entries.GetRange(first, count).ToArray());
+        return new EntryBatch(CollectionsMarshal.AsSpan(entries).Slice(first, count).ToArray());
     }
 
     /// <summary>

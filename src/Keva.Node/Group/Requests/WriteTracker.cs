@@ -224,7 +224,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// </summary>
     public List<(TClient Client, WriteOutcome Outcome)> OnApplied(EntryId last, IReadOnlyList<ApplyResult> own)
     {
-        var answers = new List<(TClient Client, WriteOutcome Outcome)>();
+        var answers = new List<(TClient Client, WriteOutcome Outcome)>(own.Count);
         foreach (var result in own)
         {
             if (pending.TryGetValue(result.Origin.Sequence, out var write))

@@ -163,7 +163,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         consensus = Sender;
         checkpoints.Terms = message.Terms;
         var own = new List<ApplyResult>();
-        var changes = new List<KeyChange>();
+        var changes = new List<KeyChange>(message.Entries.Count);
         var hasExpired = false;
         var terms = (state.AppliedTerm, time.Term);
         foreach (ref readonly var entry in message.Entries.Entries)
@@ -186,6 +186,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 changes = before.Hold == state.Rounds.Hold ? changes : OnHoldChanged(changes, before.Changes);
                 if (result.Origin.Session == setup.Session)
                 {
+                    own.EnsureCapacity(message.Entries.Count);
                     own.Add(result);
                 }
                 else if (result.Origin == default && result.Transaction is { } evicted)

@@ -12,7 +12,7 @@ namespace Keva.Node.Group.Watching;
 internal sealed class KeyWatchers
 {
     private readonly Dictionary<byte[], WatcherGroup> groups = new(BytesComparer.Instance);
-    private readonly SortedDictionary<int, int> lengths = [];
+    private readonly SortedList<int, int> lengths = [];
 
     public int Count { get; private set; }
 
@@ -86,8 +86,9 @@ internal sealed class KeyWatchers
         foreach (var change in changes)
         {
             var key = change.Record.Key.Span;
-            foreach (var length in lengths.Keys)
+            for (var i = 0; i < lengths.Count; i++)
             {
+                var length = lengths.GetKeyAtIndex(i);
                 if (length <= key.Length && lookup.TryGetValue(key[..length], out var group) && IsMatch(key[..length], change))
                 {
                     if (group.Pending.Count == 0)

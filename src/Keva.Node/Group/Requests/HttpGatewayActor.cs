@@ -22,6 +22,7 @@ namespace Keva.Node.Gateway;
 public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxGatheringTime = TimeSpan.FromMilliseconds(2);
 
     private static readonly KevaFailure Left =
         new(KevaError.Stopping, "this node has left its cluster; nothing was done, ask another node");
@@ -54,6 +55,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     // No leader talks to a node that was removed, so a request would only wait for its timeout.
     private bool hasLeft;
     private bool flushScheduled;
+    private bool isGathering;
     private bool isTicking;
 
     /// <param name="options">Limits and timeouts.</param>
@@ -96,6 +98,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
             case ClientListing message: OnListing(message); break;
             case ClientRangeRead message: OnRangeRead(message); break;
             case Flush: OnFlush(); break;
+            case GatheringEnded: OnGatheringEnded(); break;
             case Tick: OnTick(); break;
             case CommandsApplied message: Answer(writes.OnApplied(message.Last, message.OwnResults)); break;
             case KeysRead message: OnKeysRead(message); break;
@@ -141,10 +144,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
 
         // Group 0's command version counts for all groups. A node checks it before it sends a command to a space (ClusterUpgrade).
         writes.OnCommandVersion(isSpace ? CommandVersions.Latest : message.View.CommandVersion);
-        if (writes.HasUnsent)
-        {
-            ScheduleFlush();
-        }
+        FlushIfUnsent();
     }
 
     private void OnStateDropped()
@@ -179,7 +179,7 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         else
         {
             StartTicking();
-            ScheduleFlush();
+            FlushIfUnsent();
         }
     }
 
@@ -309,13 +309,32 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private void OnFlush()
     {
         flushScheduled = false;
-        if (writes.TakeProposals(now()) is { } batch)
+        if (!writes.ShouldGather)
         {
-            consensus!.Tell(new Propose(batch.Term, batch.Proposals));
+            ProposeWrites();
+        }
+        else if (!isGathering)
+        {
+            isGathering = true;
+            Timers.StartSingleTimer(GatheringEnded.Instance, GatheringEnded.Instance, MaxGatheringTime);
         }
 
         RequestReadIndexes();
         AskStore(reads.TakeStale());
+    }
+
+    private void OnGatheringEnded()
+    {
+        isGathering = false;
+        ProposeWrites();
+    }
+
+    private void ProposeWrites()
+    {
+        if (writes.TakeProposals(now()) is { } batch)
+        {
+            consensus!.Tell(new Propose(batch.Term, batch.Proposals));
+        }
     }
 
     private void RequestReadIndexes()
@@ -434,10 +453,10 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
         FlushIfUnsent();
     }
 
-    // Some writes must be proposed again after a change of leader, or after the leader has refused them.
+    // An answer may end a gathering. And after a change of leader or a refusal, some writes must be proposed again.
     private void FlushIfUnsent()
     {
-        if (writes.HasUnsent)
+        if (writes.HasUnsent && !(isGathering && writes.ShouldGather))
         {
             ScheduleFlush();
         }
@@ -475,6 +494,11 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private sealed record Tick
     {
         public static readonly Tick Instance = new();
+    }
+
+    private sealed record GatheringEnded
+    {
+        public static readonly GatheringEnded Instance = new();
     }
 
     private sealed record Flush

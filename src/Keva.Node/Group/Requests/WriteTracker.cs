@@ -31,6 +31,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     // A waiting write takes about this much memory, even if it has no content.
     private const int BytesPerWrite = 512;
     private const int MinPendingLimit = 32_768;
+    private const int MinProposedToGather = 8;
 
     private readonly long maxPending = Math.Max(MinPendingLimit, options.MaxQueuedBytes / BytesPerWrite);
     private readonly SortedDictionary<ulong, PendingWrite> pending = [];
@@ -53,6 +54,12 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
     /// <summary>Whether <see cref="TakeProposals"/> has something to return.</summary>
     public bool HasUnsent => unsent.Count > 0 && !leadership.Leader.IsNone;
+
+    /// <summary>
+    /// Whether the unsent writes should wait briefly for more. A small batch costs each node nearly as much as a large one. While many more
+    /// writes are on their way already, the disks are busy anyway.
+    /// </summary>
+    public bool ShouldGather => HasUnsent && pending.Count - unsent.Count is >= MinProposedToGather and var others && unsent.Count < others;
 
     public long QueuedBytes { get; private set; }
 

@@ -323,6 +323,24 @@ public sealed class WriteTrackerTests
                 proposal => CommandCodec.TryReadEnvelope(proposal.Payload, out var envelope) && envelope.UsesFastHash));
     }
 
+    [Theory]
+    [InlineData(0, 1, false)]
+    [InlineData(7, 1, false)]
+    [InlineData(8, 1, true)]
+    [InlineData(20, 19, true)]
+    [InlineData(20, 20, false)]
+    [InlineData(20, 0, false)]
+    public void New_writes_gather_only_while_many_more_are_on_their_way(int proposed, int unsent, bool gathers)
+    {
+        Lead(Leader, 1, self: true);
+        Enumerable.Range(0, proposed).ToList().ForEach(_ => tracker.Add(Set(), "proposed", Start));
+        tracker.TakeProposals(Start);
+
+        Enumerable.Range(0, unsent).ToList().ForEach(_ => tracker.Add(Set(), "unsent", Start));
+
+        Assert.Equal(gathers, tracker.ShouldGather);
+    }
+
     [Fact]
     public void Writes_beyond_the_queue_limit_are_refused_as_busy_but_a_single_write_always_fits()
     {

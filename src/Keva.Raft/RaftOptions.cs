@@ -3,6 +3,8 @@ namespace Keva.Raft;
 /// <summary>The settings of a server. Times are in ticks. The owner of the driver decides how long a tick is.</summary>
 public sealed record RaftOptions
 {
+    internal const long DefaultRetainedLogBytes = 16 * 1024 * 1024;
+
     /// <summary>
     /// How many ticks a follower waits for its leader before it campaigns. Each wait is chosen at random from [ElectionTicks, 2 ×
     /// ElectionTicks) (§3.4). Two other timeouts have the same length: a leader steps down if it has not heard from a quorum for this many
@@ -64,7 +66,7 @@ public sealed record RaftOptions
     /// How many bytes of entries stay in the log although a checkpoint contains them. Both this limit and <see cref="RetainedLogEntries"/>
     /// apply, so the stricter one wins.
     /// </summary>
-    public long RetainedLogBytes { get; init; } = 16 * 1024 * 1024;
+    public long RetainedLogBytes { get; init; } = DefaultRetainedLogBytes;
 
     /// <summary>
     /// How many bytes of entries a leader keeps for followers that lag behind, or that are receiving a snapshot and will need the entries

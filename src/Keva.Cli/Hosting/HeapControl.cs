@@ -19,7 +19,7 @@ internal enum HeapAction
 internal sealed class HeapControl
 {
     private const long MaxGarbageBytes = 96 << 20;
-    private const long MinGarbageBytes = 24 << 20;
+    private const long MinGarbageBytes = 8 << 20;
 
     // A large node collects when its garbage has reached this fraction of its data.
     private const int GarbageDivisor = 8;
@@ -52,11 +52,18 @@ internal sealed class HeapControl
     public static async Task RunAsync(Func<long> heldBytes, TimeProvider clock, CancellationToken stopping)
     {
         var control = new HeapControl();
+        var young = new YoungGeneration();
         using var timer = new PeriodicTimer(IdleInterval, clock);
         await using var registration = stopping.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
-            switch (control.Tick(GC.GetTotalMemory(forceFullCollection: false), heldBytes(), GC.GetTotalAllocatedBytes()))
+            var (held, allocated) = (heldBytes(), GC.GetTotalAllocatedBytes());
+            if (young.Tick(timer.Period, GC.CollectionCount(0), held, allocated))
+            {
+                GC.Collect(0);
+            }
+
+            switch (control.Tick(GC.GetTotalMemory(forceFullCollection: false), held, allocated))
             {
                 case HeapAction.CollectInBackground: CollectInBackground(); break;
                 case HeapAction.Compact: StartupMemory.Release(compacts: true); break;

@@ -94,7 +94,6 @@ internal static class NodeProcess
     {
         var node = host.Services.GetRequiredService<KevaNode>();
         _ = StartupMemory.ReleaseAsync(TimeProvider.System, stop.Token);
-        _ = IdleGarbageCollection.CollectAsync(TimeProvider.System, stop.Token);
         _ = HeapControl.RunAsync(() => node.HeldBytes, TimeProvider.System, stop.Token);
         var catchUp = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -92,8 +92,20 @@ internal sealed class LogRetention(RaftCore core, RaftOptions options)
 /// <param name="MaxBytesForFollowers">The most that a leader keeps for followers, even during the transfer of a larger snapshot.</param>
 internal readonly record struct LogShare(long RetainedBytes, long MaxBytesForFollowers)
 {
+    private const long MinRetainedBytes = 4 << 20;
+
     /// <summary>The size of the group's data, which a snapshot would have to send.</summary>
     public long DataBytes { get; init; }
 
     public long MaxBytesForAbsent => Math.Min(DataBytes, MaxBytesForFollowers);
+
+    /// <summary>
+    /// The groups of a node share its limits equally. A snapshot of small data is cheap, so such data keeps less log, unless the operator
+    /// has raised the limit.
+    /// </summary>
+    public static LogShare Of(long retainedBytes, long bytesForFollowers, int groups, long dataBytes)
+    {
+        var useful = retainedBytes > RaftOptions.DefaultRetainedLogBytes ? long.MaxValue : Math.Max(MinRetainedBytes / groups, dataBytes);
+        return new LogShare(Math.Min(retainedBytes / groups, useful), bytesForFollowers / groups) { DataBytes = dataBytes };
+    }
 }

@@ -41,9 +41,9 @@ public sealed class HeapControlTests
     [Fact]
     public void A_busy_node_that_makes_garbage_slowly_collects_early()
     {
-        var steps = Enumerable.Range(0, 1000).TakeWhile(step => Poll(heap: 10 + (step / 10), data: 10, isBusy: true) == HeapAction.None);
+        var steps = Enumerable.Range(0, 1000).TakeWhile(step => Poll(heap: 10 + (step / 20), data: 10, isBusy: true) == HeapAction.None);
 
-        Assert.Equal(25, steps.Count() / 10);
+        Assert.Equal(9, steps.Count() / 20);
     }
 
     private HeapAction Poll(long heap, long data, bool isBusy) =>

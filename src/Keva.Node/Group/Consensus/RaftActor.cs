@@ -341,14 +341,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
     }
 
-    // The groups of a node share the memory for the log equally.
     private LogShare ComputeLogShare()
     {
         var node = setup.Memory.Node;
-        return new LogShare(options.RetainedLogBytes / node.GroupCount, node.Budgets.FollowerLogBytes / node.GroupCount)
-        {
-            DataBytes = dataBytesAtCheckpoint,
-        };
+        return LogShare.Of(options.RetainedLogBytes, node.Budgets.FollowerLogBytes, node.GroupCount, dataBytesAtCheckpoint);
     }
 
     private void OnJournalStatus(StorageProblem? problem)

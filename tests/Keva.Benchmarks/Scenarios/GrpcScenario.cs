@@ -34,8 +34,13 @@ internal sealed class GrpcScenario : IScenario
     // These run last, because they leave the stores with much more data.
     private readonly Workload[] large =
     [
-        new("grpc-write-64KiB", 1, Target.Leader, 64) { ValueBytes = 65_536 },
-        new("grpc-write-64KiB-unshared", 1, Target.Leader, 64) { ValueBytes = 65_536, IsUnshared = true },
+        new("grpc-write-64KiB", 1, Target.Leader, 64) { ValueBytes = 65_536, MinimumSeconds = Workload.SecondsForLargeWrites },
+        new("grpc-write-64KiB-unshared", 1, Target.Leader, 64)
+        {
+            ValueBytes = 65_536,
+            IsUnshared = true,
+            MinimumSeconds = Workload.SecondsForLargeWrites,
+        },
     ];
 
     public IReadOnlyList<(string Name, string Title)> Workloads =>

@@ -17,7 +17,7 @@ internal sealed class LoadScenario : IScenario
         new Workload("mixed-64", 0.1, Target.AllNodes, 64),
         new Workload("write-64-1KiB", 1, Target.Leader, 64) { ValueBytes = 1024 },
         new Workload("read-64-1KiB", 0, Target.Leader, 64) { ValueBytes = 1024 },
-        new Workload("write-64-64KiB", 1, Target.Leader, 64) { ValueBytes = 65_536 },
+        new Workload("write-64-64KiB", 1, Target.Leader, 64) { ValueBytes = 65_536, MinimumSeconds = Workload.SecondsForLargeWrites },
         new Workload("read-64-64KiB", 0, Target.Leader, 64) { ValueBytes = 65_536 },
     ];
 

@@ -17,6 +17,9 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
     /// <summary>In reports, this follows the name of a peer that has a connection for each request.</summary>
     public const string UnsharedSuffix = "-unshared";
 
+    /// <summary>In a shorter round, a store could put off its checkpoints until the round is over.</summary>
+    public const double SecondsForLargeWrites = 10;
+
     public int Keys { get; init; } = 1000;
 
     public int ValueBytes { get; init; } = 100;

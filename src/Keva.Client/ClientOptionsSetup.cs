@@ -17,7 +17,7 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
 {
     private const string Section = "Keva";
 
-    private static readonly string[] Settings = ["Addresses", "Token", "AuthorityFile", "Timeout"];
+    private static readonly string[] Settings = ["Addresses", "Token", "TokenFile", "AuthorityFile", "Timeout"];
 
     /// <summary>The settings in the client's section that the client does not know. Subsections may belong to other clients.</summary>
     public static IEnumerable<string> UnknownSettings(IConfiguration configuration, string? name) => configuration
@@ -43,6 +43,7 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
             ?? NullIfEmpty(
                 string.Join(',', configuration.GetSection(section + ":Addresses").GetChildren().Select(element => element.Value)));
         options.Token ??= configuration[section + ":Token"];
+        options.TokenFile ??= configuration[section + ":TokenFile"];
         options.AuthorityFile ??= configuration[section + ":AuthorityFile"];
         if (configuration[section + ":Timeout"] is { Length: > 0 } timeout)
         {

@@ -352,7 +352,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     {
         var settings = ClientSettings.Resolve(options);
         var logger = (options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<KevaClient>();
-        connections = new NodeConnections(settings, logger);
+        connections = new NodeConnections(settings, logger, clock);
         var nodes = new NodeRing(settings.Nodes) { Log = new FailoverLog(logger) };
         var members = new MemberDiscovery(nodes, connections, clock);
         return new Requester(nodes, connections, new IdempotencyKeySource(), settings.Timeout, clock, members)

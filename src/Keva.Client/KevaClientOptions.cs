@@ -11,6 +11,9 @@ public sealed class KevaClientOptions
     /// <summary>The environment variable with the token.</summary>
     public const string TokenVariable = "KEVA_TOKEN";
 
+    /// <summary>The environment variable with the path to a file that contains the token.</summary>
+    public const string TokenFileVariable = "KEVA_TOKEN_FILE";
+
     /// <summary>The environment variable with the path to the file of certificate authorities.</summary>
     public const string AuthorityVariable = "KEVA_CA";
 
@@ -29,6 +32,12 @@ public sealed class KevaClientOptions
 
     /// <summary>The token, if the cluster requires one. Null or empty means <c>KEVA_TOKEN</c>, except in a keyed client.</summary>
     public string? Token { get; set; }
+
+    /// <summary>
+    /// A file with the token, which is used if <see cref="Token"/> is not set. If the file changes, the client uses the new token within a
+    /// second. If neither option is set, nor <c>KEVA_TOKEN</c>, the client uses <c>KEVA_TOKEN_FILE</c>, except in a keyed client.
+    /// </summary>
+    public string? TokenFile { get; set; }
 
     /// <summary>
     /// A PEM file with the certificate authorities that issue the nodes' certificates. Null means the file in <c>KEVA_CA</c>, or else the
@@ -61,6 +70,9 @@ public sealed class KevaClientOptions
     /// </summary>
     internal string? Name { get; set; }
 
-    internal void Reset() =>
-        (Addresses, Token, AuthorityFile, Timeout, LoggerFactory, Handler) = (null, null, null, DefaultTimeout, null, null);
+    internal void Reset()
+    {
+        (Addresses, Token, TokenFile, AuthorityFile) = (null, null, null, null);
+        (Timeout, LoggerFactory, Handler) = (DefaultTimeout, null, null);
+    }
 }

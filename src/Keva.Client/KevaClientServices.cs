@@ -12,8 +12,8 @@ public static partial class KevaClientServices
     /// <summary>
     /// Registers a singleton <see cref="KevaClient"/>, which can also be resolved as <see cref="IKevaClient"/>. The client reads the
     /// addresses of the nodes from the connection string <c>keva</c> or <c>Keva:Addresses</c>, and the other options from
-    /// <c>Keva:Token</c>, <c>Keva:AuthorityFile</c> and <c>Keva:Timeout</c>. For missing values it uses the environment (see <see
-    /// cref="KevaClientOptions"/>). If an option is invalid, the application does not start.
+    /// <c>Keva:Token</c>, <c>Keva:TokenFile</c>, <c>Keva:AuthorityFile</c> and <c>Keva:Timeout</c>. For missing values it uses the
+    /// environment (see <see cref="KevaClientOptions"/>). If an option is invalid, the application does not start.
     /// </summary>
     public static IServiceCollection AddKevaClient(this IServiceCollection services) => services.AddKevaClient(static _ => { });
 
@@ -124,7 +124,9 @@ public static partial class KevaClientServices
     private static partial void LogSeveralClusters(ILogger logger, string? addresses);
 
     [LoggerMessage(
-        21, LogLevel.Warning, "The Keva client ignores {Setting}. Its settings are Addresses, Token, AuthorityFile and Timeout.")]
+        21,
+        LogLevel.Warning,
+        "The Keva client ignores {Setting}. Its settings are Addresses, Token, TokenFile, AuthorityFile and Timeout.")]
     private static partial void LogUnknownSetting(ILogger logger, string setting);
 
     /// <summary>The addresses that were passed to <see cref="AddKevaClient(IServiceCollection, string)"/>.</summary>

@@ -32,6 +32,12 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     public string? Token { get; set; }
 
     /// <summary>
+    /// A file with the token, as <see cref="KevaClientOptions.TokenFile"/>. Null means the value of <c>Keva:TokenFile</c> in an earlier
+    /// configuration source.
+    /// </summary>
+    public string? TokenFile { get; set; }
+
+    /// <summary>
     /// A PEM file with the certificate authorities that issue the nodes' certificates. Null means the value of <c>Keva:AuthorityFile</c> in
     /// an earlier configuration source, or else <c>KEVA_CA</c>.
     /// </summary>
@@ -64,13 +70,14 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         var earlier = EarlierSources.Read(
-            builder, this, ["ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile", .. AddressSettings]);
-        var listed = string.Join(',', earlier[3..].Where(address => !string.IsNullOrEmpty(address)));
+            builder, this, ["ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile", "Keva:TokenFile", .. AddressSettings]);
+        var listed = string.Join(',', earlier[4..].Where(address => !string.IsNullOrEmpty(address)));
         var nodes = new KevaClientOptions
         {
             Addresses = Addresses ?? new[] { earlier[0], listed }.FirstOrDefault(addresses => addresses is { Length: > 0 }),
             Token = Token ?? earlier[1],
             AuthorityFile = AuthorityFile ?? earlier[2],
+            TokenFile = TokenFile ?? earlier[3],
         };
         return new KevaConfigurationProvider(this, nodes, TimeProvider.System);
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Keva.Client.Access;
 
 namespace Keva.Client.Requests;
 
@@ -26,6 +27,9 @@ internal sealed record ClientSettings(
 
     public TimeSpan ConnectionLifetime { get; init; } = MaxConnectionAge;
 
+    /// <summary>The file from which <see cref="Token"/> was read; null if the token was given as text.</summary>
+    public string? TokenFile { get; init; }
+
     /// <summary>
     /// A phrase that says where the client looks for trusted certificate authorities. The phrase completes the error message for a
     /// certificate with an unknown issuer: "it was issued by ISSUER, which is not PHRASE".
@@ -42,12 +46,9 @@ internal sealed record ClientSettings(
     public static ClientSettings Resolve(KevaClientOptions options, Func<string, string?> variable)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
-        var settings = new ClientSettings(
-            NodeAddresses.Read(options.Addresses ?? DefaultAddressesOf(options, variable)),
-            ReadToken(NullIfEmpty(options.Token) ?? (options.Name is null ? variable(KevaClientOptions.TokenVariable) : null)),
-            Authorities: null,
-            options.Timeout,
-            options.Handler);
+        var nodes = NodeAddresses.Read(options.Addresses ?? DefaultAddressesOf(options, variable));
+        var (token, tokenFile) = FindToken(options, variable);
+        var settings = new ClientSettings(nodes, token, Authorities: null, options.Timeout, options.Handler) { TokenFile = tokenFile };
         return options.Handler is null && (NullIfEmpty(options.AuthorityFile) ?? variable(KevaClientOptions.AuthorityVariable)) is { } file
             ? settings with { Authorities = ReadAuthorities(file), AuthoritySource = "in " + file }
             : settings;
@@ -89,13 +90,20 @@ internal sealed record ClientSettings(
     // Files of settings often contain an empty string as a placeholder.
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
-    private static string? ReadToken(string? text)
+    private static (string? Token, string? File) FindToken(KevaClientOptions options, Func<string, string?> variable)
     {
-        // Editors and shells often leave a newline after the token.
-        var token = text?.Trim();
-        return token is null || (token.Length > 0 && token.All(c => c is > ' ' and <= '~'))
-            ? token
-            : throw new ArgumentException("A token must be a single word such as 'keva_…'.", nameof(text));
+        var (text, file) = (NullIfEmpty(options.Token), NullIfEmpty(options.TokenFile));
+        if (text is null && file is null && options.Name is null)
+        {
+            (text, file) = (variable(KevaClientOptions.TokenVariable), variable(KevaClientOptions.TokenFileVariable));
+        }
+
+        if (text is not null)
+        {
+            return (TokenSource.Parse(text), null);
+        }
+
+        return file is null ? default : (TokenSource.Read(file), Path.GetFullPath(file));
     }
 
     private static X509Certificate2Collection ReadAuthorities(string file)

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Keva.Client.Access;
 using Keva.Client.Requests.Blocking;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -23,21 +24,27 @@ internal sealed class NodeConnections : IDisposable
 
     private readonly HttpMessageInvoker invoker;
     private readonly CancellationTokenSource ended = new();
-    private readonly string? authorization;
+    private readonly TokenSource token;
     private readonly bool isBlocking;
     private readonly Lazy<NodeConnections> blocking;
 
-    public NodeConnections(ClientSettings settings, ILogger? logger = null)
-        : this(settings, settings.Handler ?? settings.CreateHandler(), new SeenRevision(logger ?? NullLogger.Instance)) =>
-        blocking = new(() => settings.Handler is null ? new NodeConnections(settings, new BlockingHandler(settings), Seen) : this);
-
-    private NodeConnections(ClientSettings settings, HttpMessageHandler handler, SeenRevision seen)
+    public NodeConnections(ClientSettings settings, ILogger? logger = null, TimeProvider? clock = null)
     {
-        Seen = seen;
-        invoker = new HttpMessageInvoker(handler, disposeHandler: handler != settings.Handler);
-        authorization = settings.Token is null ? null : "Bearer " + settings.Token;
+        logger ??= NullLogger.Instance;
+        clock ??= TimeProvider.System;
+        Seen = new SeenRevision(logger);
+        token = new TokenSource(settings.Token, settings.TokenFile, clock, logger);
+        invoker = new HttpMessageInvoker(settings.Handler ?? settings.CreateHandler(), disposeHandler: settings.Handler is null);
+        blocking = new(() => settings.Handler is null ? new NodeConnections(this, new BlockingHandler(settings)) : this);
+    }
+
+    private NodeConnections(NodeConnections owner, BlockingHandler handler)
+    {
+        Seen = owner.Seen;
+        token = owner.token;
+        invoker = new HttpMessageInvoker(handler);
         blocking = new(this);
-        isBlocking = handler is BlockingHandler;
+        isBlocking = true;
     }
 
     public SeenRevision Seen { get; }
@@ -71,7 +78,8 @@ internal sealed class NodeConnections : IDisposable
     public async ValueTask<HttpResponseMessage> SendAsync(Uri node, NodeRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(ended.IsCancellationRequested, typeof(KevaClient));
-        using var message = ToMessage(node, request);
+        var authorization = token.Header;
+        using var message = ToMessage(node, request, authorization);
         var after = Seen.AddTo(message);
         if (isBlocking)
         {
@@ -88,6 +96,12 @@ internal sealed class NodeConnections : IDisposable
             // SocketsHttpHandler does not wrap this exception if the server resets a connection right after accepting it. That happens when
             // a client connects to a node whose process is just being killed.
             throw new HttpRequestException(exception.Message, exception);
+        }
+
+        if (response.StatusCode == HttpStatusCode.Unauthorized && token.HasReplaced(authorization))
+        {
+            response.Dispose();
+            return await SendAsync(node, request, timeout, cancellation).ConfigureAwait(false);
         }
 
         if (response.Headers.NonValidated.Contains(NodeHeader))
@@ -138,7 +152,7 @@ internal sealed class NodeConnections : IDisposable
 
     private static string Quoted(long revision) => string.Create(CultureInfo.InvariantCulture, $"\"{revision}\"");
 
-    private HttpRequestMessage ToMessage(Uri node, NodeRequest request)
+    private static HttpRequestMessage ToMessage(Uri node, NodeRequest request, string? authorization)
     {
         var message = new HttpRequestMessage(request.Method, new Uri(node.OriginalString + request.Path, VerbatimUri));
         var headers = message.Headers;

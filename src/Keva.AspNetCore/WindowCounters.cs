@@ -27,6 +27,7 @@ internal sealed partial class WindowCounters
         this.options = options;
         this.logger = logger;
         prefix = $"limits/{Uri.EscapeDataString(policy)}/";
+        client.DeclareRight($"write:{prefix}*");
         breaker = new ClusterCircuitBreaker($"the counters in {prefix}", () => this.client.GetAsync(prefix), TimeProvider.System, logger);
     }
 

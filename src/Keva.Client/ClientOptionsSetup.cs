@@ -1,5 +1,6 @@
 using System.Globalization;
 using Keva.Client.Requests;
+using Keva.Client.Telemetry;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -35,6 +36,14 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
         if (services.GetService<IConfiguration>() is not { } configuration)
         {
             return;
+        }
+
+        if (configuration is IConfigurationRoot root && options.LoggerFactory is { } loggers)
+        {
+            foreach (var provider in root.Providers.OfType<ILateLogging>())
+            {
+                provider.LogTo(loggers);
+            }
         }
 
         var section = SectionOf(name);

@@ -102,6 +102,34 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     }
 
     /// <summary>
+    /// Tells the client about a right that a part of the application needs, such as <c>write:orders/*</c>. If the cluster refuses one of
+    /// these keys, the exception, the log and the health check then name this right, instead of the single key.
+    /// </summary>
+    /// <exception cref="ArgumentException">The text is neither <c>read:KEY</c> nor <c>write:KEY</c>.</exception>
+    public void DeclareRight(string right)
+    {
+        ArgumentNullException.ThrowIfNull(right);
+        requester.Access.Declare(right);
+    }
+
+    /// <summary>Checks that the cluster serves, and accepts the token. Returns the rights that recent requests have lacked.</summary>
+    /// <exception cref="KevaException">No node can serve requests, or the cluster refuses the token.</exception>
+    internal async Task<IReadOnlyList<string>> CheckAccessAsync(CancellationToken cancellation)
+    {
+        await PingAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            await requester.ReadClusterIdAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (KevaException exception) when (exception.Right is not null)
+        {
+            // The token is valid, but has no right for any key. The monitor has noted that.
+        }
+
+        return requester.Access.MissingRights;
+    }
+
+    /// <summary>
     /// Returns a client for code that cannot await. The returned client does its work on the calling thread, so its methods return tasks
     /// that are already complete. Only its watches and backups need the thread pool. By contrast, an ordinary client needs the pool for
     /// every call. If the application blocks all pool threads, an ordinary client stalls until the pool grows. The returned client works
@@ -296,14 +324,14 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public Task<KevaSession> OpenSessionAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        KevaSession.OpenAsync(requester, ttl ?? KevaSession.DefaultTimeToLive, renewal: null, cancellationToken);
+        KevaSession.OpenAsync(requester, ttl ?? KevaSession.DefaultTimeToLive, renewal: null, lockName: null, cancellationToken);
 
     /// <inheritdoc cref="OpenSessionAsync(TimeSpan?, CancellationToken)"/>
     /// <param name="ttl">How long the session lives after the client has stopped renewing it. The allowed range is 2 s to one day.</param>
     /// <param name="renewalInterval">How often the client renews the session. The default is a fifth of the session's time to live.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public Task<KevaSession> OpenSessionAsync(TimeSpan ttl, TimeSpan renewalInterval, CancellationToken cancellationToken = default) =>
-        KevaSession.OpenAsync(requester, ttl, renewalInterval, cancellationToken);
+        KevaSession.OpenAsync(requester, ttl, renewalInterval, lockName: null, cancellationToken);
 
     /// <summary>Acquires a lock. If it is taken, waits for it.</summary>
     /// <param name="name">The name of the lock. It may be any text.</param>

@@ -28,6 +28,9 @@ public sealed class KevaException : Exception
     /// <summary>The HTTP status of the answer; 0 if there was no answer.</summary>
     public int Status { get; init; }
 
+    /// <summary>The right that the token lacks, such as <c>write:queue/mail/*</c>; null for any other error.</summary>
+    public string? Right { get; init; }
+
     /// <summary>
     /// Whether the same request may succeed later. If so, the client has already retried the request until the timeout was reached,
     /// unless the code is <c>store_full</c>.

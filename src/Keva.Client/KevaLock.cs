@@ -109,6 +109,7 @@ public sealed class KevaLock : IKevaLock
         {
             IsJson = true,
             StaysInQueue = true,
+            NeededRight = "write:" + name,
             LockHolder = RequestText.EscapePart(options.HolderName ?? ProcessName),
         };
         var wait = options.Wait == Timeout.InfiniteTimeSpan ? null : options.Wait;
@@ -116,7 +117,7 @@ public sealed class KevaLock : IKevaLock
         var began = requester.Clock.GetTimestamp();
         while (true)
         {
-            var own = await KevaSession.OpenAsync(requester, options.TimeToLive, options.RenewalInterval, cancellation)
+            var own = await KevaSession.OpenAsync(requester, options.TimeToLive, options.RenewalInterval, name, cancellation)
                 .ConfigureAwait(false);
             KevaLock? taken = null;
             try

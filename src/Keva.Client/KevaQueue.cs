@@ -35,6 +35,7 @@ public sealed class KevaQueue<T>
         this.client = client;
         this.typeInfo = typeInfo;
         keys = new QueueKeys(name);
+        (client as KevaClient)?.DeclareRight($"write:{keys.Prefix}*");
     }
 
     /// <summary>Adds a job, and returns its id.</summary>

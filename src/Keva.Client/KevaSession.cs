@@ -115,7 +115,7 @@ public sealed class KevaSession : IKevaSession
     }
 
     internal static async Task<KevaSession> OpenAsync(
-        Requester requester, TimeSpan timeToLive, TimeSpan? renewal, CancellationToken cancellation)
+        Requester requester, TimeSpan timeToLive, TimeSpan? renewal, string? lockName, CancellationToken cancellation)
     {
         var body = KevaJson.Write(new NewSessionMessage(RequestText.FormatDuration(timeToLive)), KevaJson.Default.NewSessionMessage);
 
@@ -123,9 +123,13 @@ public sealed class KevaSession : IKevaSession
         // itself.
         var time = SuspendAwareClock.InPlaceOf(requester.Clock);
         var asked = time.GetTimestamp();
-        var answer = await requester
-            .AskAsync(new NodeRequest("session.begin", HttpMethod.Post, "/v1/sessions") { Body = body, IsJson = true }, cancellation)
-            .ConfigureAwait(false);
+        var request = new NodeRequest("session.begin", HttpMethod.Post, "/v1/sessions")
+        {
+            Body = body,
+            IsJson = true,
+            NeededRight = lockName is null ? null : "write:" + lockName,
+        };
+        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         var id = KevaJson.Read(answer.Body.Span, KevaJson.Default.SessionMessage).Id;
         return new KevaSession(requester.Background, time, id, timeToLive, renewal ?? (timeToLive / RenewalsPerTtl), asked);
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Keva.Client;
 using Keva.Extensions.Configuration;
 using Microsoft.Extensions.Configuration;
@@ -61,10 +60,12 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     internal TimeSpan ReloadTimeout { get; set; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// Receives a message about each problem that does not stop the application. By default, the messages go to <see cref="Trace"/>,
-    /// because no logger exists yet when the configuration is read.
+    /// Receives a message about each problem that does not stop the application. By default, the messages go to the standard error. Once
+    /// the application has started with <c>AddKevaClient</c>, they go to its log instead.
     /// </summary>
-    public Action<string> OnWarning { get; set; } = static message => Trace.TraceWarning(message);
+    public Action<string> OnWarning { get; set; } = DefaultOnWarning;
+
+    internal static Action<string> DefaultOnWarning { get; } = static message => Console.Error.WriteLine(message);
 
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)

@@ -1,17 +1,25 @@
 using Keva.Client;
+using Keva.Extensions.Configuration;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Keva.Extensions;
 
-/// <summary>Checks that a node can serve requests.</summary>
-internal sealed class KevaHealthCheck(KevaClient client) : IHealthCheck
+/// <summary>Checks that a node can serve requests, that it accepts the token, and that the application has lacked no right.</summary>
+/// <param name="configuration">The application's settings, which have a client of their own; null if they do not matter.</param>
+internal sealed class KevaHealthCheck(KevaClient client, IConfigurationRoot? configuration) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         try
         {
-            await client.PingAsync(cancellationToken).ConfigureAwait(false);
-            return HealthCheckResult.Healthy();
+            var rights = await client.CheckAccessAsync(cancellationToken).ConfigureAwait(false);
+            string[] problems =
+            [
+                .. rights.Select(static right => $"The token has no right '{right}'."),
+                .. configuration?.Providers.OfType<KevaConfigurationProvider>().Select(static one => one.Refusal).OfType<string>() ?? [],
+            ];
+            return problems.Length == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join(' ', problems));
         }
         catch (KevaException exception)
         {

@@ -1,5 +1,6 @@
 using Keva.Client;
 using Keva.Extensions;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -10,13 +11,13 @@ public static class KevaHealthCheckExtensions
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Adds a check that a node of the cluster can serve requests. It uses the <see cref="KevaClient"/> of the
-    /// application.
+    /// Adds a check that a node can serve requests, and accepts the token of the application's <see cref="KevaClient"/>. If the token
+    /// has lacked a right in the last minute, the check reports <see cref="HealthStatus.Degraded"/>. Never use it for a liveness probe.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="name">The name of the check.</param>
     /// <param name="failureStatus">
-    /// What the check reports if no node can serve requests. The default is <see cref="HealthStatus.Unhealthy"/>. If the application uses
+    /// What the check reports if it fails. The default is <see cref="HealthStatus.Unhealthy"/>. If the application uses
     /// Keva only as a cache, <see cref="HealthStatus.Degraded"/> keeps the application's instances in service.
     /// </param>
     /// <param name="tags">The tags of the check.</param>
@@ -37,7 +38,9 @@ public static class KevaHealthCheckExtensions
 
         return builder.Add(new HealthCheckRegistration(
             name,
-            provider => new KevaHealthCheck(ResolveClient(provider, clientName).WithTimeout(timeout ?? DefaultTimeout)),
+            provider => new KevaHealthCheck(
+                ResolveClient(provider, clientName).WithTimeout(timeout ?? DefaultTimeout),
+                clientName is null ? provider.GetService<IConfiguration>() as IConfigurationRoot : null),
             failureStatus,
             tags));
     }

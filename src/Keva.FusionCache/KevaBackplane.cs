@@ -40,6 +40,7 @@ internal sealed class KevaBackplane(KevaClient client, Func<IFusionCache> cache,
     private Task StartAsync(KevaClient asking, BackplaneSubscriptionOptions options)
     {
         var started = new Subscription(client, options, cache, logger);
+        client.DeclareRight($"write:{started.Key}*");
         Interlocked.Exchange(ref subscription, started)?.Dispose();
         return started.StartAsync(asking);
     }

@@ -9,6 +9,8 @@ namespace Keva.Client.Requests;
 /// </summary>
 internal sealed class MemberDiscovery(NodeRing nodes, NodeConnections connections, TimeProvider clock)
 {
+    public static readonly NodeRequest Request = new("cluster", HttpMethod.Get, "/v1/cluster");
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private int isInProgress;
@@ -35,9 +37,7 @@ internal sealed class MemberDiscovery(NodeRing nodes, NodeConnections connection
         try
         {
             using var deadline = new CancellationTokenSource(Timeout, clock);
-            var response = await connections
-                .SendAsync(node, new NodeRequest("cluster", HttpMethod.Get, "/v1/cluster"), Timeout, deadline.Token)
-                .ConfigureAwait(false);
+            var response = await connections.SendAsync(node, Request, Timeout, deadline.Token).ConfigureAwait(false);
             var answer = await NodeConnections.ReadAsync(response, deadline.Token).ConfigureAwait(false);
             Volatile.Write(ref hasEnded, 1);
             var cluster = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel) : null;

@@ -34,6 +34,7 @@ internal sealed class NodeConnections : IDisposable
         clock ??= TimeProvider.System;
         Seen = new SeenRevision(logger);
         token = new TokenSource(settings.Token, settings.TokenFile, clock, logger);
+        Access = new AccessMonitor(token, clock, logger);
         invoker = new HttpMessageInvoker(settings.Handler ?? settings.CreateHandler(), disposeHandler: settings.Handler is null);
         blocking = new(() => settings.Handler is null ? new NodeConnections(this, new BlockingHandler(settings)) : this);
     }
@@ -42,12 +43,15 @@ internal sealed class NodeConnections : IDisposable
     {
         Seen = owner.Seen;
         token = owner.token;
+        Access = owner.Access;
         invoker = new HttpMessageInvoker(handler);
         blocking = new(this);
         isBlocking = true;
     }
 
     public SeenRevision Seen { get; }
+
+    public AccessMonitor Access { get; }
 
     /// <summary>Cancelled when the connections are disposed of. Streams and long waits must end then.</summary>
     public CancellationToken Ended => ended.Token;

@@ -42,6 +42,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>For a lock request: the holder's name, percent-encoded.</summary>
     public string? LockHolder { get; init; }
 
+    /// <summary>The right that a refusal should name, if this request only prepares another one.</summary>
+    public string? NeededRight { get; init; }
+
     /// <summary>For a watch: whether the client can follow several Raft groups.</summary>
     public bool FollowsAllGroups { get; init; }
 

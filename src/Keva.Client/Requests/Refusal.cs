@@ -12,6 +12,9 @@ internal sealed record Refusal(int Status, string Code, string Message)
 {
     private const int MaxBytes = 64 * 1024;
 
+    /// <summary>The right that the token lacks; null for any other error.</summary>
+    public string? Right { get; init; }
+
     public static async Task<Refusal> ReadAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         using var whole = response;
@@ -25,9 +28,9 @@ internal sealed record Refusal(int Status, string Code, string Message)
     {
         try
         {
-            if (JsonSerializer.Deserialize(body.Span, ApiJson.Default.ErrorModel) is { Code: { } code, Error: { } message })
+            if (JsonSerializer.Deserialize(body.Span, ApiJson.Default.ErrorModel) is { Code: { } code, Error: { } message } error)
             {
-                return new Refusal(status, code, message);
+                return new Refusal(status, code, message) { Right = error.Right };
             }
         }
         catch (JsonException)
@@ -38,5 +41,5 @@ internal sealed record Refusal(int Status, string Code, string Message)
         return new Refusal(status, "", string.Create(CultureInfo.InvariantCulture, $"The node answered with status {status}."));
     }
 
-    public KevaException ToException() => new(Code, Message) { Status = Status };
+    public KevaException ToException() => new(Code, Message) { Status = Status, Right = Right };
 }

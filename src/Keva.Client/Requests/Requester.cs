@@ -1,5 +1,8 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using Keva.Api;
+using Keva.Client.Access;
+using Keva.Client.Json;
 using Keva.Client.Routing;
 using Keva.Client.Telemetry;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -48,6 +51,8 @@ internal sealed class Requester(
     public TimeProvider Clock => clock;
 
     public SeenRevision Seen => connections.Seen;
+
+    public AccessMonitor Access => connections.Access;
 
     /// <summary>Cancelled when the client is disposed of.</summary>
     public CancellationToken Ended => connections.Ended;
@@ -151,6 +156,16 @@ internal sealed class Requester(
     {
         // This is not an operation of the application, so it does not appear in telemetry.
         return await RetryAsync(ReadinessProbes.Request, expected: 0, ReadNodeAsync, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Asks for the cluster's id. Any token for keys may do that, and the request does not appear in telemetry.</summary>
+    /// <exception cref="KevaException">The request was refused, or not answered in time.</exception>
+    public async Task<string?> ReadClusterIdAsync(CancellationToken cancellation)
+    {
+        var answer = await RetryAsync(
+                MemberDiscovery.Request, expected: 0, static (_, response, end) => NodeConnections.ReadAsync(response, end), cancellation)
+            .ConfigureAwait(false);
+        return KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel).ClusterId;
     }
 
     private static async ValueTask<Uri> ReadNodeAsync(Uri node, HttpResponseMessage response, CancellationToken cancellation)
@@ -390,10 +405,16 @@ internal sealed class Requester(
             CheckLayout(node, request, group, response, isRefused);
             if (!isRefused)
             {
+                if (!request.Path.StartsWith("/health/", StringComparison.Ordinal))
+                {
+                    Access.OnAccepted();
+                }
+
                 return (await read(node, response, timer.Token).ConfigureAwait(false), null);
             }
 
-            var refusal = (await Refusal.ReadAsync(response, timer.Token).ConfigureAwait(false)).ToException();
+            var answer = await Refusal.ReadAsync(response, timer.Token).ConfigureAwait(false);
+            var refusal = Access.OnRefusal(answer, request.NeededRight).ToException();
             return refusal.IsTransient || (refusal.Code == IdempotencyKeyReused && request.BatchSize > 0)
                 ? (default, refusal)
                 : throw refusal;

@@ -28,6 +28,7 @@ internal sealed class KevaCache : IBufferDistributedCache
         this.clock = clock;
         renewals = new RenewalTracker();
         keys = new CacheKeys(options.InstanceName);
+        client.DeclareRight($"write:{options.InstanceName}*");
         var probe = keys.KeyOf("");
         reads = new ClusterCircuitBreaker("the cache's reads", () => this.client.GetAsync(probe), clock, logger);
         writes = new ClusterCircuitBreaker(

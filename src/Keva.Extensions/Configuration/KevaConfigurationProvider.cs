@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using Keva.Client;
+using Keva.Client.Telemetry;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace Keva.Extensions.Configuration;
 
 /// <summary>Provides the keys that begin with a prefix as settings, and updates the settings when the keys change.</summary>
-internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions nodes, TimeProvider clock)
-    : ConfigurationProvider, IDisposable
+internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions nodes, TimeProvider clock)
+    : ConfigurationProvider, ILateLogging, IDisposable
 {
     /// <summary>How long one request may take. After that, the request fails, and the watch tries again.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
@@ -15,6 +17,14 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
     private readonly ConcurrentDictionary<string, bool> conflicts = new(StringComparer.Ordinal);
     private SettingsWatch? current;
     private Dictionary<string, string?>? published;
+    private volatile ILogger? logger;
+
+    /// <summary>Says why the cluster refuses to show the settings; null if it does not refuse.</summary>
+    public string? Refusal => Volatile.Read(ref current)?.LastError is KevaException { Status: 401 or 403 } refusal
+        ? $"The settings below '{source.Prefix}' cannot be read: {refusal.Message}"
+        : null;
+
+    public void LogTo(ILoggerFactory loggers) => logger = loggers.CreateLogger<KevaConfigurationSource>();
 
     /// <summary>Loads or reloads the settings, and then watches them for changes.</summary>
     /// <exception cref="InvalidOperationException">The settings cannot be read, and they are not optional.</exception>
@@ -23,7 +33,7 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
         nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < RequestTimeout
             ? source.LoadTimeout / 4
             : RequestTimeout;
-        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Publish, source.OnWarning, clock);
+        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Publish, Warn, clock) { OnRecovered = LogRecovery };
         SettingsWatch? former;
         bool hasSettings;
         lock (gate)
@@ -42,13 +52,13 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
         var message = $"The settings below '{source.Prefix}' cannot be read from Keva: {error.Message}";
         if (hasSettings)
         {
-            source.OnWarning(message + " The application keeps the old ones until a node answers.");
+            Warn(message + " The application keeps the old ones until a node answers.");
             return;
         }
 
         if (source.Optional)
         {
-            source.OnWarning(message + " The application gets them as soon as a node answers.");
+            Warn(message + " The application gets them as soon as a node answers.");
             return;
         }
 
@@ -72,13 +82,39 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
 
     public override string ToString() => $"{nameof(KevaConfigurationProvider)} for '{source.Prefix}'";
 
+    [LoggerMessage(80, LogLevel.Warning, "{Problem}")]
+    private static partial void LogProblem(ILogger logger, string problem);
+
+    [LoggerMessage(81, LogLevel.Information, "The settings below '{Prefix}' are up to date again.")]
+    private static partial void LogUpToDate(ILogger logger, string prefix);
+
+    private void Warn(string problem)
+    {
+        if (logger is { } log && ReferenceEquals(source.OnWarning, KevaConfigurationSource.DefaultOnWarning))
+        {
+            LogProblem(log, problem);
+        }
+        else
+        {
+            source.OnWarning(problem);
+        }
+    }
+
+    private void LogRecovery()
+    {
+        if (logger is { } log)
+        {
+            LogUpToDate(log, source.Prefix);
+        }
+    }
+
     private void Publish(SettingsWatch watch, SettingKeys keys)
     {
         var settings = keys.ToSettings(conflict =>
         {
             if (conflicts.TryAdd(conflict, true))
             {
-                source.OnWarning(conflict);
+                Warn(conflict);
             }
         });
         lock (gate)
@@ -107,8 +143,7 @@ internal sealed class KevaConfigurationProvider(KevaConfigurationSource source, 
         }
         catch (Exception exception)
         {
-            source.OnWarning(
-                $"The settings below '{source.Prefix}' have changed, but a callback for this change has failed: {exception.Message}");
+            Warn($"The settings below '{source.Prefix}' have changed, but a callback for this change has failed: {exception.Message}");
         }
     }
 }

@@ -42,6 +42,12 @@ internal sealed class SettingsWatch : IDisposable
     /// </summary>
     public bool IsAwaited => !first.Task.IsCompleted;
 
+    /// <summary>Why the settings may be out of date; null while the watch follows them.</summary>
+    public Exception? LastError => Volatile.Read(ref lastError);
+
+    /// <summary>Called when the watch has read the settings after an error.</summary>
+    public Action? OnRecovered { get; init; }
+
     /// <summary>Starts the watch and waits for the first settings.</summary>
     /// <returns>
     /// Null if the settings have arrived; otherwise the error that kept them from being read. After an error, the watch keeps trying.
@@ -145,7 +151,11 @@ internal sealed class SettingsWatch : IDisposable
 
     private void Notify()
     {
-        Volatile.Write(ref lastError, null);
+        if (Interlocked.Exchange(ref lastError, null) is not null)
+        {
+            OnRecovered?.Invoke();
+        }
+
         notify(this, keys);
         first.TrySetResult(null);
     }
@@ -156,7 +166,9 @@ internal sealed class SettingsWatch : IDisposable
     /// </summary>
     private void RecordError(Exception exception)
     {
-        var isNew = Interlocked.Exchange(ref lastError, exception) is null;
+        // A refusal after an outage needs another cure, so it gets a warning of its own.
+        var isNew = Interlocked.Exchange(ref lastError, exception) is not { } earlier
+            || (exception is KevaException { IsTransient: false, Code: var code } && code != (earlier as KevaException)?.Code);
         if (exception is KevaException { Status: >= 400 and < 500 } && first.TrySetResult(exception))
         {
             return;

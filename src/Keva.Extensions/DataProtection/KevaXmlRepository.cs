@@ -19,7 +19,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    private readonly KevaClient reader = client.WithTimeout(Timeout).OnCallingThread();
+    private readonly KevaClient reader = CreateReader(client, prefix);
     private readonly KevaClient writer = client.OnCallingThread();
     private readonly ClusterCircuitBreaker breaker = new(
         "data protection's requests", () => client.ListPageAsync(new KevaRange { Prefix = prefix, Limit = 1 }), TimeProvider.System);
@@ -51,6 +51,12 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
         {
             return false;
         }
+    }
+
+    private static KevaClient CreateReader(KevaClient client, string prefix)
+    {
+        client.DeclareRight($"write:{prefix}*");
+        return client.WithTimeout(Timeout).OnCallingThread();
     }
 
     private List<StoredElement> Read() => Blocking.Wait(() => breaker.CallAsync(ReadAsync).AsTask());

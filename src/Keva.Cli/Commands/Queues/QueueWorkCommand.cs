@@ -95,6 +95,7 @@ internal static class QueueWorkCommand
     {
         await connection.CheckAsync(cancellation);
         await using var keva = new KevaClient(connection.ForCluster(RequestTimeout));
+        keva.DeclareRight($"write:{keys.Prefix}*");
         using var cannotRun = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var signals = new StopSignals(cannotRun.Token);
         using var process = new JobProcess(command, signals.Token);

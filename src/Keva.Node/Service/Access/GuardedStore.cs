@@ -43,18 +43,19 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
     {
-        foreach (var condition in transaction.If)
+        // Check the steps of both branches, because only the store can tell whether the conditions hold.
+        foreach (var step in transaction.Then.Concat(transaction.Else))
         {
-            if (Authorize(condition.Key.Span, isWrite: false) is { } refusal)
+            if (Authorize(step) is { } refusal)
             {
                 return Refuse(refusal);
             }
         }
 
-        // Check the steps of both branches, because only the store can tell whether the conditions hold.
-        foreach (var step in transaction.Then.Concat(transaction.Else))
+        // The conditions come last: a refusal should name the right to write a key, which includes the right to read it.
+        foreach (var condition in transaction.If)
         {
-            if (Authorize(step) is { } refusal)
+            if (Authorize(condition.Key.Span, isWrite: false) is { } refusal)
             {
                 return Refuse(refusal);
             }

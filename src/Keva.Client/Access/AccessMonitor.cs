@@ -1,0 +1,147 @@
+using Keva.Client.Requests;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Client.Access;
+
+/// <summary>
+/// Logs when the cluster refuses the client's token, and remembers which rights the token lacks. Any thread may use this class.
+/// </summary>
+internal sealed partial class AccessMonitor(TokenSource token, TimeProvider clock, ILogger logger)
+{
+    /// <summary>How long a right counts as missing after its last refusal, unless the token changes.</summary>
+    public static readonly TimeSpan MissingTime = TimeSpan.FromMinutes(1);
+
+    private const int Unauthorized = 401;
+    private const int MaxDeclared = 1024;
+    private const int MaxMissing = 16;
+    private const string Read = "read:";
+    private const string Write = "write:";
+
+    private readonly Lock gate = new();
+    private readonly HashSet<string> declared = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long RefusedAt, string? Header)> missing = new(StringComparer.Ordinal);
+    private bool isRefused;
+
+    /// <summary>The rights that recent requests with the present token have lacked.</summary>
+    public IReadOnlyList<string> MissingRights
+    {
+        get
+        {
+            var header = token.Header;
+            lock (gate)
+            {
+                ForgetOutdated(header);
+                return [.. missing.Keys.Order(StringComparer.Ordinal)];
+            }
+        }
+    }
+
+    /// <exception cref="ArgumentException">The text is no right for keys.</exception>
+    public void Declare(string right)
+    {
+        if (KeysOf(right) is not { Length: > 0 })
+        {
+            throw new ArgumentException($"'{right}' is no right for keys, such as 'read:app/*' or 'write:app/count'.", nameof(right));
+        }
+
+        lock (gate)
+        {
+            if (declared.Count < MaxDeclared)
+            {
+                declared.Add(right);
+            }
+        }
+    }
+
+    /// <summary>Call this when a node has served a request that needs a token.</summary>
+    public void OnAccepted()
+    {
+        if (Volatile.Read(ref isRefused) && Interlocked.Exchange(ref isRefused, false))
+        {
+            LogAccepted();
+        }
+    }
+
+    /// <summary>Returns the refusal for the caller. If a right is missing, the result names the right that cures the refusal.</summary>
+    /// <param name="needed">The right that the caller needs in the end; null if the request itself shows that.</param>
+    public Refusal OnRefusal(Refusal refusal, string? needed)
+    {
+        if (refusal.Right is not { } named)
+        {
+            if (refusal.Status == Unauthorized && !Interlocked.Exchange(ref isRefused, true))
+            {
+                LogRefused(refusal.Message);
+            }
+
+            return refusal;
+        }
+
+        var cure = CureFor(needed ?? named);
+        refusal = refusal with { Right = cure, Message = refusal.Message.Replace($"'{named}'", $"'{cure}'", StringComparison.Ordinal) };
+        if (Remember(cure))
+        {
+            LogMissing(refusal.Message);
+        }
+
+        return refusal;
+    }
+
+    private static string? KeysOf(string right) =>
+        right.StartsWith(Read, StringComparison.Ordinal) || right.StartsWith(Write, StringComparison.Ordinal)
+            ? right[(right.IndexOf(':', StringComparison.Ordinal) + 1)..]
+            : null;
+
+    private static bool Covers(string wide, string narrow)
+    {
+        var isStrongEnough = wide.StartsWith(Write, StringComparison.Ordinal) || narrow.StartsWith(Read, StringComparison.Ordinal);
+        return isStrongEnough && KeysOf(wide) is { } pattern && KeysOf(narrow) is { } keys
+            && (pattern is [.. var prefix, '*'] ? keys.StartsWith(prefix, StringComparison.Ordinal) : keys == pattern);
+    }
+
+    /// <summary>A node names only the first key that it has refused. A right for that key alone would lead to the next refusal.</summary>
+    private string CureFor(string right)
+    {
+        lock (gate)
+        {
+            return declared.Where(wide => Covers(wide, right)).MaxBy(static wide => wide.Length) ?? right;
+        }
+    }
+
+    /// <summary>Returns whether the right was not known to be missing.</summary>
+    private bool Remember(string right)
+    {
+        var header = token.Header;
+        lock (gate)
+        {
+            ForgetOutdated(header);
+            var isNew = !missing.ContainsKey(right);
+            if (isNew && missing.Count == MaxMissing)
+            {
+                return false;
+            }
+
+            missing[right] = (clock.GetTimestamp(), header);
+            return isNew;
+        }
+    }
+
+    private void ForgetOutdated(string? header)
+    {
+        foreach (var (right, refusal) in missing)
+        {
+            if (refusal.Header != header || clock.GetElapsedTime(refusal.RefusedAt) >= MissingTime)
+            {
+                missing.Remove(right);
+            }
+        }
+    }
+
+    [LoggerMessage(42, LogLevel.Error, "The cluster refuses this client, so all its requests fail: {Reason}")]
+    private partial void LogRefused(string reason);
+
+    [LoggerMessage(43, LogLevel.Information, "The cluster accepts this client again.")]
+    private partial void LogAccepted();
+
+    [LoggerMessage(44, LogLevel.Error, "Some requests of this client fail: {Reason}")]
+    private partial void LogMissing(string reason);
+}

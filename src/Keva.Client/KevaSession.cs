@@ -27,6 +27,7 @@ public sealed class KevaSession : IKevaSession
     private readonly TimeProvider clock;
     private readonly KeyRequests keys;
     private readonly string path;
+    private readonly string? lockName;
     private readonly TimeSpan timeToLive;
     private readonly CancellationTokenSource lost;
     private readonly CancellationTokenSource ended = new();
@@ -35,8 +36,10 @@ public sealed class KevaSession : IKevaSession
     private int isDisposed;
     private volatile bool isRevoked;
 
-    private KevaSession(Requester requester, TimeProvider clock, string id, TimeSpan timeToLive, TimeSpan renewal, long asked)
+    private KevaSession(
+        Requester requester, TimeProvider clock, string id, string? lockName, TimeSpan timeToLive, TimeSpan renewal, long asked)
     {
+        this.lockName = lockName;
         this.requester = requester;
         this.clock = clock;
         this.timeToLive = timeToLive;
@@ -131,7 +134,7 @@ public sealed class KevaSession : IKevaSession
         };
         var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         var id = KevaJson.Read(answer.Body.Span, KevaJson.Default.SessionMessage).Id;
-        return new KevaSession(requester.Background, time, id, timeToLive, renewal ?? (timeToLive / RenewalsPerTtl), asked);
+        return new KevaSession(requester.Background, time, id, lockName, timeToLive, renewal ?? (timeToLive / RenewalsPerTtl), asked);
     }
 
     private async Task EndAsync(Requester asking)
@@ -159,7 +162,7 @@ public sealed class KevaSession : IKevaSession
     {
         if (LostToken.IsCancellationRequested && !ended.IsCancellationRequested)
         {
-            requester.Log.LogLost();
+            requester.Log.OnLost(lockName);
         }
     }
 
@@ -206,7 +209,7 @@ public sealed class KevaSession : IKevaSession
             catch (KevaException exception)
             {
                 // The session is still alive, and the next renewal may succeed.
-                requester.Log.LogTrouble(TimeLeft, exception.Message);
+                requester.Log.OnTrouble(lockName, TimeLeft, exception.Message);
             }
             catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
             {

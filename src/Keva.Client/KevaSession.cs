@@ -33,6 +33,7 @@ public sealed class KevaSession : IKevaSession
     private readonly CancellationTokenSource ended = new();
     private readonly Task renewing;
     private long renewed;
+    private string? clusterId;
     private int isDisposed;
     private volatile bool isRevoked;
 
@@ -172,6 +173,31 @@ public sealed class KevaSession : IKevaSession
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
+    /// <summary>Returns early if the cluster has a new id. The renewal then shows whether that cluster knows the session.</summary>
+    private async Task WaitUntilRenewalAsync(TimeSpan interval, CancellationToken stop)
+    {
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var due = Task.Delay(interval, requester.Clock, over.Token);
+        while (interval > ClusterIdPoll.Interval && !requester.Ended.IsCancellationRequested)
+        {
+            var poll = requester.PollClusterIdAsync();
+            clusterId ??= requester.KnownClusterId;
+            if (await Task.WhenAny(due, poll).ConfigureAwait(false) == due)
+            {
+                return;
+            }
+
+            if (await poll.ConfigureAwait(false) is { } id && id != clusterId)
+            {
+                clusterId = id;
+                await over.CancelAsync().ConfigureAwait(false);
+                return;
+            }
+        }
+
+        await due.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async Task RenewAsync(TimeSpan interval)
     {
         // The session may outlive the operation that opened it, so keep the renewals out of that operation's trace.
@@ -179,7 +205,7 @@ public sealed class KevaSession : IKevaSession
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, LostToken);
         while (true)
         {
-            await Task.Delay(interval, requester.Clock, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WaitUntilRenewalAsync(interval, stop.Token).ConfigureAwait(false);
             if (stop.IsCancellationRequested)
             {
                 LogLoss();

@@ -53,6 +53,8 @@ internal sealed class NodeConnections : IDisposable
 
     public AccessMonitor Access { get; }
 
+    public ClusterIdPoll ClusterIdPoll { get; } = new();
+
     /// <summary>Cancelled when the connections are disposed of. Streams and long waits must end then.</summary>
     public CancellationToken Ended => ended.Token;
 

@@ -54,6 +54,9 @@ internal sealed class Requester(
 
     public AccessMonitor Access => connections.Access;
 
+    /// <summary>The cluster's id, as of the last search for members; null if it is unknown.</summary>
+    public string? KnownClusterId => members?.ClusterId;
+
     /// <summary>Cancelled when the client is disposed of.</summary>
     public CancellationToken Ended => connections.Ended;
 
@@ -167,6 +170,9 @@ internal sealed class Requester(
             .ConfigureAwait(false);
         return KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel).ClusterId;
     }
+
+    /// <inheritdoc cref="ClusterIdPoll.NextAsync"/>
+    public Task<string?> PollClusterIdAsync() => connections.ClusterIdPoll.NextAsync(this);
 
     private static async ValueTask<Uri> ReadNodeAsync(Uri node, HttpResponseMessage response, CancellationToken cancellation)
     {

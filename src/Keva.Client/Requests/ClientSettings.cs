@@ -67,6 +67,9 @@ internal sealed record ClientSettings(
         UseCookies = false,
         AllowAutoRedirect = false,
         SslOptions = CreateTlsOptions(),
+
+        // This turns off HttpClient's own spans, whose URLs contain keys. NodeConnections passes the trace on to the node.
+        ActivityHeadersPropagator = null,
     };
 
     public SslClientAuthenticationOptions CreateTlsOptions() => new()

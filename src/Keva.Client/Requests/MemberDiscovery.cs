@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Keva.Api;
 using Keva.Client.Json;
 
@@ -34,6 +35,8 @@ internal sealed class MemberDiscovery(NodeRing nodes, NodeConnections connection
     /// <summary>Asks this node for the members of the cluster. If the node does not answer, nothing changes.</summary>
     public async Task DiscoverAsync(Uri node)
     {
+        // The search is no part of the call that has started it.
+        Activity.Current = null;
         try
         {
             using var deadline = new CancellationTokenSource(Timeout, clock);

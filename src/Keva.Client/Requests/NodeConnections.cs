@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
@@ -167,6 +168,10 @@ internal sealed class NodeConnections : IDisposable
             headers.TryAddWithoutValidation("Authorization", authorization);
         }
 
+        DistributedContextPropagator.Current.Inject(
+            Activity.Current,
+            headers,
+            static (carrier, name, value) => ((HttpRequestHeaders)carrier!).TryAddWithoutValidation(name, value));
         if (request.IfRevision is { } wanted)
         {
             headers.TryAddWithoutValidation("If-Match", Quoted(wanted));

@@ -15,7 +15,8 @@ internal static class ClientTelemetry
     private const string OperationName = "db.operation.name";
     private const string ErrorType = "error.type";
 
-    private static readonly ActivitySource Source = new(KevaClient.TelemetryName);
+    public static readonly ActivitySource Source = new(KevaClient.TelemetryName);
+
     private static readonly Meter Meter = new(KevaClient.TelemetryName);
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
@@ -30,9 +31,10 @@ internal static class ClientTelemetry
     /// <summary>Whether the next request belongs to a trace that is being recorded.</summary>
     public static bool IsTraced => Source.HasListeners() && Activity.Current is { Recorded: true };
 
+    /// <summary>A request never begins a trace. So watches, renewals and other background work make no traces.</summary>
     public static Activity? Start(NodeRequest request)
     {
-        var span = Source.StartActivity(request.Operation, ActivityKind.Client);
+        var span = Activity.Current is null ? null : Source.StartActivity(request.Operation, ActivityKind.Client);
         span?.SetTag(SystemName, System).SetTag(OperationName, request.Operation);
         if (request.BatchSize > 1)
         {

@@ -45,6 +45,8 @@ internal sealed class JobClaim : IAsyncDisposable
 
     public bool HasTriedToFinish { get; private set; }
 
+    public bool HoldsLock => heldLock is not null;
+
     public bool IsFinished { get; private set; }
 
     private KevaCondition[] IsHeld =>
@@ -60,11 +62,10 @@ internal sealed class JobClaim : IAsyncDisposable
         }
 
         HasTriedToFinish = true;
-        var result = await SendFinishAsync(effects).ConfigureAwait(false);
+        var result = await TryFinishAsync(effects).ConfigureAwait(false);
         if (result.Succeeded)
         {
-            await StopRenewingAsync().ConfigureAwait(false);
-            return result with { Results = [.. result.Results.TakeLast(effects.Then.Count)] };
+            return result;
         }
 
         // The answer does not say which condition has failed.
@@ -76,6 +77,19 @@ internal sealed class JobClaim : IAsyncDisposable
 
         _ = lost.CancelAsync();
         throw new OperationCanceledException("The worker has lost its claim on the job.", LostToken);
+    }
+
+    /// <summary>Like <see cref="FinishAsync"/>, but a lost claim is a failed condition like any other.</summary>
+    public async Task<KevaTransactionResult> TryFinishAsync(KevaTransaction effects)
+    {
+        var result = await SendFinishAsync(effects).ConfigureAwait(false);
+        if (!result.Succeeded)
+        {
+            return result;
+        }
+
+        await StopRenewingAsync().ConfigureAwait(false);
+        return result with { Results = [.. result.Results.TakeLast(effects.Then.Count)] };
     }
 
     public async ValueTask DisposeAsync()

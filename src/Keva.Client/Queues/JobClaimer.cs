@@ -37,6 +37,28 @@ internal sealed class JobClaimer(WorkerContext context)
         }
     }
 
+    /// <summary>Whether <see cref="TryClaimAfterAsync"/> can claim this job.</summary>
+    public static bool IsSimple(ListedJob job) =>
+        !job.WasClaimed && job.Stored.Size <= ListedJob.MaxSmallBytes && job.Stored.Value.Length == job.Stored.Size;
+
+    /// <summary>Finishes a job and claims the next job in one transaction. If the result is null, neither has happened.</summary>
+    public async Task<JobClaim?> TryClaimAfterAsync(JobClaim done, ListedJob job)
+    {
+        var entry = new KevaEntry(job.Stored.Key, job.Stored.Value, job.Stored.Revision);
+        var asked = context.Clock.GetTimestamp();
+        try
+        {
+            var result = await done.TryFinishAsync(ClaimOf(job, entry, heldLock: null)).ConfigureAwait(false);
+            return result.Succeeded
+                ? new JobClaim(context, job, entry with { Revision = result.Results[0]!.Revision }, heldLock: null, asked)
+                : null;
+        }
+        catch (KevaException exception) when (exception.Code is StoreFull or "value_too_large" or "key_too_large")
+        {
+            return null;
+        }
+    }
+
     private async Task<JobClaim?> TryTakeOverAsync(ListedJob job, KevaEntry entry)
     {
         if (await TryLockAsync(job).ConfigureAwait(false) is not { } held)
@@ -78,16 +100,20 @@ internal sealed class JobClaimer(WorkerContext context)
 
     private async Task<JobClaim?> TryWriteAsync(ListedJob job, KevaEntry entry, IKevaLock? heldLock)
     {
+        var asked = context.Clock.GetTimestamp();
+        var result = await context.Client.TransactAsync(ClaimOf(job, entry, heldLock)).ConfigureAwait(false);
+        return result.Succeeded ? new JobClaim(context, job, entry with { Revision = result.Results[0]!.Revision }, heldLock, asked) : null;
+    }
+
+    private KevaTransaction ClaimOf(ListedJob job, KevaEntry entry, IKevaLock? heldLock)
+    {
         var claimKey = context.Keys.Claims + job.Id;
         var rewrite = KevaCommand.Set(entry.Key, entry.Value);
-        var claim = new KevaTransaction
+        return new KevaTransaction
         {
             If = [KevaCondition.RevisionIs(entry.Key, entry.Revision), KevaCondition.IsMissing(claimKey)],
             Then = heldLock is null ? [rewrite, KevaCommand.Set(claimKey, WorkerName, context.Options.ClaimTime)] : [rewrite],
         };
-        var asked = context.Clock.GetTimestamp();
-        var result = await context.Client.TransactAsync(claim).ConfigureAwait(false);
-        return result.Succeeded ? new JobClaim(context, job, entry with { Revision = result.Results[0]!.Revision }, heldLock, asked) : null;
     }
 
     private async Task<KevaEntry?> ReadIfUnchangedAsync(ListedJob job) =>

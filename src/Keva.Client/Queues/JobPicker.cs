@@ -1,11 +1,16 @@
 namespace Keva.Client.Queues;
 
+/// <summary>What a worker learns from trying a job.</summary>
+/// <param name="LostRace">Whether another worker had claimed the job.</param>
+/// <param name="SkipFor">How long this worker should leave the job alone.</param>
+internal readonly record struct JobOutcome(bool LostRace, TimeSpan SkipFor);
+
 /// <summary>
 /// Chooses the job that a worker tries to claim next. If all workers took the oldest job, all but one would lose each race. So after a
 /// lost race, a worker begins at a random place near the head of the queue, and takes the jobs from there in order. The more races it
-/// loses, the further it goes from the head. Without races, jobs begin in exact order.
+/// loses, the further it goes from the head. Without races, jobs begin in exact order. Any thread may use this class.
 /// </summary>
-internal sealed class JobPicker(TimeProvider clock, Random random)
+internal sealed class JobPicker(TakenJobs taken, TimeProvider clock, Random random)
 {
     private const int MinJobs = 32;
     private const int MaxOffset = 256;
@@ -16,32 +21,58 @@ internal sealed class JobPicker(TimeProvider clock, Random random)
     // After this time, other workers have probably changed the queue, or a delayed job is due.
     private static readonly TimeSpan ListLifetime = TimeSpan.FromSeconds(1);
 
+    private readonly Lock gate = new();
     private Queue<ListedJob> candidates = new();
     private long listedAt;
     private int offsetRange;
     private bool hasLostRace;
 
     /// <summary>How many free jobs the next list should have.</summary>
-    public int Wanted => MinJobs + offsetRange;
+    public int Wanted => MinJobs + Volatile.Read(ref offsetRange);
 
     /// <param name="jobs">The free jobs, oldest first.</param>
     public void Refill(IReadOnlyList<ListedJob> jobs)
     {
-        offsetRange = hasLostRace ? offsetRange : offsetRange / 2;
-        hasLostRace = false;
-        listedAt = clock.GetTimestamp();
-        var start = random.Next(HeadShare) == 0 ? 0 : random.Next(Math.Min(jobs.Count, offsetRange));
-        candidates = new Queue<ListedJob>(jobs.Skip(start));
+        lock (gate)
+        {
+            offsetRange = hasLostRace ? offsetRange : offsetRange / 2;
+            hasLostRace = false;
+            listedAt = clock.GetTimestamp();
+            var start = random.Next(HeadShare) == 0 ? 0 : random.Next(Math.Min(jobs.Count, offsetRange));
+            candidates = new Queue<ListedJob>(jobs.Skip(start));
+        }
     }
 
-    /// <summary>Returns null if the worker must list the jobs again.</summary>
-    public ListedJob? Take() => clock.GetElapsedTime(listedAt) < ListLifetime && candidates.TryDequeue(out var job) ? job : null;
-
-    /// <summary>The winner will also take the following jobs, so the rest of the list is useless.</summary>
-    public void OnLostRace()
+    /// <summary>Returns null if the worker must look for jobs again. Each other result needs a call of <see cref="OnEnded"/>.</summary>
+    /// <param name="suits">The result is also null if the next job does not meet this condition.</param>
+    public ListedJob? Take(Func<ListedJob, bool> suits)
     {
-        candidates.Clear();
-        hasLostRace = true;
-        offsetRange = Math.Clamp(offsetRange * 4, 4, MaxOffset);
+        lock (gate)
+        {
+            while (clock.GetElapsedTime(listedAt) < ListLifetime && candidates.TryPeek(out var job) && suits(job))
+            {
+                if (taken.TryBegin(candidates.Dequeue()))
+                {
+                    return job;
+                }
+            }
+
+            return null;
+        }
+    }
+
+    public void OnEnded(ListedJob job, JobOutcome outcome)
+    {
+        lock (gate)
+        {
+            taken.End(job, outcome.SkipFor);
+            if (outcome.LostRace)
+            {
+                // The winner will also take the following jobs, so the rest of the list is useless.
+                candidates.Clear();
+                hasLostRace = true;
+                offsetRange = Math.Clamp(offsetRange * 4, 4, MaxOffset);
+            }
+        }
     }
 }

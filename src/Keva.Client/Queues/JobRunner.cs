@@ -2,51 +2,72 @@ using System.Text;
 
 namespace Keva.Client.Queues;
 
-/// <summary>What a worker learns from trying a job.</summary>
-/// <param name="LostRace">Whether another worker had claimed the job.</param>
-/// <param name="SkipFor">How long this worker should leave the job alone.</param>
-internal readonly record struct JobOutcome(bool LostRace, TimeSpan SkipFor);
+/// <summary>The place of a worker in which one job runs at a time.</summary>
+/// <param name="TakeNext">Returns the job that follows in this place; null for none.</param>
+/// <param name="LetNextJobStart">See <see cref="JobClaim.LetNextJobStart"/>.</param>
+internal sealed record JobSlot(Func<ListedJob?> TakeNext, Action LetNextJobStart);
 
-/// <summary>Makes one attempt at a job. The job is then finished, delayed for a retry, or a dead letter.</summary>
-internal sealed class JobRunner(WorkerContext context, Func<JobClaim, CancellationToken, Task> handler)
+/// <summary>
+/// Makes one attempt at a job. The job is then finished, delayed for a retry, or a dead letter. With a backlog, the transaction that
+/// finishes a job also claims the next job, which halves the writes.
+/// </summary>
+internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<JobClaim, CancellationToken, Task> handler)
 {
     private const int MaxErrorLength = 600;
     private const string NoResult =
         "The last attempt left no result: its worker died or lost the claim, or the store was full. See the workers' logs.";
 
-    private static readonly TimeSpan PauseAfterRace = TimeSpan.FromMilliseconds(250);
-
     private readonly JobClaimer claimer = new(context);
 
     private QueueKeys Keys => context.Keys;
 
-    /// <param name="letNextJobStart">See <see cref="JobClaim.LetNextJobStart"/>.</param>
-    public async Task<JobOutcome> RunAsync(ListedJob job, Action letNextJobStart, CancellationToken stop)
+    /// <summary>Runs a job, and the jobs that follow it in the slot.</summary>
+    /// <param name="stop">Cancels the handlers.</param>
+    public async Task RunAsync(ListedJob first, JobSlot slot, CancellationToken stop)
     {
-        JobClaim? claim = null;
+        for (var next = new Successor(first, Claim: null); next is not null;)
+        {
+            next = await RunOneAsync(next.Job, next.Claim, slot, stop).ConfigureAwait(false);
+        }
+    }
+
+    private static TimeSpan Backoff(TimeSpan first, long attempt) => TimeSpan.FromSeconds(
+        Math.Min(first.TotalSeconds * Math.Pow(2, Math.Min(attempt - 1, 64)), KevaWorkerOptions.MaxRetryDelay.TotalSeconds));
+
+    private async Task<Successor?> RunOneAsync(ListedJob job, JobClaim? claim, JobSlot slot, CancellationToken stop)
+    {
+        var outcome = default(JobOutcome);
         try
         {
-            claim = await claimer.TryClaimAsync(job).ConfigureAwait(false);
+            claim ??= await claimer.TryClaimAsync(job).ConfigureAwait(false);
             if (claim is null)
             {
                 // The winner may hold a lock, which no list shows.
-                return new JobOutcome(LostRace: true, job.WasClaimed ? context.Options.ClaimTime / 3 : PauseAfterRace);
+                outcome = new JobOutcome(LostRace: true, job.WasClaimed ? context.Options.ClaimTime / 3 : TimeSpan.Zero);
+                return null;
             }
 
-            claim.LetNextJobStart = letNextJobStart;
-            var isExhausted = claim.Attempt > context.Options.MaxAttempts;
-            await (isExhausted ? MoveToDeadLettersAsync(claim, NoResult) : AttemptAsync(claim, stop)).ConfigureAwait(false);
+            claim.LetNextJobStart = slot.LetNextJobStart;
+            if (claim.Attempt > context.Options.MaxAttempts)
+            {
+                await MoveToDeadLettersAsync(claim, NoResult).ConfigureAwait(false);
+                return null;
+            }
+
+            await AttemptAsync(claim, stop).ConfigureAwait(false);
+            return claim.IsFinished ? null : await FinishAsync(claim, slot).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (claim is { LostToken.IsCancellationRequested: true })
         {
             context.Log.LogLost(job.Id, Keys.Name);
+            return null;
         }
         catch (KevaException exception) when (exception.Code is JobClaimer.StoreFull or "value_too_large" or "key_too_large")
         {
             // The time grows, so that even many such jobs at the head cannot keep the worker from the jobs behind them.
-            var time = Backoff(context.Options.ClaimTime, job.Stored.Version);
-            context.Log.LogSkipped(job.Id, Keys.Name, time, exception.Message);
-            return new JobOutcome(LostRace: false, time);
+            outcome = new JobOutcome(LostRace: false, Backoff(context.Options.ClaimTime, job.Stored.Version));
+            context.Log.LogSkipped(job.Id, Keys.Name, outcome.SkipFor, exception.Message);
+            return null;
         }
         finally
         {
@@ -54,14 +75,39 @@ internal sealed class JobRunner(WorkerContext context, Func<JobClaim, Cancellati
             {
                 await claim.DisposeAsync().ConfigureAwait(false);
             }
-        }
 
-        return default;
+            picker.OnEnded(job, outcome);
+        }
     }
 
-    private static TimeSpan Backoff(TimeSpan first, long attempt) => TimeSpan.FromSeconds(
-        Math.Min(first.TotalSeconds * Math.Pow(2, Math.Min(attempt - 1, 64)), KevaWorkerOptions.MaxRetryDelay.TotalSeconds));
+    private async Task<Successor?> FinishAsync(JobClaim done, JobSlot slot)
+    {
+        if (!done.HoldsLock && slot.TakeNext() is { } job)
+        {
+            JobClaim? claim = null;
+            try
+            {
+                claim = await claimer.TryClaimAfterAsync(done, job).ConfigureAwait(false);
+            }
+            finally
+            {
+                if (claim is null)
+                {
+                    picker.OnEnded(job, new JobOutcome(LostRace: true, TimeSpan.Zero));
+                }
+            }
 
+            if (claim is not null)
+            {
+                return new Successor(job, claim);
+            }
+        }
+
+        await done.FinishAsync(new KevaTransaction()).ConfigureAwait(false);
+        return null;
+    }
+
+    /// <summary>Runs the handler. If it fails, moves the job to its next attempt, or to the dead letters.</summary>
     private async Task AttemptAsync(JobClaim claim, CancellationToken stop)
     {
         var failure = await HandleAsync(claim, stop).ConfigureAwait(false);
@@ -73,14 +119,13 @@ internal sealed class JobRunner(WorkerContext context, Func<JobClaim, Cancellati
             context.Log.LogFailed(failure, claim.Id, Keys.Name, claim.Attempt);
         }
 
-        if (claim.IsFinished)
+        if (claim.IsFinished || failure is null)
         {
             return;
         }
 
         await (failure switch
         {
-            null => claim.FinishAsync(new KevaTransaction()),
             _ when isInterrupted => DelayAsync(claim, claim.Attempt - 1, DateTimeOffset.UnixEpoch, TimeSpan.Zero),
             _ when claim.Attempt < context.Options.MaxAttempts =>
                 DelayAsync(claim, claim.Attempt, context.Clock.GetUtcNow(), Backoff(context.Options.RetryDelay, claim.Attempt)),
@@ -128,6 +173,9 @@ internal sealed class JobRunner(WorkerContext context, Func<JobClaim, Cancellati
             Then = [KevaCommand.Set(Keys.Dead + id, claim.Entry.Value), KevaCommand.Set(Keys.Errors + id, text)],
         };
     }
+
+    /// <param name="Claim">Null if the job is not claimed yet.</param>
+    private sealed record Successor(ListedJob Job, JobClaim? Claim);
 }
 
 /// <summary>An attempt has failed, and the message alone says why.</summary>

@@ -1,8 +1,11 @@
 namespace Keva.Client.Queues;
 
-/// <summary>A job as a list has shown it.</summary>
+/// <summary>A job as a list or a watch has shown it.</summary>
 internal sealed record ListedJob(KevaKey Stored, string Id)
 {
+    /// <summary>Workers fetch values up to this size in advance, although other workers will take most of these jobs.</summary>
+    public const int MaxSmallBytes = 1024;
+
     public DateTimeOffset Due { get; init; }
 
     /// <summary>Orders ready and delayed jobs together, because both ids and due times begin with the Unix time.</summary>

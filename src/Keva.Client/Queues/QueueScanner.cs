@@ -3,119 +3,127 @@ using System.Runtime.CompilerServices;
 namespace Keva.Client.Queues;
 
 /// <summary>What a worker has found at the head of a queue.</summary>
-/// <param name="revision">The scan has seen all changes up to this revision.</param>
-internal sealed class QueueScan(long revision)
+/// <param name="Revision">A watch must begin at this revision to keep the head current.</param>
+/// <param name="Free">The jobs that are due and unclaimed, oldest first.</param>
+/// <param name="RescanAfter">When a job may become free, even if the watch reports nothing.</param>
+internal sealed record QueueScan(long Revision, IReadOnlyList<ListedJob> Free, bool IsEmpty, TimeSpan RescanAfter);
+
+/// <summary>
+/// Finds the oldest free jobs. It lists only the head of the queue, so a backlog costs nothing. While the watch runs, it needs no list.
+/// </summary>
+internal sealed class QueueScanner(WorkerContext context, TakenJobs taken)
 {
-    public long Revision => revision;
+    // A watch may be silent because its node lags behind.
+    private static readonly TimeSpan HeadLifetime = TimeSpan.FromSeconds(30);
 
-    /// <summary>The jobs that are due and unclaimed, oldest first.</summary>
-    public IReadOnlyList<ListedJob> Free { get; set; } = [];
-
-    public bool IsEmpty { get; set; } = true;
-
-    /// <summary>When a job may become free, even if the watch reports nothing.</summary>
-    public TimeSpan RescanAfter { get; private set; } = TimeSpan.FromSeconds(30);
-
-    public void RescanWithin(TimeSpan time) => RescanAfter = time < RescanAfter ? time : RescanAfter;
-}
-
-/// <summary>Finds the oldest free jobs. It reads only the head of the queue, so a backlog costs nothing.</summary>
-internal sealed class QueueScanner(WorkerContext context)
-{
-    // Lists include the values only while the jobs are this small, because other workers will take most of the listed jobs.
-    private const int MaxListedValueBytes = 1024;
-
-    private readonly long began = context.Clock.GetTimestamp();
-    private readonly Dictionary<string, TimeSpan> skippedUntil = new(StringComparer.Ordinal);
+    private QueueHead? head;
+    private long listedAt;
     private bool listsValues;
     private bool hasLoggedInvalidKey;
 
-    private TimeSpan Uptime => context.Clock.GetElapsedTime(began);
-
-    public void Skip(string id, TimeSpan time) => skippedUntil[id] = Uptime + time;
-
-    /// <param name="running">The ids of the jobs that this worker runs.</param>
-    public async Task<QueueScan> ScanAsync(int wanted, IEnumerable<string> running, CancellationToken cancellation)
+    /// <summary>Uses the changes from the watch. Returns null if they do not suffice, so that the worker must list the jobs.</summary>
+    public QueueScan? TryFollow(QueueWatch watch, int wanted)
     {
-        var taken = new HashSet<string>(running, StringComparer.Ordinal);
-        var scan = await ReadClaimsAsync(taken, cancellation).ConfigureAwait(false);
-        foreach (var (id, until) in skippedUntil)
+        if (head is null || watch.Ended.IsCompleted || context.Clock.GetElapsedTime(listedAt) >= HeadLifetime)
         {
-            var left = until - Uptime;
-            if (left > TimeSpan.Zero)
+            return null;
+        }
+
+        while (watch.TryTake(out var change))
+        {
+            if (head.Apply(change) is { } unsettled)
             {
-                taken.Add(id);
-                scan.RescanWithin(left);
-            }
-            else
-            {
-                skippedUntil.Remove(id);
+                taken.Skip(unsettled, TakenJobs.SettleTime);
             }
         }
+
+        var scan = FindFree(head, wanted);
+        return head.IsOverfull || head.LongerFolders.Any(folder => IsUsedUp(head, folder)) ? null : scan;
+    }
+
+    public async Task<QueueScan> ListAsync(int wanted, CancellationToken cancellation)
+    {
+        head = null;
+        listedAt = context.Clock.GetTimestamp();
+        var listed = await ListClaimsAsync(cancellation).ConfigureAwait(false);
 
         // A failed job moves from the first list to the second, so this order misses none. Usually not even the first delayed job is due.
-        var ready = await FindFreeAsync(context.Keys.Jobs, firstLimit: wanted).ConfigureAwait(false);
-        var delayed = await FindFreeAsync(context.Keys.Delayed, firstLimit: 1).ConfigureAwait(false);
-        scan.Free = [.. delayed.Concat(ready).OrderBy(static job => job.SortKey, StringComparer.Ordinal).Take(wanted)];
-        listsValues = scan.Free.All(static job => job.Stored.Size <= MaxListedValueBytes);
+        await ListJobsAsync(listed, context.Keys.Jobs, firstLimit: wanted, wanted, cancellation).ConfigureAwait(false);
+        await ListJobsAsync(listed, context.Keys.Delayed, firstLimit: 1, wanted, cancellation).ConfigureAwait(false);
+        head = listed;
+        var scan = FindFree(listed, wanted);
+        listsValues = scan.Free.All(static job => job.Stored.Size <= ListedJob.MaxSmallBytes);
         return scan;
-
-        async Task<List<ListedJob>> FindFreeAsync(string prefix, int firstLimit)
-        {
-            var free = new List<ListedJob>();
-            var range = new KevaRange { Prefix = prefix, Limit = firstLimit, WithValues = listsValues };
-            await foreach (var page in PagesAsync(range, wanted, cancellation).ConfigureAwait(false))
-            {
-                if (!Collect(page, scan, taken, free) || free.Count >= wanted / 2)
-                {
-                    break;
-                }
-            }
-
-            return free;
-        }
     }
 
-    private async Task<QueueScan> ReadClaimsAsync(HashSet<string> taken, CancellationToken cancellation)
+    private QueueScan FindFree(QueueHead known, int wanted)
     {
-        QueueScan? scan = null;
-        var range = new KevaRange { Prefix = context.Keys.Claims };
-        await foreach (var page in PagesAsync(range, range.Limit, cancellation).ConfigureAwait(false))
-        {
-            scan ??= new QueueScan(page.Revision);
-            foreach (var claim in page.Keys)
-            {
-                taken.Add(claim.Key[range.Prefix.Length..]);
-
-                // A list shows whole seconds.
-                scan.RescanWithin((claim.TimeToLive ?? context.Options.ClaimTime) + TimeSpan.FromSeconds(1));
-            }
-        }
-
-        return scan!;
-    }
-
-    /// <summary>Returns false at the first job that is not due.</summary>
-    private bool Collect(KevaPage page, QueueScan scan, HashSet<string> taken, List<ListedJob> free)
-    {
+        taken.ForgetEndedSkips();
         var now = context.Clock.GetUtcNow();
-        foreach (var job in page.Keys.Select(Parse).OfType<ListedJob>())
+        var rescanAfter = HeadLifetime - context.Clock.GetElapsedTime(listedAt);
+        var free = new List<ListedJob>();
+        foreach (var job in known.Unclaimed)
         {
-            scan.IsEmpty = false;
-            if (job.Due > now)
-            {
-                scan.RescanWithin(job.Due - now);
-                return false;
-            }
-
-            var isJustClaimed = job.WasClaimed && job.Stored.Revision > scan.Revision;
-            if (!isJustClaimed && taken.Add(job.Id))
+            var wait = job.Due > now ? job.Due - now : taken.WaitFor(job);
+            if (wait == TimeSpan.Zero)
             {
                 free.Add(job);
             }
+            else if (wait < rescanAfter)
+            {
+                rescanAfter = wait;
+            }
         }
 
-        return true;
+        var oldest = free.OrderBy(static job => job.SortKey, StringComparer.Ordinal).Take(wanted);
+        return new QueueScan(known.Revision, [.. oldest], known.IsEmpty, TimeSpan.FromTicks(Math.Max(0, rescanAfter.Ticks)));
+    }
+
+    /// <summary>Whether the folder's next job may lie behind the end of the copy.</summary>
+    private bool IsUsedUp(QueueHead known, string folder) =>
+        !known.Unclaimed.Any(job => job.Stored.Key.StartsWith(folder, StringComparison.Ordinal) && taken.WaitFor(job) == TimeSpan.Zero);
+
+    private async Task<QueueHead> ListClaimsAsync(CancellationToken cancellation)
+    {
+        QueueHead? listed = null;
+        var range = new KevaRange { Prefix = context.Keys.Claims };
+        await foreach (var page in PagesAsync(range, range.Limit, cancellation).ConfigureAwait(false))
+        {
+            listed ??= new QueueHead(context.Keys, page.Revision);
+            foreach (var claim in page.Keys)
+            {
+                listed.AddClaim(claim);
+            }
+        }
+
+        return listed!;
+    }
+
+    /// <summary>Lists a folder until it has shown enough free jobs, or a job that is not due.</summary>
+    private async Task ListJobsAsync(QueueHead listed, string folder, int firstLimit, int wanted, CancellationToken cancellation)
+    {
+        var free = 0;
+        var range = new KevaRange { Prefix = folder, Limit = firstLimit, WithValues = listsValues };
+        await foreach (var page in PagesAsync(range, wanted, cancellation).ConfigureAwait(false))
+        {
+            ListedJob[] jobs = [.. page.Keys.Select(Parse).OfType<ListedJob>()];
+            foreach (var job in jobs)
+            {
+                listed.Add(job);
+                if (job.WasClaimed && job.Stored.Revision > listed.Revision)
+                {
+                    // The claim is newer than the list of claims.
+                    taken.Skip(job, TakenJobs.SettleTime);
+                }
+            }
+
+            free += jobs.Count(job => !listed.IsClaimed(job) && taken.WaitFor(job) == TimeSpan.Zero);
+            if (free >= wanted / 2 || (jobs is [.., var last] && last.Due > context.Clock.GetUtcNow()))
+            {
+                listed.EndAt(folder, page);
+                return;
+            }
+        }
     }
 
     private ListedJob? Parse(KevaKey key)

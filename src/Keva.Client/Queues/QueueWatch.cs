@@ -1,15 +1,20 @@
+using System.Collections.Concurrent;
+
 namespace Keva.Client.Queues;
 
 /// <summary>
-/// Wakes an idle worker when its queue changes. The watch stays open between two waits, because each new watch needs a new connection.
-/// It ends by itself while the worker is busy with a backlog.
+/// Collects the changes of a queue, and wakes an idle worker. The watch stays open between two waits, because each new watch needs a new
+/// connection. It ends by itself if the worker does not take the changes, as with a backlog.
 /// </summary>
 internal sealed class QueueWatch(WorkerContext context, CancellationToken stop)
 {
-    private const int MaxEventsWithoutWait = 256;
+    private const int MaxWaitingChanges = 256;
 
+    // Beyond this many waiting changes, only small values are kept.
+    private const int MaxLargeValues = 16;
+
+    private readonly ConcurrentQueue<QueueChange> changes = new();
     private volatile TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int eventsWithoutWait;
 
     /// <summary>Completes when the current watch has ended.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
@@ -17,19 +22,21 @@ internal sealed class QueueWatch(WorkerContext context, CancellationToken stop)
     /// <summary>Call this before each scan. Only later changes then end the wait.</summary>
     public void Reset() => changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public bool TryTake(out QueueChange change) => changes.TryDequeue(out change);
+
     /// <summary>Waits until another scan may find a free job, or until a running job ends.</summary>
     public async Task WaitAsync(QueueScan scan, IEnumerable<Task> running)
     {
-        Volatile.Write(ref eventsWithoutWait, 0);
         if (Ended.IsCompleted)
         {
             await Ended.ConfigureAwait(false);
+            changes.Clear();
             Ended = WatchAsync(scan.Revision);
         }
 
         using var timer = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var timeout = Task.Delay(scan.RescanAfter + TimeSpan.FromMilliseconds(1), context.Clock, timer.Token);
-        await Task.WhenAny([changed.Task, Ended, timeout, .. running]).ConfigureAwait(false);
+        await Task.WhenAny([changes.IsEmpty ? changed.Task : Task.CompletedTask, Ended, timeout, .. running]).ConfigureAwait(false);
         await timer.CancelAsync().ConfigureAwait(false);
     }
 
@@ -37,10 +44,17 @@ internal sealed class QueueWatch(WorkerContext context, CancellationToken stop)
     {
         try
         {
-            await foreach (var _ in context.Client.WatchAsync(context.Keys.Prefix, since, stop).ConfigureAwait(false))
+            await foreach (var change in context.Client.WatchAsync(context.Keys.Prefix, since, stop).ConfigureAwait(false))
             {
+                var keepsValue = changes.Count < MaxLargeValues || change.Value.Length <= ListedJob.MaxSmallBytes;
+                var stored = new KevaKey(change.Key, change.Revision)
+                {
+                    Size = change.Value.Length,
+                    Value = keepsValue ? change.Value : default,
+                };
+                changes.Enqueue(new QueueChange(stored, IsSet: change.Kind == KevaChangeKind.Set));
                 changed.TrySetResult();
-                if (Interlocked.Increment(ref eventsWithoutWait) > MaxEventsWithoutWait)
+                if (changes.Count > MaxWaitingChanges)
                 {
                     return;
                 }

@@ -1,15 +1,26 @@
 namespace Keva.Client.Queues;
 
 /// <summary>A worker's loop: finds free jobs, and starts them. Only the jobs run concurrently, so the loop's state needs no lock.</summary>
-internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, CancellationToken, Task> handler)
+internal sealed class QueueWorker
 {
-    private readonly QueueScanner scanner = new(context);
-    private readonly JobPicker picker = new(context.Clock, Random.Shared);
-    private readonly JobRunner runner = new(context, handler);
-    private readonly Dictionary<string, Task<JobOutcome>> running = new(StringComparer.Ordinal);
+    private readonly WorkerContext context;
+    private readonly QueueScanner scanner;
+    private readonly JobPicker picker;
+    private readonly JobRunner runner;
+    private readonly List<Task> running = [];
 
     // One task for each job that counts towards the concurrency.
     private readonly List<Task> busy = [];
+    private volatile bool needsSolitude;
+
+    public QueueWorker(WorkerContext context, Func<JobClaim, CancellationToken, Task> handler)
+    {
+        this.context = context;
+        var taken = new TakenJobs(context.Clock);
+        scanner = new QueueScanner(context, taken);
+        picker = new JobPicker(taken, context.Clock, Random.Shared);
+        runner = new JobRunner(context, picker, handler);
+    }
 
     /// <summary>Whether to stop once the queue has no jobs, not even delayed or running ones.</summary>
     public bool StopsWhenEmpty { get; init; }
@@ -40,7 +51,7 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
         }
         finally
         {
-            await Task.WhenAll([stop.CancelAsync(), watch.Ended, .. running.Values]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll([stop.CancelAsync(), watch.Ended, .. running]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -53,14 +64,13 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
             while (true)
             {
                 await WaitForJobsAsync(() => busy.Count < context.Options.Concurrency, stop).ConfigureAwait(false);
-                if (picker.Take() is { } job)
+                if (picker.Take(static _ => true) is { } job)
                 {
                     await StartAsync(job, stop).ConfigureAwait(false);
                     continue;
                 }
 
-                watch.Reset();
-                var scan = await scanner.ScanAsync(picker.Wanted, running.Keys, stop).ConfigureAwait(false);
+                var scan = await ScanAsync(watch, stop).ConfigureAwait(false);
                 picker.Refill(scan.Free);
                 HasFoundQueueEmpty = scan.IsEmpty && running.Count == 0;
                 if (StopsWhenEmpty && HasFoundQueueEmpty)
@@ -70,7 +80,7 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
 
                 if (scan.Free.Count == 0)
                 {
-                    await watch.WaitAsync(scan, running.Values).ConfigureAwait(false);
+                    await watch.WaitAsync(scan, running).ConfigureAwait(false);
                 }
             }
         }
@@ -79,6 +89,17 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
             context.Log.LogTrouble(context.Keys.Name, exception.Message);
             return false;
         }
+    }
+
+    private async Task<QueueScan> ScanAsync(QueueWatch watch, CancellationToken stop)
+    {
+        watch.Reset();
+        var followed = scanner.TryFollow(watch, picker.Wanted);
+
+        // The watch may have reported only the first half of a job's move, so only a list proves that the queue is empty.
+        return followed is null || (StopsWhenEmpty && followed.IsEmpty)
+            ? await scanner.ListAsync(picker.Wanted, stop).ConfigureAwait(false)
+            : followed;
     }
 
     /// <summary>
@@ -91,33 +112,41 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
     private async Task StartAsync(ListedJob job, CancellationToken stop)
     {
         // A job that kills its worker also uses up the attempts of the jobs beside it. So each of these has its last attempt alone.
-        var runsAlone = job.WasClaimed && job.NextAttempt == context.Options.MaxAttempts;
-        if (runsAlone)
+        needsSolitude = job.WasClaimed && job.NextAttempt == context.Options.MaxAttempts;
+        try
         {
-            await WaitForJobsAsync(() => running.Count == 0, stop).ConfigureAwait(false);
+            await WaitForJobsAsync(() => !needsSolitude || running.Count == 0, stop).ConfigureAwait(false);
+        }
+        catch
+        {
+            picker.OnEnded(job, default);
+            throw;
         }
 
         var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var attempt = Task.Run(() => runner.RunAsync(job, () => idle.TrySetResult(), stop), CancellationToken.None);
-        running.Add(job.Id, attempt);
+        var slot = new JobSlot(
+            () => needsSolitude || idle.Task.IsCompleted || stop.IsCancellationRequested ? null : picker.Take(JobClaimer.IsSimple),
+            () => idle.TrySetResult());
+        var attempt = Task.Run(() => runner.RunAsync(job, slot, stop), CancellationToken.None);
+        running.Add(attempt);
         busy.Add(Task.WhenAny(attempt, idle.Task));
-        if (runsAlone)
+        if (needsSolitude)
         {
             await WaitForJobsAsync(() => running.Count == 0, stop).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Also takes the outcomes of the jobs that have ended.</summary>
+    /// <summary>Also throws the errors of the jobs that have ended.</summary>
     private async Task WaitForJobsAsync(Func<bool> until, CancellationToken stop)
     {
         while (true)
         {
             stop.ThrowIfCancellationRequested();
             busy.RemoveAll(static job => job.IsCompleted);
-            foreach (var (id, task) in running.Where(static job => job.Value.IsCompleted))
+            while (running.Find(static job => job.IsCompleted) is { } ended)
             {
-                running.Remove(id);
-                OnOutcome(id, await task.ConfigureAwait(false));
+                running.Remove(ended);
+                await ended.ConfigureAwait(false);
             }
 
             if (until())
@@ -125,20 +154,7 @@ internal sealed class QueueWorker(WorkerContext context, Func<JobClaim, Cancella
                 return;
             }
 
-            await Task.WhenAny(busy.Count > 0 ? busy : running.Values).ConfigureAwait(false);
-        }
-    }
-
-    private void OnOutcome(string id, JobOutcome outcome)
-    {
-        if (outcome.LostRace)
-        {
-            picker.OnLostRace();
-        }
-
-        if (outcome.SkipFor > TimeSpan.Zero)
-        {
-            scanner.Skip(id, outcome.SkipFor);
+            await Task.WhenAny(busy.Count > 0 ? busy : running).ConfigureAwait(false);
         }
     }
 }

@@ -32,6 +32,12 @@ public sealed record KevaWorkerOptions
         init => field = InRange(value, MinClaimTime, MaxClaimTime, nameof(ClaimTime));
     } = TimeSpan.FromSeconds(15);
 
+    /// <summary>
+    /// How long running jobs may go on after the worker was told to stop: up to one day. Then their tokens are cancelled. The default is
+    /// zero. A hosted worker shortens this time to four fifths of the host's <c>ShutdownTimeout</c>.
+    /// </summary>
+    public TimeSpan StopTimeout { get; init => field = InRange(value, TimeSpan.Zero, TimeSpan.FromDays(1), nameof(StopTimeout)); }
+
     /// <summary>Gets failed attempts, dead letters and outages. A hosted worker uses the application's logging by default.</summary>
     public ILogger? Logger { get; init; }
 

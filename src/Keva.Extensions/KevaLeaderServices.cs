@@ -28,6 +28,7 @@ public static class KevaLeaderServices
 
         // AddHostedService would drop a second election with the same type.
         return services.AddSingleton<IHostedService>(provider => new Candidate(
+            provider,
             provider.GetRequiredKeyedService<KevaClient>(options.ClientName),
             name,
             options,

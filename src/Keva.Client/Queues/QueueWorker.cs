@@ -13,6 +13,9 @@ internal sealed class QueueWorker
     private readonly List<Task> busy = [];
     private volatile bool needsSolitude;
 
+    // Cancels the handlers.
+    private CancellationToken interruption;
+
     public QueueWorker(WorkerContext context, Func<JobClaim, CancellationToken, Task> handler)
     {
         this.context = context;
@@ -30,6 +33,9 @@ internal sealed class QueueWorker
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var grace = new CancellationTokenSource(Timeout.InfiniteTimeSpan, context.Clock);
+        interruption = context.Options.StopTimeout > TimeSpan.Zero ? grace.Token : stop.Token;
+        await using var stopping = stop.Token.Register(() => grace.CancelAfter(context.Options.StopTimeout)).ConfigureAwait(false);
         var watch = new QueueWatch(context, stop.Token);
         try
         {
@@ -127,7 +133,7 @@ internal sealed class QueueWorker
         var slot = new JobSlot(
             () => needsSolitude || idle.Task.IsCompleted || stop.IsCancellationRequested ? null : picker.Take(JobClaimer.IsSimple),
             () => idle.TrySetResult());
-        var attempt = Task.Run(() => runner.RunAsync(job, slot, stop), CancellationToken.None);
+        var attempt = Task.Run(() => runner.RunAsync(job, slot, interruption), CancellationToken.None);
         running.Add(attempt);
         busy.Add(Task.WhenAny(attempt, idle.Task));
         if (needsSolitude)

@@ -1,33 +1,37 @@
 using Keva.Client;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Extensions.Elections;
 
 /// <summary>Waits for an election's lock, runs the leader's work while it holds the lock, and then waits again.</summary>
 internal sealed partial class Candidate(
-    KevaClient client, string name, KevaLeaderOptions options, Func<long, CancellationToken, Task> work, ILogger logger) : BackgroundService
+    IServiceProvider services,
+    KevaClient client,
+    string name,
+    KevaLeaderOptions options,
+    Func<long, CancellationToken, Task> work,
+    ILogger logger) : StoppableService(services)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRequestTimeout = TimeSpan.FromSeconds(15);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunAsync(CancellationToken stop)
     {
         // If a node hangs, a renewal must reach another node before the lease is over.
         var asking = client.WithTimeout(options.LeaseTime < MaxRequestTimeout ? options.LeaseTime : MaxRequestTimeout);
         var wanted = new KevaLockOptions { Wait = null, TimeToLive = options.LeaseTime, HolderName = options.HolderName };
         string? lastError = null;
-        while (!stoppingToken.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             try
             {
-                await using var lease = await asking.TryAcquireLockAsync(name, wanted, stoppingToken).ConfigureAwait(false);
+                await using var lease = await asking.TryAcquireLockAsync(name, wanted, stop).ConfigureAwait(false);
                 lastError = null;
 
                 // A process that was paused may read a grant that is over.
                 if (lease!.TimeLeft > TimeSpan.Zero)
                 {
-                    await LeadAsync(lease, stoppingToken).ConfigureAwait(false);
+                    await LeadAsync(lease, stop).ConfigureAwait(false);
                 }
             }
             catch (KevaException exception)
@@ -36,12 +40,12 @@ internal sealed partial class Candidate(
                 LogCannotStand(exception.Code == lastError ? LogLevel.Debug : level, name, exception.Message);
                 lastError = exception.Code;
             }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+            catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
                 return;
             }
 
-            await Task.Delay(RetryInterval, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -43,15 +43,29 @@ public sealed class KevaQueue<T>
     /// <param name="cancellationToken">Cancels the call. The job may still be added.</param>
     public async Task<string> AddAsync(T job, TimeSpan delay = default, CancellationToken cancellationToken = default)
     {
-        var (id, key) = keys.NewJob(TimeProvider.System.GetUtcNow(), delay);
-        await client.SetAsync(key, Serialize(job), ttl: null, cancellationToken).ConfigureAwait(false);
-        return id;
+        var value = Serialize(job);
+        using var span = JobTelemetry.StartAdding("send", keys.Name);
+        try
+        {
+            var (id, key) = keys.NewJob(TimeProvider.System.GetUtcNow(), delay, span);
+            await client.SetAsync(key, value, ttl: null, cancellationToken).ConfigureAwait(false);
+            return id;
+        }
+        catch (Exception exception)
+        {
+            JobTelemetry.Fail(span, exception);
+            throw;
+        }
     }
 
     /// <summary>Returns a command that adds one job as part of your own transaction.</summary>
     /// <param name="delay">How long the job waits before it may begin, counted from this call.</param>
-    public KevaCommand CreateAddCommand(T job, TimeSpan delay = default) =>
-        KevaCommand.Set(keys.NewJob(TimeProvider.System.GetUtcNow(), delay).Key, Serialize(job));
+    public KevaCommand CreateAddCommand(T job, TimeSpan delay = default)
+    {
+        var value = Serialize(job);
+        using var span = JobTelemetry.StartAdding("create", keys.Name);
+        return KevaCommand.Set(keys.NewJob(TimeProvider.System.GetUtcNow(), delay, span).Key, value);
+    }
 
     /// <summary>Runs jobs until the token is cancelled. The worker outlasts outages of the cluster.</summary>
     /// <param name="handler">

@@ -138,16 +138,23 @@ internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<Jo
     private async Task<Exception?> HandleAsync(JobClaim claim, CancellationToken stop)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stop, claim.LostToken);
+        using var span = JobTelemetry.StartProcessing(Keys.Name, claim);
         try
         {
             cancellation.Token.ThrowIfCancellationRequested();
             await handler(claim, cancellation.Token).ConfigureAwait(false);
             return claim is { HasTriedToFinish: true, IsFinished: false }
-                ? new JobFailedException("The handler returned, but no call of FinishAsync has succeeded.")
+                ? throw new JobFailedException("The handler returned, but no call of FinishAsync has succeeded.")
                 : null;
         }
-        catch (Exception exception) when (exception is not OperationCanceledException || !claim.LostToken.IsCancellationRequested)
+        catch (Exception exception)
         {
+            JobTelemetry.Fail(span, exception);
+            if (exception is OperationCanceledException && claim.LostToken.IsCancellationRequested)
+            {
+                throw;
+            }
+
             return exception;
         }
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -57,9 +58,10 @@ internal sealed class QueueKeys
         }
     }
 
-    public (string Id, string Key) NewJob(DateTimeOffset now, TimeSpan delay)
+    /// <param name="adding">The span that adds the job, if there is one.</param>
+    public (string Id, string Key) NewJob(DateTimeOffset now, TimeSpan delay, Activity? adding = null)
     {
-        var id = NewId(now);
+        var id = JobTelemetry.Identify(adding, NewId(now));
         return (id, delay > TimeSpan.Zero ? DelayedKey(id, attempts: 0, now, delay) : Jobs + id);
     }
 

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Keva.Client.Queues;
 
 /// <summary>A worker's loop: finds free jobs, and starts them. Only the jobs run concurrently, so the loop's state needs no lock.</summary>
@@ -32,6 +34,8 @@ internal sealed class QueueWorker
 
     public async Task RunAsync(CancellationToken cancellation)
     {
+        // The worker outlives the trace that has started it.
+        Activity.Current = null;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var grace = new CancellationTokenSource(Timeout.InfiniteTimeSpan, context.Clock);
         interruption = context.Options.StopTimeout > TimeSpan.Zero ? grace.Token : stop.Token;

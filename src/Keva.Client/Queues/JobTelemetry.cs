@@ -1,0 +1,63 @@
+using System.Diagnostics;
+using Keva.Client.Telemetry;
+
+namespace Keva.Client.Queues;
+
+/// <summary>
+/// The spans of jobs, by OpenTelemetry's conventions for messaging. A traced job's id ends with a dot and the W3C <c>traceparent</c> of the
+/// span that has added the job. A second key would not do, because workers of release 1.0.0 would never delete it.
+/// </summary>
+internal static class JobTelemetry
+{
+    private const int TraceParentLength = 55;
+
+    /// <summary>Returns null unless the caller's trace is being recorded.</summary>
+    /// <param name="operation"><c>send</c>, or <c>create</c> if the caller sends the job later.</param>
+    public static Activity? StartAdding(string operation, string queue) => ClientTelemetry.IsTraced
+        ? ClientTelemetry.Source.StartActivity(
+            $"{operation} {queue}", ActivityKind.Producer, default(ActivityContext), TagsOf(operation, queue))
+        : null;
+
+    /// <summary>Returns the id under which the job is stored.</summary>
+    public static string Identify(Activity? adding, string id)
+    {
+        id = adding is { Recorded: true, IdFormat: ActivityIdFormat.W3C } ? $"{id}.{adding.Id}" : id;
+        adding?.SetTag("messaging.message.id", id);
+        return id;
+    }
+
+    /// <summary>An attempt continues the trace that has added the job. Without such a trace, it begins its own.</summary>
+    public static Activity? StartProcessing(string queue, JobClaim claim)
+    {
+        if (!ClientTelemetry.Source.HasListeners())
+        {
+            return null;
+        }
+
+        var origin = OriginOf(claim.Id);
+        ActivityLink[] links = origin == default ? [] : [new ActivityLink(origin)];
+        return ClientTelemetry.Source.StartActivity($"process {queue}", ActivityKind.Consumer, origin, TagsOf("process", queue), links)
+            ?.SetTag("messaging.message.id", claim.Id)
+            .SetTag("messaging.keva.attempt", claim.Attempt);
+    }
+
+    /// <summary>Leaves out the exception's message, which may contain keys.</summary>
+    public static void Fail(Activity? span, Exception exception) => span?
+        .SetTag("error.type", exception is KevaException { Code: var code } ? code : exception.GetType().FullName)
+        .SetStatus(ActivityStatusCode.Error);
+
+    private static ActivityContext OriginOf(string id) =>
+        id.Length > TraceParentLength
+        && id[^(TraceParentLength + 1)] == '.'
+        && ActivityContext.TryParse(id[^TraceParentLength..], traceState: null, isRemote: true, out var origin)
+            ? origin
+            : default;
+
+    private static KeyValuePair<string, object?>[] TagsOf(string operation, string queue) =>
+    [
+        new("messaging.system", "keva"),
+        new("messaging.operation.name", operation),
+        new("messaging.operation.type", operation),
+        new("messaging.destination.name", queue),
+    ];
+}

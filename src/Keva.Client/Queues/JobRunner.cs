@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Keva.Client.Queues;
 
 /// <summary>The place of a worker in which one job runs at a time.</summary>
@@ -13,7 +11,6 @@ internal sealed record JobSlot(Func<ListedJob?> TakeNext, Action LetNextJobStart
 /// </summary>
 internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<JobClaim, CancellationToken, Task> handler)
 {
-    private const int MaxErrorLength = 600;
     private const string NoResult =
         "The last attempt left no result: its worker died or lost the claim, or the store was full. See the workers' logs.";
 
@@ -50,7 +47,7 @@ internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<Jo
             claim.LetNextJobStart = slot.LetNextJobStart;
             if (claim.Attempt > context.Options.MaxAttempts)
             {
-                await MoveToDeadLettersAsync(claim, NoResult).ConfigureAwait(false);
+                await MoveToDeadLettersAsync(claim, new JobFailedException(NoResult)).ConfigureAwait(false);
                 return null;
             }
 
@@ -129,8 +126,7 @@ internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<Jo
             _ when isInterrupted => DelayAsync(claim, claim.Attempt - 1, DateTimeOffset.UnixEpoch, TimeSpan.Zero),
             _ when claim.Attempt < context.Options.MaxAttempts =>
                 DelayAsync(claim, claim.Attempt, context.Clock.GetUtcNow(), Backoff(context.Options.RetryDelay, claim.Attempt)),
-            JobFailedException => MoveToDeadLettersAsync(claim, failure.Message),
-            _ => MoveToDeadLettersAsync(claim, $"{failure.GetType().Name}: {failure.Message}"),
+            _ => MoveToDeadLettersAsync(claim, failure),
         }).ConfigureAwait(false);
     }
 
@@ -162,9 +158,22 @@ internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<Jo
     private Task DelayAsync(JobClaim claim, int attempts, DateTimeOffset from, TimeSpan delay) => claim.FinishAsync(
         new KevaTransaction { Then = [KevaCommand.Set(Keys.DelayedKey(claim.Id, attempts, from, delay), claim.Entry.Value)] });
 
-    private async Task MoveToDeadLettersAsync(JobClaim claim, string error)
+    private async Task MoveToDeadLettersAsync(JobClaim claim, Exception failure)
     {
-        var text = Encoding.UTF8.GetBytes(error, 0, Math.Min(error.Length, MaxErrorLength));
+        var error = JobError.Of(failure, context.Clock.GetUtcNow());
+        try
+        {
+            await WriteDeadLetterAsync(claim, error.ToBytes()).ConfigureAwait(false);
+        }
+        catch (KevaException exception) when (error.Details.Length > 0 && exception.Code is JobClaimer.StoreFull or "value_too_large")
+        {
+            // The worker's log has the details, too.
+            await WriteDeadLetterAsync(claim, (error with { Details = "" }).ToBytes()).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WriteDeadLetterAsync(JobClaim claim, byte[] text)
+    {
         var id = claim.Id;
         while (!(await claim.FinishAsync(DeadLetter()).ConfigureAwait(false)).Succeeded)
         {

@@ -69,7 +69,9 @@ public sealed class QueueTests(QueueNode shared) : IClassFixture<QueueNode>
 
         await using var worker = new RunningWorker(Queue, FailAsync, options);
 
-        Assert.Equal("IOException: failure 3", (await keva.WaitForKeysAsync(Prefix + "errors/", 1))[0].Text);
+        var error = (await keva.WaitForKeysAsync(Prefix + "errors/", 1))[0].Text.Split('\n');
+        Assert.Equal("IOException: failure 3", error[0]);
+        Assert.StartsWith("Failed at: 2", error[1], StringComparison.Ordinal);
         Assert.Equal("\"job\"", (await keva.GetAsync($"{Prefix}dead/{id}"))?.Text);
         Assert.Equal([(id, 1), (id, 2), (id, 3)], worker.Begun.Select(job => (job.Id, job.Attempt)));
         Assert.True(times[1] - times[0] >= options.RetryDelay && times[2] - times[1] >= 2 * options.RetryDelay);

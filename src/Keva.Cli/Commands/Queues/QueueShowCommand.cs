@@ -79,7 +79,7 @@ internal static class QueueShowCommand
         }
 
         var errors = await keva.TransactAsync(new() { Then = [.. ids.Select(id => KevaCommand.Get(keys.Errors + id))] }, cancellation);
-        return [.. ids.Zip(errors.Results, (id, error) => new DeadLetterOutput(id, error?.Text ?? ""))];
+        return [.. ids.Zip(errors.Results, (id, error) => new DeadLetterOutput(id, JobError.Parse(error?.Text ?? "").Summary))];
     }
 
     private static IEnumerable<string> LinesOf(QueuesOutput shown)

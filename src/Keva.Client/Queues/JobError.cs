@@ -1,0 +1,38 @@
+using System.Globalization;
+using System.Text;
+
+namespace Keva.Client.Queues;
+
+/// <summary>
+/// Why a job became a dead letter. The stored text has the summary, then a line with the time, and then the details. Workers of release
+/// 1.0.0 store only the summary.
+/// </summary>
+/// <param name="Details">The exception with its inner exceptions and its stack; empty if there is none.</param>
+internal sealed record JobError(string Summary, DateTimeOffset? Time, string Details)
+{
+    // With this limit, an error without details fits into a transaction beside a job of the largest size.
+    private const int MaxSummaryLength = 580;
+    private const int MaxDetailsLength = 8000;
+    private const string TimeLabel = "\nFailed at: ";
+    private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
+
+    public static JobError Of(Exception failure, DateTimeOffset now) => failure is JobFailedException
+        ? new JobError(failure.Message, now, "")
+        : new JobError($"{failure.GetType().Name}: {failure.Message}", now, failure.ToString());
+
+    public static JobError Parse(string text) =>
+        text.Split(TimeLabel, 2) is [var summary, var rest]
+        && rest.Split('\n', 2) is var lines
+        && DateTimeOffset.TryParseExact(lines[0], TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? new JobError(summary, time, lines.ElementAtOrDefault(1) ?? "")
+            : new JobError(text, Time: null, "");
+
+    public byte[] ToBytes()
+    {
+        var time = Time is { } known ? TimeLabel + known.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture) : "";
+        var details = Details.Length == 0 ? "" : "\n" + Cut(Details, MaxDetailsLength);
+        return Encoding.UTF8.GetBytes(Cut(Summary, MaxSummaryLength) + time + details);
+    }
+
+    private static string Cut(string text, int length) => text[..Math.Min(text.Length, length)];
+}

@@ -32,6 +32,9 @@ public sealed record KevaRange
     /// <summary>Whether to leave out the spaces that do not serve, instead of failing.</summary>
     internal bool SkipsUnavailable { get; init; }
 
+    /// <summary>Whether the page has a <see cref="KevaPage.Count"/>.</summary>
+    internal bool WithCount { get; init; }
+
     internal KevaRange NextRange(KevaPage page) => this with { After = page.Next, AfterBytes = page.NextBytes };
 }
 
@@ -47,6 +50,9 @@ public sealed record KevaPage(IReadOnlyList<KevaKey> Keys, IReadOnlyList<string>
 
     /// <summary>The spaces that were left out because of <see cref="KevaRange.SkipsUnavailable"/>; null if there are none.</summary>
     internal IReadOnlyList<string>? Skipped { get; init; }
+
+    /// <summary>How many keys have the prefix, on all pages together; null if the client did not ask.</summary>
+    internal long? Count { get; init; }
 }
 
 /// <summary>A key in a list.</summary>

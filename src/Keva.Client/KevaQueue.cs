@@ -15,6 +15,7 @@ public sealed class KevaQueue<T>
     private readonly IKevaClient client;
     private readonly QueueKeys keys;
     private readonly JsonTypeInfo<T> typeInfo;
+    private readonly QueueOperations operations;
 
     /// <summary>Uses reflection and <see cref="JsonSerializerOptions.Web"/>.</summary>
     /// <param name="name">The queue's name: up to 100 ASCII letters, digits, dots, dashes and underscores.</param>
@@ -35,6 +36,7 @@ public sealed class KevaQueue<T>
         this.client = client;
         this.typeInfo = typeInfo;
         keys = new QueueKeys(name);
+        operations = new QueueOperations(client, keys, TimeProvider.System);
         (client as KevaClient)?.DeclareRight($"write:{keys.Prefix}*");
     }
 
@@ -80,6 +82,34 @@ public sealed class KevaQueue<T>
         ArgumentNullException.ThrowIfNull(handler);
         var context = new WorkerContext(client, keys, options ?? new KevaWorkerOptions(), TimeProvider.System);
         return new QueueWorker(context, (claim, cancellation) => handler(JobOf(claim), cancellation)).RunAsync(cancellationToken);
+    }
+
+    /// <summary>Counts the jobs. While workers run, the numbers may be of slightly different moments.</summary>
+    public async Task<KevaQueueCounts> CountAsync(CancellationToken cancellationToken = default)
+    {
+        var counts = await operations.CountAsync(cancellationToken).ConfigureAwait(false);
+        return new KevaQueueCounts(counts.Ready, counts.Running, counts.Delayed, counts.Dead);
+    }
+
+    /// <summary>Lists the jobs in one state, page by page.</summary>
+    public IAsyncEnumerable<KevaJobInfo> ListAsync(KevaJobState state, CancellationToken cancellationToken = default) =>
+        operations.ListAsync(state, cancellationToken);
+
+    /// <summary>Puts a dead letter back into the queue. Its attempts count from 1 again.</summary>
+    /// <returns>False if no dead letter has this id, or if a ready job has the same id.</returns>
+    public async Task<bool> RetryAsync(string id, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        return await client.GetAsync(keys.Dead + id, cancellationToken).ConfigureAwait(false) is { } letter
+            && await operations.TryRetryAsync(letter, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes a job in any state. The worker of a running job loses its claim, and cancels the handler.</summary>
+    /// <returns>False if no job has this id.</returns>
+    public Task<bool> DeleteAsync(string id, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        return operations.DeleteAsync(id, cancellationToken);
     }
 
     private byte[] Serialize(T job) =>

@@ -47,6 +47,8 @@ internal sealed record PageMessage(long Revision, IReadOnlyList<KeyMessage> Keys
     public byte[]? Next64 { get; init; }
 
     public IReadOnlyList<string>? Skipped { get; init; }
+
+    public long? Count { get; init; }
 }
 
 internal sealed record ConditionMessage(string Key) : ValueMessage

@@ -2,17 +2,17 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Keva.Api;
 
 namespace Keva.Client.Queues;
 
 /// <summary>The keys of one queue. docs/HTTP.md promises this layout to other programs.</summary>
 internal sealed class QueueKeys
 {
-    public const string Root = "queue/";
+    public const string Root = QueueCounter.Root;
     public const string NameRule = "a queue's name has 1 to 100 ASCII letters, digits, dots, dashes and underscores";
 
-    // With these limits, the keys of a transaction fit beside a job of the largest size.
-    private const int MaxNameLength = 100;
+    // With this limit, the keys of a transaction fit beside a job of the largest size.
     private const int MaxIdBytes = 200;
 
     private const int DueDigits = 13;
@@ -44,8 +44,7 @@ internal sealed class QueueKeys
 
     public string Errors => Prefix + "errors/";
 
-    public static bool IsName(string name) =>
-        name.Length is > 0 and <= MaxNameLength && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
+    public static bool IsName(string name) => QueueCounter.IsName(name);
 
     /// <summary>An id begins with the Unix time in nanoseconds. The ids of one process rise, even if its clock does not.</summary>
     public static string NewId(DateTimeOffset now)

@@ -16,6 +16,7 @@ internal static class ListRequests
         {
             NextBytes = page.Next64,
             Skipped = page.Skipped,
+            Count = page.Count,
         };
     }
 
@@ -34,6 +35,7 @@ internal static class ListRequests
 
         Add("delimiter", range.Delimiter);
         Add("values", range.WithValues ? "true" : "");
+        Add("count", range.WithCount ? "true" : "");
         Add("skip-unavailable", range.SkipsUnavailable ? "true" : "");
         Add("consistency", KeyRequests.NameOf(range.Consistency));
         return path.ToString();

@@ -85,6 +85,7 @@ internal static class QueueCommand
         KevaClient keva, QueueKeys keys, string? only, CommandOutput output, CancellationToken cancellation)
     {
         var retried = 0;
+        var operations = new QueueOperations(keva, keys, TimeProvider.System);
         var exitCode = ExitCode.Ok;
         var letters = only is null
             ? keva.ListAsync(keys.Dead, cancellation)
@@ -95,15 +96,7 @@ internal static class QueueCommand
         await foreach (var letter in letters.WithCancellation(cancellation))
         {
             var id = letter.Key[keys.Dead.Length..];
-            var move = new KevaTransaction
-            {
-                If = [KevaCondition.RevisionIs(letter.Key, letter.Revision), KevaCondition.IsMissing(keys.Jobs + id)],
-                Then =
-                [
-                    .. JobDeletion.CommandsFor(letter), KevaCommand.Delete(keys.Errors + id), KevaCommand.Set(keys.Jobs + id, letter.Value),
-                ],
-            };
-            if ((await keva.TransactAsync(move, cancellation)).Succeeded)
+            if (await operations.TryRetryAsync(letter, cancellation))
             {
                 retried++;
             }

@@ -12,8 +12,8 @@ internal static class QueueShowCommand
     private const int MaxDeadLetters = 100;
 
     private const string Description = """
-        Counts the jobs of all queues, or of one queue. A running job also counts under 'jobs' or 'delayed'. For one queue, the command
-        also lists the first 100 dead letters, each with its last error.
+        Counts the jobs of all queues, or of one queue. A delayed job that is due counts as ready. For one queue, the command also lists
+        the first 100 dead letters, each with its last error.
 
         Example:
           keva queue show
@@ -60,32 +60,20 @@ internal static class QueueShowCommand
 
     private static async Task<QueueOutput> CountAsync(NodeConnection connection, QueueKeys keys, CancellationToken cancellation)
     {
-        return new QueueOutput(
-            keys.Name, await UnderAsync(keys.Jobs), await UnderAsync(keys.Delayed), await UnderAsync(keys.Claims),
-            await UnderAsync(keys.Dead));
-
-        async Task<long> UnderAsync(string prefix) =>
-            (await connection.GetAsync($"/v1/storage/keys?count=true&limit=1&prefix={prefix}", CliJson.Default.JsonElement, cancellation))
-            .GetProperty("count").GetInt64();
+        var counts = await new QueueOperations(connection.Keys, keys, TimeProvider.System).CountAsync(cancellation);
+        return new QueueOutput(keys.Name, counts.Ready, counts.Delayed, counts.Running, counts.Dead);
     }
 
-    private static async Task<DeadLetterOutput[]> ReadDeadLettersAsync(KevaClient keva, QueueKeys keys, CancellationToken cancellation)
-    {
-        var page = await keva.ListPageAsync(new KevaRange { Prefix = keys.Dead, Limit = MaxDeadLetters }, cancellation);
-        string[] ids = [.. page.Keys.Select(letter => letter.Key[keys.Dead.Length..])];
-        if (ids.Length == 0)
-        {
-            return [];
-        }
-
-        var errors = await keva.TransactAsync(new() { Then = [.. ids.Select(id => KevaCommand.Get(keys.Errors + id))] }, cancellation);
-        return [.. ids.Zip(errors.Results, (id, error) => new DeadLetterOutput(id, JobError.Parse(error?.Text ?? "").Summary))];
-    }
+    private static async Task<DeadLetterOutput[]> ReadDeadLettersAsync(KevaClient keva, QueueKeys keys, CancellationToken cancellation) =>
+        await new QueueOperations(keva, keys, TimeProvider.System).ListDeadLettersAsync(withValues: false, cancellation)
+            .Take(MaxDeadLetters)
+            .Select(letter => new DeadLetterOutput(letter.Id, letter.Error ?? "", letter.FailedAt, letter.ErrorDetails))
+            .ToArrayAsync(cancellation);
 
     private static IEnumerable<string> LinesOf(QueuesOutput shown)
     {
         var width = shown.Queues.Select(queue => queue.Name).Append("queue").Max(name => name.Length);
-        yield return $"{"queue".PadRight(width)}     jobs  delayed  running     dead";
+        yield return $"{"queue".PadRight(width)}    ready  delayed  running     dead";
         foreach (var (name, jobs, delayed, running, dead) in shown.Queues)
         {
             yield return string.Create(CultureInfo.InvariantCulture, $"{name.PadRight(width)} {jobs,8} {delayed,8} {running,8} {dead,8}");
@@ -98,7 +86,8 @@ internal static class QueueShowCommand
 
         foreach (var letter in shown.DeadLetters)
         {
-            yield return Terminal.OneLine($"{letter.Id}  {letter.Error}");
+            var time = letter.FailedAt is { } known ? string.Create(CultureInfo.InvariantCulture, $"  ({known:u})") : "";
+            yield return Terminal.OneLine($"{letter.Id}  {letter.Error}{time}");
         }
     }
 }

@@ -1,0 +1,147 @@
+using System.Runtime.CompilerServices;
+using Keva.Api;
+
+namespace Keva.Client.Queues;
+
+/// <summary>Counts, lists, retries and deletes the jobs of one queue, for applications and for the command line.</summary>
+internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimeProvider clock)
+{
+    // One transaction can read the errors of such a page.
+    private const int PageSize = 32;
+
+    public Task<QueueCounts> CountAsync(CancellationToken cancellation)
+    {
+        return new QueueCounter(ListCountedAsync).CountAsync(keys.Name, clock.GetUtcNow());
+
+        async Task<CountedPage> ListCountedAsync(string prefix, string after, int limit)
+        {
+            var range = new KevaRange { Prefix = prefix, After = after, Limit = limit, WithCount = true };
+            var page = await client.ListPageAsync(range, cancellation).ConfigureAwait(false);
+            return new CountedPage([.. page.Keys.Select(static key => key.Key)], page.Next is not null, page.Count ?? page.Keys.Count);
+        }
+    }
+
+    public IAsyncEnumerable<KevaJobInfo> ListAsync(KevaJobState state, CancellationToken cancellation) => state switch
+    {
+        KevaJobState.Dead => ListDeadLettersAsync(withValues: true, cancellation),
+        KevaJobState.Ready or KevaJobState.Running or KevaJobState.Delayed => ListLiveJobsAsync(state, cancellation),
+        _ => throw new ArgumentOutOfRangeException(nameof(state)),
+    };
+
+    public async IAsyncEnumerable<KevaJobInfo> ListDeadLettersAsync(
+        bool withValues, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var page in PagesAsync(keys.Dead, PageSize, withValues, cancellation).ConfigureAwait(false))
+        {
+            string[] ids = [.. page.Select(letter => letter.Key[keys.Dead.Length..])];
+            var read = new KevaTransaction { Then = [.. ids.Select(id => KevaCommand.Get(keys.Errors + id))] };
+            var errors = await client.TransactAsync(read, cancellation).ConfigureAwait(false);
+            foreach (var (id, letter, stored) in ids.Zip(page, errors.Results))
+            {
+                var error = JobError.Parse(stored?.Text ?? "");
+                yield return new KevaJobInfo(id, letter.Value)
+                {
+                    Error = error.Summary,
+                    ErrorDetails = error.Details.Length == 0 ? null : error.Details,
+                    FailedAt = error.Time,
+                };
+            }
+        }
+    }
+
+    /// <summary>Returns false if a job has the same id, or if the dead letter has changed since it was read.</summary>
+    public async Task<bool> TryRetryAsync(KevaEntry letter, CancellationToken cancellation)
+    {
+        var id = letter.Key[keys.Dead.Length..];
+        var move = new KevaTransaction
+        {
+            If = [KevaCondition.RevisionIs(letter.Key, letter.Revision), KevaCondition.IsMissing(keys.Jobs + id)],
+            Then =
+            [
+                .. JobDeletion.CommandsFor(letter), KevaCommand.Delete(keys.Errors + id), KevaCommand.Set(keys.Jobs + id, letter.Value),
+            ],
+        };
+        return (await client.TransactAsync(move, cancellation).ConfigureAwait(false)).Succeeded;
+    }
+
+    public async Task<bool> DeleteAsync(string id, CancellationToken cancellation)
+    {
+        // A worker may move the job meanwhile.
+        while (await FindAsync(id, cancellation).ConfigureAwait(false) is { } job)
+        {
+            var companion = job.Key == keys.Dead + id ? keys.Errors + id : keys.Claims + id;
+            var deletion = new KevaTransaction
+            {
+                If = [KevaCondition.RevisionIs(job.Key, job.Revision)],
+                Then = [.. JobDeletion.CommandsFor(job), KevaCommand.Delete(companion)],
+            };
+            if ((await client.TransactAsync(deletion, cancellation).ConfigureAwait(false)).Succeeded)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Looks at the dead letters first, which is the usual case, and last, because the job may die during the search.</summary>
+    private async Task<KevaEntry?> FindAsync(string id, CancellationToken cancellation) =>
+        await client.GetAsync(keys.Dead + id, cancellation).ConfigureAwait(false)
+        ?? await client.GetAsync(keys.Jobs + id, cancellation).ConfigureAwait(false)
+        ?? await FindDelayedAsync(id, cancellation).ConfigureAwait(false)
+        ?? await client.GetAsync(keys.Dead + id, cancellation).ConfigureAwait(false);
+
+    private async Task<KevaEntry?> FindDelayedAsync(string id, CancellationToken cancellation)
+    {
+        await foreach (var job in JobsAsync(keys.Delayed, withValues: false, cancellation).ConfigureAwait(false))
+        {
+            if (job.Id == id && await client.GetAsync(job.Stored.Key, cancellation).ConfigureAwait(false) is { } entry)
+            {
+                return entry;
+            }
+        }
+
+        return null;
+    }
+
+    private async IAsyncEnumerable<KevaJobInfo> ListLiveJobsAsync(
+        KevaJobState state, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var now = clock.GetUtcNow();
+        var claimed = await client.ListAsync(keys.Claims, cancellation).Select(claim => claim.Key[keys.Claims.Length..])
+            .ToHashSetAsync(StringComparer.Ordinal, cancellation).ConfigureAwait(false);
+        var delayed = JobsAsync(keys.Delayed, withValues: true, cancellation);
+        var due = delayed.TakeWhile(job => job.Due <= now).Concat(JobsAsync(keys.Jobs, withValues: true, cancellation));
+        var jobs = state switch
+        {
+            KevaJobState.Delayed => delayed.Where(job => job.Due > now),
+            KevaJobState.Running => due.Where(job => claimed.Contains(job.Id)).Take(claimed.Count),
+            _ => due.Where(job => !claimed.Contains(job.Id)),
+        };
+        await foreach (var job in jobs.ConfigureAwait(false))
+        {
+            yield return new KevaJobInfo(job.Id, job.Stored.Value) { Due = job.Due == default ? null : job.Due };
+        }
+    }
+
+    private IAsyncEnumerable<ListedJob> JobsAsync(string folder, bool withValues, CancellationToken cancellation) =>
+        PagesAsync(folder, new KevaRange().Limit, withValues, cancellation).SelectMany(page => page.Select(keys.Parse).OfType<ListedJob>());
+
+    /// <summary>Leaves out empty pages.</summary>
+    private async IAsyncEnumerable<IReadOnlyList<KevaKey>> PagesAsync(
+        string folder, int limit, bool withValues, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var range = new KevaRange { Prefix = folder, Limit = limit, WithValues = withValues };
+        do
+        {
+            var page = await client.ListPageAsync(range, cancellation).ConfigureAwait(false);
+            if (page.Keys.Count > 0)
+            {
+                yield return page.Keys;
+            }
+
+            range = range.NextRange(page);
+        }
+        while (range.After is not null);
+    }
+}

@@ -220,6 +220,35 @@ groups:
           summary: "The cluster has no complete backup from the last two intervals of {{ $value | humanizeDuration }}"
           action: "Take a backup with keva backup. Then read the warnings of keva cluster status."
 
+      # Each node reports all queues, so the rules for queues take the maximum over the nodes.
+      - alert: KevaDeadLetters
+        expr: max by (job, queue) (keva_queue_dead_jobs) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue {{ $labels.queue }} has {{ $value }} dead letters"
+          action: "The dashboard and keva queue show list their errors. Mend the cause, then retry or delete them."
+
+      # A worker claims a ready job within a second, unless it is busy with another job.
+      - alert: KevaJobsNotTaken
+        expr: max by (job, queue) (keva_queue_ready_jobs) > 0 and max by (job, queue) (keva_queue_running_jobs) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "No worker takes the {{ $value }} jobs of the queue {{ $labels.queue }}"
+          action: "Start a worker. If one runs, read its log: its token may lack a right."
+
+      # Workers run, but the backlog has not shrunk for an hour.
+      - alert: KevaJobsPileUp
+        expr: >-
+          max by (job, queue) (keva_queue_ready_jobs) >= max by (job, queue) (keva_queue_ready_jobs offset 30m) > 100
+          and max by (job, queue) (keva_queue_running_jobs) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} jobs wait in the queue {{ $labels.queue }}, and the workers do not catch up"
+          action: "Add workers, raise their Concurrency, or look for a handler that hangs."
+
       # A node never waits for the reader of its log.
       - alert: KevaLogLinesDropped
         expr: increase(keva_log_dropped_lines_total[10m]) > 0

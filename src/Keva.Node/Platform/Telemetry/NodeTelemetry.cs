@@ -64,6 +64,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     private volatile Func<IReadOnlyList<SpaceMeasurements>> spaces = static () => [];
     private volatile Func<Layout?> layout = static () => null;
     private volatile Func<BackupStatusModel>? backup;
+    private volatile Func<QueueMeasurements> queues = static () => QueueMeasurements.None;
     private volatile NodeMemory? memory;
     private volatile LogQueue? log;
     private long largestWrite;
@@ -118,6 +119,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         ProcessInstruments.Add(meter, () => actors, () => deadLetters?.Value ?? 0, () => clock.GetElapsedTime(startedAt));
         SecurityInstruments.Add(meter, () => security?.Measurements, () => anonymous?.Invoke());
         BackupInstruments.Add(meter, () => Backup);
+        QueueInstruments.Add(meter, () => queues());
         WarningInstruments.Add(meter, registry, clockRule, pauseRule);
         OutputInstruments.Add(meter, () => log?.Dropped ?? 0, () => export?.Errors ?? 0);
         export = OtlpExport.Start(setup, logger);
@@ -177,6 +179,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
 
     /// <summary>Adds a warning and metrics about scheduled backups.</summary>
     public void Observe(Func<BackupStatusModel> source) => backup = source;
+
+    /// <summary>Adds metrics about job queues.</summary>
+    public void Observe(Func<QueueMeasurements> source) => queues = source;
 
     /// <summary>Measures the journal's transactions.</summary>
     public IJournalEvents Instrument(IJournalEvents events) => new MeasuredJournalEvents(events, disk.Journal, journalSpans);

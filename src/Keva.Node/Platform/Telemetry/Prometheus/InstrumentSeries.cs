@@ -67,12 +67,19 @@ internal sealed class InstrumentSeries
     {
         var collection = currentCollection();
         var samples = new List<MetricSample>();
-        foreach (var series in table.All)
+        var all = table.All;
+        foreach (var series in all)
         {
             if (!IsObservable || series.Collection == collection)
             {
                 samples.Add(series.Read());
             }
+        }
+
+        // Queues and spaces come and go. Their old series must not use up the table.
+        if (samples.Count < all.Length)
+        {
+            table.Remove(series => series.Collection != collection);
         }
 
         return new MetricFamily(Name, Type, help, samples);

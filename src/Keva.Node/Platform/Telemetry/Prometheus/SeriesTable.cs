@@ -52,6 +52,21 @@ internal sealed class SeriesTable(Func<string, MetricSeries> factory)
         return FindByLabels(tags, bucket);
     }
 
+    /// <summary>Makes room for new label sets. Nothing may record a value meanwhile.</summary>
+    public void Remove(Func<MetricSeries, bool> isGone)
+    {
+        lock (gate)
+        {
+            foreach (var (labels, _) in byLabels.Where(pair => isGone(pair.Value)).ToArray())
+            {
+                byLabels.Remove(labels);
+            }
+
+            Array.Clear(cache);
+            cachedCount = 0;
+        }
+    }
+
     private static int BucketOf(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         var hash = tags.Length;

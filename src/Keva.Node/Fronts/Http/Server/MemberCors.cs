@@ -66,6 +66,7 @@ internal sealed class MemberCors(MemberOrigins members)
     private static bool IsShared(string method, ReadOnlySpan<char> path) =>
         path.StartsWith(StorageEndpoint.PathPrefix, StringComparison.Ordinal)
         || path.SequenceEqual(WatchEndpoint.Path)
+        || path.SequenceEqual(TransactionEndpoint.Path)
         || (path is KeysPath or LocksEndpoint.Path && method is "GET" or "OPTIONS")
         || path.SequenceEqual(SpacesPath)
         || path.SequenceEqual(SpreadPath)

@@ -1,12 +1,12 @@
 // The view of locks and job queues.
 
+import { DeadLetters } from './dead-letters.js';
 import { byId, setText } from './dom.js';
 import { count, nothing } from './format.js';
-import { countKeys, listFolders, listLocks } from './requests.js';
+import { readLetters, readQueues } from './queues.js';
+import { listLocks } from './requests.js';
 import { show } from './tables.js';
 
-const queueRoot = 'queue/';
-const maxQueues = 25;
 const refreshInterval = 3000;
 
 const nameOf = (claim) => claim.name ?? 'unnamed';
@@ -22,19 +22,23 @@ const lockColumns = [
 
 const queueColumns = [
   { label: 'Queue', isHeader: true, of: (queue) => queue.name },
-  { label: 'Jobs', isNumber: true, of: (queue) => count(queue.jobs) },
-  { label: 'Delayed', isNumber: true, of: (queue) => count(queue.delayed) },
-  { label: 'Running', isNumber: true, of: (queue) => count(queue.claims) },
+  { label: 'Ready', isNumber: true, of: (queue) => `${queue.mayHaveMoreDue ? '≥ ' : ''}${count(queue.ready)}` },
+  { label: 'Running', isNumber: true, of: (queue) => count(queue.running) },
+  { label: 'Delayed', isNumber: true, of: (queue) => `${queue.mayHaveMoreDue ? '≤ ' : ''}${count(queue.delayed)}` },
   { label: 'Dead', isNumber: true, of: (queue) => count(queue.dead), level: (queue) => (queue.dead > 0 ? 'look' : null) },
 ];
 
 const panels = [
   { id: 'lock', columns: lockColumns, read: readLocks, empty: 'No lock that you may read is held.', command: 'keva locks', dueAt: 0 },
-  { id: 'queue', columns: queueColumns, read: readQueues, empty: 'No queue has jobs.', command: 'keva queue show', dueAt: 0 },
+  { id: 'queue', columns: queueColumns, read: readQueuesAndLetters, empty: 'No queue has jobs.', command: 'keva queue show', dueAt: 0 },
 ];
+
+let currentOrigin = location.origin;
+const deadLetters = new DeadLetters(() => currentOrigin, () => refresh(panels[1], currentOrigin));
 
 /** Call this often. Each panel is read again a few seconds after its last answer, while the view is open. */
 export function refreshLocks(origin) {
+  currentOrigin = origin;
   if (!byId('locks').hidden) {
     panels.filter((panel) => performance.now() >= panel.dueAt).forEach((panel) => refresh(panel, origin));
   }
@@ -64,16 +68,14 @@ async function readLocks(origin) {
   return { rows: locks.sort((one, other) => one.name.localeCompare(other.name)), hasMore: next !== undefined };
 }
 
-async function readQueues(origin) {
-  const { prefixes = [], more } = await listFolders(origin, queueRoot, maxQueues);
-  const rows = [];
-  for (const prefix of prefixes) {
-    const counts = await Promise.all(['jobs/', 'delayed/', 'claims/', 'dead/'].map((folder) => countKeys(origin, prefix + folder)));
-    const [jobs, delayed, claims, dead] = counts;
-    if (counts.some((number) => number > 0)) {
-      rows.push({ name: prefix.slice(queueRoot.length, -1), jobs, delayed, claims, dead });
-    }
+async function readQueuesAndLetters(origin) {
+  try {
+    const queues = await readQueues(origin);
+    const { rows, hasMore } = await readLetters(origin, queues.rows);
+    deadLetters.show(rows, hasMore);
+    return queues;
+  } catch (failure) {
+    deadLetters.show([], false);
+    throw failure;
   }
-
-  return { rows, hasMore: more };
 }

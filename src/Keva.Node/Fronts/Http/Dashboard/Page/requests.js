@@ -65,9 +65,14 @@ export async function listFolders(origin, prefix, limit) {
   return (await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&delimiter=/&limit=${limit}`)).json();
 }
 
-export async function countKeys(origin, prefix) {
-  const response = await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&count=true&limit=1`);
-  return (await response.json()).count;
+/** The first keys with this prefix, and how many keys have the prefix. */
+export async function listPage(origin, prefix, limit, withValues = false) {
+  return (await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&count=true&limit=${limit}&values=${withValues}`)).json();
+}
+
+export async function transact(origin, transaction) {
+  // A blob has no content type, which the node takes for JSON.
+  return (await send(`${origin}/v1/storage/txn`, { method: 'POST', body: new Blob([JSON.stringify(transaction)]) })).json();
 }
 
 /** The value with its metadata, or null if the key does not exist. Without a leader, reads the node's local state. */

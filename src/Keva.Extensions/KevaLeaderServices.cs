@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Elections;
@@ -10,12 +11,14 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds a leader election to the services of an application.</summary>
 public static class KevaLeaderServices
 {
+    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+
     /// <summary>
     /// Adds a hosted service that runs <typeparamref name="TLeader"/> only while this instance leads. Adds the <see cref="KevaClient"/> if
     /// the application has none. <see cref="KevaClient.GetLockHolderAsync"/> tells who leads.
     /// </summary>
     /// <param name="name">The name of the election. The leader holds the lock with this name.</param>
-    public static IServiceCollection AddKevaLeader<TLeader>(
+    public static IServiceCollection AddKevaLeader<[DynamicallyAccessedMembers(Constructors)] TLeader>(
         this IServiceCollection services, string name, Action<KevaLeaderOptions>? configure = null)
         where TLeader : class, IKevaLeader
     {

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization.Metadata;
 using Keva.Client;
 using Keva.Extensions.Queues;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -6,29 +8,60 @@ using Microsoft.Extensions.Hosting;
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds job queues and their workers to the services of an application.</summary>
+[SuppressMessage("ApiDesign", "RS0027", Justification = "The overloads differ in a required parameter, so no call is ambiguous.")]
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in a required parameter, so no call is ambiguous.")]
 public static class KevaQueueServices
 {
+    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+
     /// <summary>
     /// Adds a <see cref="KevaQueue{T}"/>, and the client if the application has none. If several queues have the same type, get each with
-    /// <c>[FromKeyedServices(name)]</c>. For another client or serializer, register your own queue under that key.
+    /// <c>[FromKeyedServices(name)]</c>. For another client, register your own queue under that key.
     /// </summary>
-    public static IServiceCollection AddKevaQueue<T>(this IServiceCollection services, string name)
+    [RequiresUnreferencedCode(KevaJsonExtensions.NeedsReflection)]
+    [RequiresDynamicCode(KevaJsonExtensions.NeedsReflection)]
+    public static IServiceCollection AddKevaQueue<T>(this IServiceCollection services, string name) =>
+        AddQueue(services, name, client => new KevaQueue<T>(client, name));
+
+    /// <inheritdoc cref="AddKevaQueue{T}(IServiceCollection, string)"/>
+    /// <param name="typeInfo">Serializes the jobs, also in a trimmed application.</param>
+    public static IServiceCollection AddKevaQueue<T>(this IServiceCollection services, string name, JsonTypeInfo<T> typeInfo)
+    {
+        ArgumentNullException.ThrowIfNull(typeInfo);
+        return AddQueue(services, name, client => new KevaQueue<T>(client, name, typeInfo));
+    }
+
+    /// <summary>Adds the queue, and a hosted service that runs its jobs. Each job gets its handler from a new scope.</summary>
+    [RequiresUnreferencedCode(KevaJsonExtensions.NeedsReflection)]
+    [RequiresDynamicCode(KevaJsonExtensions.NeedsReflection)]
+    public static IServiceCollection AddKevaWorker<T, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        this IServiceCollection services, string name, KevaWorkerOptions? options = null)
+        where THandler : class, IKevaJobHandler<T> =>
+        AddWorker<T, THandler>(services.AddKevaQueue<T>(name), name, options);
+
+    /// <inheritdoc cref="AddKevaWorker{T, THandler}(IServiceCollection, string, KevaWorkerOptions)"/>
+    /// <param name="typeInfo">Serializes the jobs, also in a trimmed application.</param>
+    public static IServiceCollection AddKevaWorker<T, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        this IServiceCollection services, string name, JsonTypeInfo<T> typeInfo, KevaWorkerOptions? options = null)
+        where THandler : class, IKevaJobHandler<T> =>
+        AddWorker<T, THandler>(services.AddKevaQueue(name, typeInfo), name, options);
+
+    private static IServiceCollection AddQueue<T>(IServiceCollection services, string name, Func<IKevaClient, KevaQueue<T>> create)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         services.AddKevaClient();
-        services.TryAddKeyedSingleton(name, (provider, _) => new KevaQueue<T>(provider.GetRequiredService<IKevaClient>(), name));
+        services.TryAddKeyedSingleton(name, (provider, _) => create(provider.GetRequiredService<IKevaClient>()));
         services.TryAddSingleton(provider => provider.GetKeyedServices<KevaQueue<T>>(KeyedService.AnyKey).Skip(1).Any()
             ? throw new InvalidOperationException($"Several queues have jobs of {typeof(T).Name}. Choose one with [FromKeyedServices].")
             : provider.GetRequiredKeyedService<KevaQueue<T>>(name));
         return services;
     }
 
-    /// <summary>Adds the queue, and a hosted service that runs its jobs. Each job gets its handler from a new scope.</summary>
-    public static IServiceCollection AddKevaWorker<T, THandler>(
-        this IServiceCollection services, string name, KevaWorkerOptions? options = null)
+    private static IServiceCollection AddWorker<T, [DynamicallyAccessedMembers(Constructors)] THandler>(
+        IServiceCollection services, string name, KevaWorkerOptions? options)
         where THandler : class, IKevaJobHandler<T>
     {
-        services.AddKevaQueue<T>(name).TryAddScoped<THandler>();
+        services.TryAddScoped<THandler>();
 
         // AddHostedService would ignore a second worker of the same types.
         return services.AddSingleton<IHostedService>(provider => new HostedWorker<T, THandler>(provider, name, options ?? new()));

@@ -112,6 +112,9 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         requester.Access.Declare(right);
     }
 
+    /// <inheritdoc cref="Requester.ReadNodeTimeAsync"/>
+    internal ValueTask<DateTimeOffset?> ReadNodeTimeAsync(CancellationToken cancellation) => requester.ReadNodeTimeAsync(cancellation);
+
     /// <summary>Checks that the cluster serves, and accepts the token. Returns the rights that recent requests have lacked.</summary>
     /// <exception cref="KevaException">No node can serve requests, or the cluster refuses the token.</exception>
     internal async Task<IReadOnlyList<string>> CheckAccessAsync(CancellationToken cancellation)

@@ -40,6 +40,10 @@ public sealed class KevaQueue<T>
         (client as KevaClient)?.DeclareRight($"write:{keys.Prefix}*");
     }
 
+    internal IKevaClient Client => client;
+
+    internal QueueKeys Keys => keys;
+
     /// <summary>Adds a job, and returns its id.</summary>
     /// <param name="delay">How long the job waits before it may begin.</param>
     /// <param name="cancellationToken">Cancels the call. The job may still be added.</param>

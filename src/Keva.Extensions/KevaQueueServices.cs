@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Client;
+using Keva.Client.Queues;
 using Keva.Extensions.Queues;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -45,6 +46,36 @@ public static class KevaQueueServices
         this IServiceCollection services, string name, JsonTypeInfo<T> typeInfo, KevaWorkerOptions? options = null)
         where THandler : class, IKevaJobHandler<T> =>
         AddWorker<T, THandler>(services.AddKevaQueue(name, typeInfo), name, options);
+
+    /// <summary>
+    /// Adds a job to a queue at each occurrence of a cron expression: once, however many instances run. If several occurrences were missed,
+    /// only the latest is added. A new or changed schedule begins with its next occurrence.
+    /// </summary>
+    /// <param name="queue">The name of a queue that <c>AddKevaWorker</c> or <c>AddKevaQueue</c> adds.</param>
+    /// <param name="name">Identifies the recurring job within its queue. It follows the rules for the names of queues.</param>
+    /// <param name="cron">Five fields from the minute to the day of the week, or six that begin with the second.</param>
+    /// <param name="job">Creates the job for an occurrence. Several instances may call it for the same occurrence.</param>
+    /// <param name="timeZone">The time zone of the expression, such as <c>Europe/Berlin</c>.</param>
+    /// <exception cref="ArgumentException">The name, the expression or the time zone is invalid.</exception>
+    public static IServiceCollection AddKevaRecurringJob<T>(
+        this IServiceCollection services, string queue, string name, string cron, Func<DateTimeOffset, T> job, string timeZone = "UTC")
+    {
+        ArgumentException.ThrowIfNullOrEmpty(queue);
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(cron);
+        ArgumentNullException.ThrowIfNull(job);
+        if (!QueueKeys.IsName(name))
+        {
+            throw new ArgumentException(
+                $"'{name}' is invalid: use 1 to 100 ASCII letters, digits, dots, dashes and underscores.", nameof(name));
+        }
+
+        var schedule = new CronSchedule(cron, timeZone);
+        return services.AddSingleton<IHostedService>(provider => provider.GetKeyedService<KevaQueue<T>>(queue) is { } found
+            ? new HostedSchedule<T>(provider, found, name, schedule, job)
+            : throw new InvalidOperationException(
+                $"The recurring job '{name}' needs a queue '{queue}' of {typeof(T).Name}. Add it with AddKevaWorker or AddKevaQueue."));
+    }
 
     private static IServiceCollection AddQueue<T>(IServiceCollection services, string name, Func<IKevaClient, KevaQueue<T>> create)
     {

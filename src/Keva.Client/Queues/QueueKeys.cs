@@ -44,6 +44,8 @@ internal sealed class QueueKeys
 
     public string Errors => Prefix + "errors/";
 
+    public string Schedules => Prefix + "schedules/";
+
     public static bool IsName(string name) => QueueCounter.IsName(name);
 
     /// <summary>An id begins with the Unix time in nanoseconds. The ids of one process rise, even if its clock does not.</summary>

@@ -171,6 +171,18 @@ internal sealed class Requester(
         return KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel).ClusterId;
     }
 
+    /// <summary>Returns the time of a node's clock, rounded down to seconds; null if the answer has no header <c>Date</c>.</summary>
+    /// <exception cref="KevaException">No node can serve requests.</exception>
+    public ValueTask<DateTimeOffset?> ReadNodeTimeAsync(CancellationToken cancellation) => RetryAsync(
+        ReadinessProbes.Request,
+        expected: 0,
+        static async (_, response, end) =>
+        {
+            await NodeConnections.ReadAsync(response, end).ConfigureAwait(false);
+            return response.Headers.Date;
+        },
+        cancellation);
+
     /// <inheritdoc cref="ClusterIdPoll.NextAsync"/>
     public Task<string?> PollClusterIdAsync() => connections.ClusterIdPoll.NextAsync(this);
 

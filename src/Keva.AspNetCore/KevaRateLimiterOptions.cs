@@ -17,6 +17,11 @@ public sealed class KevaRateLimiterOptions
     /// </summary>
     public Func<HttpContext, string?>? PartitionBy { get; set; }
 
+    /// <summary>
+    /// How many partitions one instance counts within a window. <see cref="FailOpen"/> decides about the requests of further partitions.
+    /// </summary>
+    public int MaxPartitions { get; set; } = 100_000;
+
     /// <summary>Whether to admit the requests that the cluster cannot count. If false, these requests get 503.</summary>
     public bool FailOpen { get; set; } = true;
 

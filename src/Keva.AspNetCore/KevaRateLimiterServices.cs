@@ -22,6 +22,7 @@ public static class KevaRateLimiterServices
         var options = new KevaRateLimiterOptions();
         configure(options);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.PermitLimit, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxPartitions, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Window, TimeSpan.FromSeconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Window, TimeSpan.FromDays(366));
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);

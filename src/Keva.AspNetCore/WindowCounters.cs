@@ -17,6 +17,7 @@ internal sealed partial class WindowCounters
     private readonly KevaClient client;
     private readonly KevaRateLimiterOptions options;
     private readonly ClusterCircuitBreaker breaker;
+    private readonly PartitionBudget budget;
     private readonly ILogger logger;
     private readonly string prefix;
     private long nextWarning;
@@ -26,6 +27,7 @@ internal sealed partial class WindowCounters
         this.client = client.WithTimeout(options.Timeout);
         this.options = options;
         this.logger = logger;
+        budget = new PartitionBudget(options.MaxPartitions, options.Window, TimeProvider.System);
         prefix = $"limits/{Uri.EscapeDataString(policy)}/";
         client.DeclareRight($"write:{prefix}*");
         breaker = new ClusterCircuitBreaker($"the counters in {prefix}", () => this.client.GetAsync(prefix), TimeProvider.System, logger);
@@ -36,6 +38,11 @@ internal sealed partial class WindowCounters
     /// <summary>Counts a request. Returns null if the request exceeds the limit.</summary>
     public async ValueTask<Verdict?> CountAsync(string key, int permits, CancellationToken cancellation)
     {
+        if (!budget.TryUse(key))
+        {
+            return LeaveUncounted($"They come from more partitions than {nameof(options.MaxPartitions)} allows.");
+        }
+
         try
         {
             var count = await breaker.CallAsync(() => client.IncrementAsync(key, permits, options.Window, cancellation))
@@ -44,13 +51,7 @@ internal sealed partial class WindowCounters
         }
         catch (KevaException exception)
         {
-            var (now, due) = (Environment.TickCount64, Volatile.Read(ref nextWarning));
-            if (now >= due && Interlocked.CompareExchange(ref nextWarning, now + MillisecondsBetweenWarnings, due) == due)
-            {
-                LogUncounted(prefix, options.FailOpen ? "admits" : "rejects", exception.Message);
-            }
-
-            return options.FailOpen ? Verdict.Admitted : Verdict.Uncounted;
+            return LeaveUncounted(exception.Message);
         }
     }
 
@@ -73,6 +74,17 @@ internal sealed partial class WindowCounters
         {
             return TimeSpan.Zero;
         }
+    }
+
+    private Verdict LeaveUncounted(string reason)
+    {
+        var (now, due) = (Environment.TickCount64, Volatile.Read(ref nextWarning));
+        if (now >= due && Interlocked.CompareExchange(ref nextWarning, now + MillisecondsBetweenWarnings, due) == due)
+        {
+            LogUncounted(prefix, options.FailOpen ? "admits" : "rejects", reason);
+        }
+
+        return options.FailOpen ? Verdict.Admitted : Verdict.Uncounted;
     }
 
     private bool IsAtLimit(KevaKey counter) =>

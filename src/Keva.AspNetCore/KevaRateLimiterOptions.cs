@@ -28,6 +28,9 @@ public sealed class KevaRateLimiterOptions
     /// <summary>How long a request waits for the cluster. After a timeout, no request waits until the cluster answers again.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromMilliseconds(800);
 
+    /// <summary>The counters' keys begin with this text, the policy's name and a slash.</summary>
+    public string KeyPrefix { get; set; } = "limits/";
+
     /// <summary>The name of the client that <c>AddKeyedKevaClient</c> has added. Null means the client without a name.</summary>
     public string? ClientName { get; set; }
 }

@@ -21,6 +21,7 @@ public static class KevaRateLimiterServices
         ArgumentNullException.ThrowIfNull(configure);
         var options = new KevaRateLimiterOptions();
         configure(options);
+        ArgumentNullException.ThrowIfNull(options.KeyPrefix);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.PermitLimit, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxPartitions, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Window, TimeSpan.FromSeconds(1));

@@ -28,7 +28,7 @@ internal sealed partial class WindowCounters
         this.options = options;
         this.logger = logger;
         budget = new PartitionBudget(options.MaxPartitions, options.Window, TimeProvider.System);
-        prefix = $"limits/{Uri.EscapeDataString(policy)}/";
+        prefix = $"{options.KeyPrefix}{Uri.EscapeDataString(policy)}/";
         client.DeclareRight($"write:{prefix}*");
         breaker = new ClusterCircuitBreaker($"the counters in {prefix}", () => this.client.GetAsync(prefix), TimeProvider.System, logger);
     }

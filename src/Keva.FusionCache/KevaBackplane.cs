@@ -9,7 +9,7 @@ namespace Keva.FusionCache;
 /// A channel is one key, which each message overwrites. A watch reports every value of a key, in whichever Raft group the key is. So the
 /// channel never grows, and the key's revision shows whether a subscriber has missed a message.
 /// </summary>
-internal sealed class KevaBackplane(KevaClient client, Func<IFusionCache> cache, ILogger logger) : IFusionCacheBackplane
+internal sealed class KevaBackplane(KevaClient client, string keyPrefix, Func<IFusionCache> cache, ILogger logger) : IFusionCacheBackplane
 {
     // A full store takes a value only if it is no longer than the old one. So all but very long messages are padded to this size.
     private const int MinMessageBytes = 512;
@@ -39,8 +39,8 @@ internal sealed class KevaBackplane(KevaClient client, Func<IFusionCache> cache,
 
     private Task StartAsync(KevaClient asking, BackplaneSubscriptionOptions options)
     {
-        var started = new Subscription(client, options, cache, logger);
-        client.DeclareRight($"write:{started.Key}*");
+        var started = new Subscription(client, keyPrefix + options.ChannelName, options, cache, logger);
+        client.DeclareRight($"write:{keyPrefix}*");
         Interlocked.Exchange(ref subscription, started)?.Dispose();
         return started.StartAsync(asking);
     }

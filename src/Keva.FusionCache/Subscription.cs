@@ -8,7 +8,7 @@ namespace Keva.FusionCache;
 
 /// <summary>Hands a channel's messages to one cache. If messages were missed, it expires all entries for that cache.</summary>
 internal sealed partial class Subscription(
-    KevaClient client, BackplaneSubscriptionOptions options, Func<IFusionCache> cache, ILogger logger) : IDisposable
+    KevaClient client, string key, BackplaneSubscriptionOptions options, Func<IFusionCache> cache, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -19,7 +19,7 @@ internal sealed partial class Subscription(
 
     private bool isInterrupted;
 
-    public string Key { get; } = "backplane/" + options.ChannelName;
+    public string Key => key;
 
     /// <summary>Notes where the channel stands, and follows it in the background. Also succeeds if the cluster does not answer.</summary>
     public async Task StartAsync(KevaClient asking)

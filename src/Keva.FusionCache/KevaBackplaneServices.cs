@@ -1,6 +1,9 @@
+using System.Collections.Specialized;
 using System.Diagnostics.CodeAnalysis;
 using Keva.Client;
 using Keva.FusionCache;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using ZiggyCreatures.Caching.Fusion;
@@ -27,13 +30,26 @@ public static class KevaBackplaneServices
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddKevaClient();
 
-        // An entry that is cached before the subscription could miss its removal.
-        return builder
-            .WithOptions(static options => options.WaitForInitialBackplaneSubscribe = true)
-            .WithBackplane(provider => new KevaBackplane(
-                provider.GetRequiredKeyedService<KevaClient>(clientName),
-                keyPrefix,
-                () => provider.GetRequiredService<IFusionCacheProvider>().GetCache(builder.CacheName),
-                provider.GetService<ILogger<KevaBackplane>>() ?? NullLogger<KevaBackplane>.Instance));
+        // The builder calls the functions below in this order, when it builds the cache.
+        var options = new FusionCacheOptions();
+        MemoryCache? memory = null;
+        builder.WithOptions(given =>
+        {
+            // An entry that is cached before the subscription could miss its removal.
+            given.WaitForInitialBackplaneSubscribe = true;
+            options = given;
+        });
+        if (builder is { UseRegisteredMemoryCache: false, MemoryCache: null, MemoryCacheFactory: null })
+        {
+            // FusionCache would create the same memory, but offers no way to list its keys.
+            builder.MemoryCacheFactory = _ => memory = new MemoryCache(new MemoryCacheOptions());
+        }
+
+        return builder.WithBackplane(provider => new KevaBackplane(
+            provider.GetRequiredKeyedService<KevaClient>(clientName),
+            keyPrefix,
+            new LocalEntries(() => provider.GetRequiredService<IFusionCacheProvider>().GetCache(builder.CacheName), options, memory),
+            provider.GetService<IDistributedCache>() as INotifyCollectionChanged,
+            provider.GetService<ILogger<KevaBackplane>>() ?? NullLogger<KevaBackplane>.Instance));
     }
 }

@@ -1,14 +1,13 @@
 using System.Diagnostics;
 using Keva.Client;
 using Microsoft.Extensions.Logging;
-using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Backplane;
 
 namespace Keva.FusionCache;
 
 /// <summary>Hands a channel's messages to one cache. If messages were missed, it expires all entries for that cache.</summary>
 internal sealed partial class Subscription(
-    KevaClient client, string key, BackplaneSubscriptionOptions options, Func<IFusionCache> cache, ILogger logger) : IDisposable
+    KevaClient client, string key, BackplaneSubscriptionOptions options, LocalEntries entries, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -63,10 +62,9 @@ internal sealed partial class Subscription(
                 isInterrupted = false;
                 await foreach (var change in client.WatchAsync(Key, since, cancellation).ConfigureAwait(false))
                 {
-                    if (change.Key == Key && change.Kind == KevaChangeKind.Set && options.IncomingMessageHandlerAsync is { } handle)
+                    if (change.Key == Key)
                     {
-                        await handle(BackplaneMessage.FromByteArray(change.Value.ToArray())).ConfigureAwait(false);
-                        handled = change.Revision;
+                        await HandleAsync(change, cancellation).ConfigureAwait(false);
                     }
                 }
             }
@@ -82,6 +80,23 @@ internal sealed partial class Subscription(
             }
         }
     }
+
+    /// <summary>An operator can delete the channel's key to make all instances expire their entries.</summary>
+    private async Task HandleAsync(KevaChange change, CancellationToken cancellation)
+    {
+        if (change.Kind != KevaChangeKind.Set || GapNotice.IsNotice(change.Value.Span))
+        {
+            await ExpireEntriesAsync(cancellation).ConfigureAwait(false);
+        }
+        else
+        {
+            await DeliverAsync(BackplaneMessage.FromByteArray(change.Value.ToArray())).ConfigureAwait(false);
+        }
+
+        handled = change.Kind == KevaChangeKind.Set ? change.Revision : 0;
+    }
+
+    private ValueTask DeliverAsync(BackplaneMessage message) => options.IncomingMessageHandlerAsync?.Invoke(message) ?? default;
 
     /// <summary>Returns the revision from which to watch.</summary>
     private async Task<long> RecoverAsync(CancellationToken cancellation)
@@ -99,16 +114,9 @@ internal sealed partial class Subscription(
 
     private async Task ExpireEntriesAsync(CancellationToken cancellation)
     {
-        // FusionCache stores the time of a clearing as an entry, which must outlast the others.
-        var onlyHere = new FusionCacheEntryOptions(TimeSpan.FromDays(365))
-        {
-            SkipDistributedCacheWrite = true,
-            SkipBackplaneNotifications = true,
-            Size = 0,
-        };
         try
         {
-            await cache().ClearAsync(allowFailSafe: true, onlyHere, cancellation).ConfigureAwait(false);
+            await entries.ExpireAsync(DeliverAsync, cancellation).ConfigureAwait(false);
             LogExpired(Key);
         }
         catch (InvalidOperationException exception) when (exception is not ObjectDisposedException)

@@ -1,12 +1,14 @@
 using System.Buffers;
+using System.Collections.Specialized;
 using Keva.Client;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Keva.Extensions.Caching;
 
 /// <summary>Implements .NET's distributed cache. Each entry is stored as a Keva key that expires.</summary>
-internal sealed class KevaCache : IBufferDistributedCache
+internal sealed class KevaCache : IBufferDistributedCache, INotifyCollectionChanged
 {
     /// <summary>Over a slow network, sending an entry that is longer than this may exceed the timeout of a call.</summary>
     private const int LargeEntryBytes = 16 * 1024;
@@ -15,6 +17,7 @@ internal sealed class KevaCache : IBufferDistributedCache
     private readonly TimeProvider clock;
     private readonly CacheKeys keys;
     private readonly RenewalTracker renewals;
+    private readonly LateRemovals lateRemovals;
 
     // Reads and writes have separate circuit breakers, because only writes fail if the disks are full. The breaker for reads also blocks
     // writes, because a cluster that answers no reads accepts no writes either.
@@ -33,6 +36,11 @@ internal sealed class KevaCache : IBufferDistributedCache
         reads = new ClusterCircuitBreaker("the cache's reads", () => this.client.GetAsync(probe), clock, logger);
         writes = new ClusterCircuitBreaker(
             "the cache's writes", () => this.client.TrySetAsync(probe, "", ifRevision: long.MaxValue), clock, logger, reads);
+        lateRemovals = new LateRemovals(
+            key => DeleteAsync(key, CancellationToken.None),
+            () => CollectionChanged?.Invoke(this, new NotifyCollectionChangedEventArgs(NotifyCollectionChangedAction.Reset)),
+            clock,
+            logger ?? NullLogger.Instance);
         onCallingThread = new KevaCache(this);
     }
 
@@ -43,10 +51,14 @@ internal sealed class KevaCache : IBufferDistributedCache
         clock = other.clock;
         keys = other.keys;
         renewals = other.renewals;
+        lateRemovals = other.lateRemovals;
         reads = other.reads;
         writes = other.writes;
         onCallingThread = this;
     }
+
+    /// <summary>Raised after late removals. Keva.FusionCache listens, so that other instances drop their copies.</summary>
+    public event NotifyCollectionChangedEventHandler? CollectionChanged;
 
     public byte[]? Get(string key) => Blocking.Wait(() => onCallingThread.GetAsync(key));
 
@@ -91,6 +103,7 @@ internal sealed class KevaCache : IBufferDistributedCache
         await writes
             .CallAsync(() => StoreAsync(keys.KeyOf(key), entry, lifetime.TtlAt(now), token), isLong: entry.Length > LargeEntryBytes)
             .ConfigureAwait(false);
+        lateRemovals.Cancel(keys.KeyOf(key));
     }
 
     public void Refresh(string key) => Blocking.Wait(() => onCallingThread.RefreshAsync(key));
@@ -107,11 +120,24 @@ internal sealed class KevaCache : IBufferDistributedCache
 
     public void Remove(string key) => Blocking.Wait(() => onCallingThread.RemoveAsync(key));
 
-    public Task RemoveAsync(string key, CancellationToken token = default)
+    public async Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return writes.CallAsync(() => client.DeleteAsync(keys.KeyOf(key), token), addsData: false).AsTask();
+        var stored = keys.KeyOf(key);
+        try
+        {
+            await DeleteAsync(stored, token).ConfigureAwait(false);
+            lateRemovals.Cancel(stored);
+        }
+        catch (KevaException)
+        {
+            lateRemovals.Add(stored);
+            throw;
+        }
     }
+
+    private Task<bool> DeleteAsync(string key, CancellationToken token) =>
+        writes.CallAsync(() => client.DeleteAsync(key, token), addsData: false).AsTask();
 
     private async Task<ReadOnlyMemory<byte>?> ReadAsync(string key, CancellationToken token)
     {
@@ -144,7 +170,13 @@ internal sealed class KevaCache : IBufferDistributedCache
 
     private async Task<KevaEntry?> LoadAsync(string key, CancellationToken token)
     {
+        var isRemoved = lateRemovals.IsPending(key);
         var stored = await client.GetAsync(key, token).ConfigureAwait(false);
+        if (isRemoved)
+        {
+            return null;
+        }
+
         if (stored is null || !SplitEntry.IsHead(stored.Value))
         {
             return stored;

@@ -30,7 +30,7 @@ public sealed class CacheOutageTests
             "get" => cache.GetAsync("a"),
             "set" => cache.SetAsync("a", [1], new()),
             "long set" => cache.SetAsync("a", new byte[100_000], new()),
-            _ => cache.RemoveAsync("a"),
+            _ => cache.RemoveAsync("removed"),
         });
         var askedBefore = asked;
         var began = Stopwatch.GetTimestamp();
@@ -38,7 +38,7 @@ public sealed class CacheOutageTests
         {
             await FailsAsync(() => cache.GetAsync("a"));
             await FailsAsync(() => cache.SetAsync("a", [1], new()));
-            await FailsAsync(() => cache.RemoveAsync("a"));
+            await FailsAsync(() => cache.RemoveAsync("removed"));
         }
 
         // If the calls waited for the cluster, each would take 100 ms.

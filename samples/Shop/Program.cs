@@ -7,28 +7,36 @@ using Shop;
 using ZiggyCreatures.Caching.Fusion;
 
 var builder = WebApplication.CreateBuilder(args);
-builder.Configuration.AddKeva("shop/settings/");                                           // settings that change while it runs
+builder.Configuration.AddKeva("shop/settings/", optional: true);                  // settings that change while it runs
 builder.Services.AddKevaClient();
-builder.Services.AddKevaCache();                                                           // HybridCache's store, shared by all instances
-builder.Services.AddFusionCache().WithSystemTextJsonSerializer().WithRegisteredDistributedCache().WithKevaBackplane().AsHybridCache();
-builder.Services.AddKevaRateLimiter("shop", limit => limit.PermitLimit = 100);             // a minute, for all instances together
-builder.Services.AddDataProtection().PersistKeysToKeva("shop/data-protection/");           // instances can read each other's cookies
+builder.Services.AddHealthChecks().AddKeva();
+builder.Services.AddKevaCache(cache => cache.InstanceName = "shop/cache/");       // HybridCache's store, shared by all instances
+builder.Services.AddFusionCache().WithSystemTextJsonSerializer(ShopJson.Default.Options).WithRegisteredDistributedCache()
+    .WithKevaBackplane(clientName: null, keyPrefix: "shop/backplane/").AsHybridCache();
+builder.Services.AddKevaRateLimiter("prices", limit => (limit.PermitLimit, limit.KeyPrefix) = (1000, "shop/limits/"));
+builder.Services.AddDataProtection().PersistKeysToKeva("shop/data-protection/");  // instances can read each other's cookies
 builder.Services.AddSingleton<IDistributedLockProvider, KevaDistributedSynchronizationProvider>();
-builder.Services.AddKevaWorker<Order, OrderHandler>("orders");                             // all instances share the jobs
+builder.Services.AddKevaWorker<Order, OrderHandler>("orders", ShopJson.Default.Order, new() { StopTimeout = TimeSpan.FromSeconds(10) });
+builder.Services.AddKevaRecurringJob("orders", "office-tea", "0 7 * * MON", _ => new Order("tea"), "Europe/Berlin");
+builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(ShopJson.Default));
 builder.Services.AddSingleton<PriceList>();
 
 var app = builder.Build();
 app.UseRateLimiter();
 
+// Only the readiness probe asks Keva, because a restart of the shop would not end an outage.
+app.MapHealthChecks("/health/ready");
+app.MapHealthChecks("/health/live", new() { Predicate = _ => false });
+
 app.MapGet("/", (IConfiguration settings) => settings["Greeting"] ?? "Welcome.");
 
-// All instances share the cached price, so the slow price list is asked for it only once a minute.
+// All instances share the cached price, so the slow price list is asked for it only once in ten minutes.
 app.MapGet("/prices/{product}", async (string product, HybridCache cache, PriceList prices, CancellationToken cancellation) =>
     await cache.GetOrCreateAsync(
         $"price/{product}",
         async token => await prices.FindAsync(product, token),
-        new HybridCacheEntryOptions { Expiration = TimeSpan.FromMinutes(1) },
-        cancellationToken: cancellation)).RequireRateLimiting("shop");
+        new HybridCacheEntryOptions { Expiration = TimeSpan.FromMinutes(10) },
+        cancellationToken: cancellation)).RequireRateLimiting("prices");
 
 // Every instance drops its local copy.
 app.MapDelete("/prices/{product}", (string product, HybridCache cache, CancellationToken cancellation) =>

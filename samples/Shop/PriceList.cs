@@ -4,12 +4,11 @@ namespace Shop;
 internal sealed class PriceList
 {
     private static readonly TimeSpan Slowness = TimeSpan.FromSeconds(1);
-    private int asked;
 
     public async Task<string> FindAsync(string product, CancellationToken cancellation)
     {
         await Task.Delay(Slowness, cancellation);
-        return $"{product} costs {product.Length} € (asked {Interlocked.Increment(ref asked)} times)";
+        return $"{product} costs {product.Length} € (as of {DateTime.UtcNow:HH:mm:ss.fff})";
     }
 
     public async Task<string> ImportAsync(CancellationToken cancellation)

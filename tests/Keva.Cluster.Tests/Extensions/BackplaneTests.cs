@@ -8,6 +8,12 @@ namespace Keva.Cluster.Tests.Extensions;
 
 public sealed class BackplaneTests(ITestOutputHelper output)
 {
+    private static readonly FusionCacheEntryOptions Reliably = new(TimeSpan.FromHours(1))
+    {
+        AllowBackgroundBackplaneOperations = false,
+        ReThrowDistributedCacheExceptions = true,
+    };
+
     [Fact]
     public async Task Removals_reach_another_instance_while_the_keys_are_spread_and_a_node_dies()
     {
@@ -53,6 +59,54 @@ public sealed class BackplaneTests(ITestOutputHelper output)
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_value_that_was_removed_in_an_outage_is_served_nowhere_after_it(bool hasSharedLevel)
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var one = CreateInstance(cluster, hasSharedLevel);
+        await using var other = CreateInstance(cluster, hasSharedLevel);
+        var (writer, reader) = (one.GetRequiredService<IFusionCache>(), other.GetRequiredService<IFusionCache>());
+        await writer.SetAsync("price", "old", Reliably.Duplicate().SetSkipBackplaneNotifications(true));
+        SetLocally(reader, "price");
+        await cluster.Nodes[0].KillAsync();
+
+        // FusionCache retries only for this duration.
+        var briefly = new FusionCacheEntryOptions(TimeSpan.FromMilliseconds(1)) { AllowBackgroundBackplaneOperations = false };
+        await writer.RemoveAsync("price", briefly);
+        cluster.Nodes[0].Start();
+        await cluster.WaitUntilReadyAsync();
+
+        await Eventually.BecomesTrueAsync(
+            async () => !(await cluster.Nodes[0].Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?prefix=cache/")).Text
+                .Contains("price", StringComparison.Ordinal) && !Has(reader, "price"),
+            "the value is gone");
+        Assert.False(Has(writer, "price"));
+    }
+
+    [Fact]
+    public async Task An_instance_that_has_missed_messages_keeps_the_shared_entries_and_heeds_a_missed_clearing()
+    {
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
+        await using var one = CreateInstance(cluster);
+        await using var other = CreateInstance(cluster);
+        var (writer, reader) = (one.GetRequiredService<IFusionCache>(), other.GetRequiredService<IFusionCache>());
+        var silently = Reliably.Duplicate().SetSkipBackplaneNotifications(true);
+        await writer.SetAsync("price", "old", Reliably);
+        Assert.Equal("old", await reader.GetOrDefaultAsync<string>("price", options: Reliably));
+
+        await writer.SetAsync("price", "new", silently);
+        await cluster.Nodes[0].Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=backplane/");
+        await Eventually.BecomesTrueAsync(
+            () => reader.GetOrDefault<string>("price", options: Reliably) == "new", "the reader takes the shared entry");
+
+        await writer.ClearAsync(allowFailSafe: false, silently);
+        await writer.RemoveAsync("other", Reliably);
+        await cluster.Nodes[0].Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=backplane/");
+        await Eventually.BecomesTrueAsync(() => !Has(reader, "price"), "the reader heeds the clearing");
+    }
+
     private static bool Has(IFusionCache cache, string key) => cache.TryGet<string>(key).HasValue;
 
     private static void SetLocally(IFusionCache cache, string key) => cache.Set(
@@ -60,11 +114,16 @@ public sealed class BackplaneTests(ITestOutputHelper output)
         "old",
         new FusionCacheEntryOptions(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true, SkipDistributedCacheWrite = true });
 
-    private static ServiceProvider CreateInstance(ClusterUnderTest cluster)
+    private static ServiceProvider CreateInstance(ClusterUnderTest cluster, bool hasSharedLevel = true)
     {
         var services = new ServiceCollection();
-        services.AddKevaClient(string.Join(',', cluster.Nodes.Select(node => node.Url))).AddKevaCache();
-        services.AddFusionCache().WithSystemTextJsonSerializer().WithRegisteredDistributedCache().WithKevaBackplane().AsHybridCache();
+        services.AddKevaClient(ClientSide.AddressesOf(cluster.Nodes)).AddKevaCache(cache => cache.Timeout = TimeSpan.FromSeconds(5));
+        var cache = services.AddFusionCache().WithSystemTextJsonSerializer().WithKevaBackplane().AsHybridCache();
+        if (hasSharedLevel)
+        {
+            cache.WithRegisteredDistributedCache();
+        }
+
         return services.BuildServiceProvider();
     }
 }

@@ -41,6 +41,26 @@ public sealed class RateLimiterTests(ITestOutputHelper output)
         await WaitForAsync(app, HttpStatusCode.OK);
     }
 
+    [Fact]
+    public async Task Partitions_beyond_the_limit_get_no_key_and_known_partitions_are_still_counted()
+    {
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
+        var callers = new Queue<string>(["a", "b", "c", "a"]);
+        await using var app = await StartAsync(cluster, limit =>
+        {
+            (limit.PermitLimit, limit.Window, limit.Timeout) = (9, TimeSpan.FromHours(1), Eventually.Deadline);
+            (limit.MaxPartitions, limit.FailOpen, limit.KeyPrefix) = (2, false, "shop/limits/");
+            limit.PartitionBy = _ => callers.Peek();
+        });
+
+        for (; callers.Count > 0; callers.Dequeue())
+        {
+            Assert.Equal(callers.Peek() == "c" ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.OK, (await GetAsync(app)).Status);
+        }
+
+        Assert.Equal("shop/limits/api/a\nshop/limits/api/b\n", await cluster.Nodes[0].DoAsync("kv", "list"));
+    }
+
     [FactOnLinux]
     [Trait(Tier.Name, Tier.Timed)]
     public async Task In_an_outage_the_limiter_decides_within_a_second_as_the_application_chose()

@@ -111,6 +111,41 @@ public sealed class AlertTests(ITestOutputHelper output)
         Assert.True(result.ExitCode == 0, result.Output + result.Errors);
     }
 
+    [FactIfProgram("promtool")]
+    public async Task Each_node_reports_a_spread_queue_without_workers_and_each_alert_fires_once()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output);
+        var node = cluster.Nodes[0];
+        await node.DoAsync("spread", "--parts", "3", "--force", "--yes");
+        string[] keys = ["mail/jobs/1", "mail/delayed/0000000000001-0-2", "mail/delayed/9000000000000-0-3", "mail/dead/4", "busy/jobs/1"];
+        foreach (var key in keys.Concat(["busy/jobs/2", "busy/claims/1"]))
+        {
+            Assert.True((await node.Client.SetAsync("queue/" + key, "")).IsSuccess);
+        }
+
+        var scraped = await Eventually.ResultOfAsync(
+            async () => (await ScrapeAsync(cluster.Nodes)).Where(one => one.Key.Contains("_jobs{", StringComparison.Ordinal)).ToArray()
+                is var series && series.Sum(one => one.Value) == 6 * cluster.Nodes.Length ? series : null,
+            "each node counts each job once");
+        Assert.Equal(2, scraped.Single(one => one.Key == "keva_queue_ready_jobs{queue='mail',instance='host2'}").Value);
+
+        // The time lapse turns the one ready job of the busy queue into a backlog.
+        var input_series = scraped.Select(
+            one => new { series = one.Key, values = FormattableString.Invariant($"{one.Value * TimeLapse}+0x70") });
+        var exp_samples = new[] { ("KevaDeadLetters", "mail"), ("KevaJobsNotTaken", "mail"), ("KevaJobsPileUp", "busy") }
+            .Select(alert => new { labels = $"{{alertname='{alert.Item1}',queue='{alert.Item2}'}}", value = 1 });
+        var firing = new { expr = "count by (alertname, queue) (ALERTS{alertstate='firing',queue!=''})", eval_time = "70m", exp_samples };
+        var file = Path.Combine(cluster.DirectoryPath, "queue-test.yml");
+        await File.WriteAllTextAsync(file, JsonSerializer.Serialize(new
+        {
+            rule_files = new[] { Repository.PathOf("docs", "prometheus", "alerts.yml") },
+            tests = new[] { new { interval = "1m", input_series, promql_expr_test = new[] { firing } } },
+        }));
+        var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+    }
+
     private static string? LeaderOf(JsonElement space) => space.TryGetProperty("leader", out var leader) ? leader.GetString() : null;
 
     private static bool IsLaggingPeer(KeyValuePair<string, double> series) =>

@@ -12,8 +12,20 @@ internal static class PackageConsumer
     public static async Task BuildAsync(PackedPackages packed, TemporaryDirectory directory, string project, string? output = null)
     {
         directory.WriteFile("nuget.config", packed.OnlySource);
+        await RunAsync("build" + (output is null ? "" : $" -o '{directory.Sub(output)}'"), directory, project);
+    }
+
+    /// <summary>Also uses this machine's package sources, for the runtime. Returns the warnings.</summary>
+    public static Task<string> PublishTrimmedAsync(PackedPackages packed, TemporaryDirectory directory, string project, string output)
+    {
+        directory.WriteFile("nuget.config", packed.OnlySource.Replace("<clear />", "", StringComparison.Ordinal));
+        return RunAsync($"publish -p:PublishTrimmed=true -p:TrimmerSingleWarn=false -o '{directory.Sub(output)}'", directory, project);
+    }
+
+    private static async Task<string> RunAsync(string command, TemporaryDirectory directory, string project)
+    {
         var built = await BashCommand.RunAsync(
-            "dotnet build -nodeReuse:false --nologo -v quiet" + (output is null ? "" : $" -o '{directory.Sub(output)}'"),
+            $"dotnet {command} -nodeReuse:false --nologo -v quiet",
             directory.Sub(project),
             new Dictionary<string, string>
             {
@@ -22,6 +34,7 @@ internal static class PackageConsumer
             },
             DotnetProgram.Deadline);
         Assert.True(built.ExitCode == 0, built.Output + built.Errors);
+        return built.Output;
     }
 
     /// <summary>

@@ -33,6 +33,14 @@ internal static class RecipeProgram
             await http.DeleteAsync("/price");
             Console.WriteLine($"A new price: {price != await http.GetStringAsync("/price")}"); // prints A new price: True
             """,
+        ["Recurring jobs"] = """
+            while (await keva.GetAsync("queue/digests/schedules/morning") is null) { }
+            Console.WriteLine((await keva.GetAsync("queue/digests/schedules/morning"))?.Text); // prints 0 7 * * * Europe/Berlin
+            """,
+        ["Health checks"] = """
+            Console.WriteLine($"ready: {await http.GetStringAsync("/health/ready")}"); // prints ready: Healthy
+            Console.WriteLine($"live: {await http.GetStringAsync("/health/live")}"); // prints live: Healthy
+            """,
         ["A job queue"] = """(await http.PostAsync("/mail/ann", null)).EnsureSuccessStatusCode();""",
     };
 

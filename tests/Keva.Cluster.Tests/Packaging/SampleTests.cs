@@ -58,8 +58,9 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
         Assert.True((await cluster.Nodes[1].Client.SetAsync("shop/settings/Greeting", "Good morning.")).IsSuccess);
         await Eventually.BecomesTrueAsync(
             async () => await http.GetStringAsync(UrlOf(ports[0])) == "Good morning.", "the shop has the new greeting");
-        Assert.Equal("tea costs 3 € (asked 1 times)", await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea"));
-        Assert.Equal("tea costs 3 € (asked 1 times)", await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea"));
+        var price = await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea");
+        Assert.StartsWith("tea costs 3 €", price, StringComparison.Ordinal);
+        Assert.Equal(price, await http.GetStringAsync(UrlOf(ports[0]) + "/prices/tea"));
         Assert.Equal("25", await PutIntoWalletAsync(ports[1], 15));
         using var ordered = await http.PostAsync(UrlOf(ports[0]) + "/orders/tea", null);
         await Eventually.BecomesTrueAsync(

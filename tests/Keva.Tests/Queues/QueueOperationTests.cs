@@ -1,0 +1,202 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Keva.Client;
+using Keva.Tests.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using static Keva.Tests.Queues.InProcessNode;
+
+namespace Keva.Tests.Queues;
+
+public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<InProcessNode>
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
+
+    private readonly KevaClient keva = shared.Node.Client;
+    private readonly string name = Guid.NewGuid().ToString("N");
+
+    private KevaQueue<string> Queue => new(keva, name);
+
+    [Fact]
+    public async Task Jobs_are_counted_listed_retried_and_deleted_in_each_state()
+    {
+        var dead = await Queue.AddAsync("bad");
+        var running = await Queue.AddAsync("slow");
+        var begun = new TaskCompletionSource();
+        using var stop = new CancellationTokenSource();
+        var working = Queue.WorkAsync(HandleAsync, new() { MaxAttempts = 1, ClaimTime = TimeSpan.FromHours(1) }, stop.Token);
+        await begun.Task.WaitAsync(Deadline, CancellationToken.None);
+        var (ready, delayed) = (await Queue.AddAsync("ready"), await Queue.AddAsync("later", TimeSpan.FromDays(1)));
+        await keva.SetAsync($"queue/{name}/delayed/0000000000001-0-due", "1");
+
+        Assert.Equal(new KevaQueueCounts(Ready: 2, Running: 1, Delayed: 1, Dead: 1), await Queue.CountAsync());
+        Assert.Equal(["due", ready], await IdsAsync(KevaJobState.Ready));
+        Assert.Equal([running], await IdsAsync(KevaJobState.Running));
+        Assert.Equal([delayed], await IdsAsync(KevaJobState.Delayed));
+        var letter = await Queue.ListAsync(KevaJobState.Dead).SingleAsync();
+        Assert.Equal((dead, "\"bad\"", "IOException: outer"), (letter.Id, letter.Text, letter.Error));
+        Assert.Matches("(?s)the cause.*HandleAsync", letter.ErrorDetails);
+        Assert.InRange(letter.FailedAt!.Value, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow);
+
+        Assert.Equal((true, false), (await Queue.RetryAsync(dead), await Queue.RetryAsync(dead)));
+        foreach (var id in new[] { dead, ready, delayed, "due", running })
+        {
+            Assert.Equal((true, false), (await Queue.DeleteAsync(id), await Queue.DeleteAsync(id)));
+        }
+
+        await stop.CancelAsync();
+        await working;
+        Assert.Empty(await keva.ListAsync($"queue/{name}/").ToArrayAsync());
+
+        async Task HandleAsync(KevaJob<string> job, CancellationToken cancellation)
+        {
+            if (job.Value == "bad")
+            {
+                throw new IOException("outer", new TimeoutException("the cause"));
+            }
+
+            begun.SetResult();
+            await Task.Delay(Timeout.Infinite, cancellation);
+        }
+
+        async Task<string[]> IdsAsync(KevaJobState state) => await Queue.ListAsync(state).Select(job => job.Id).ToArrayAsync();
+    }
+
+    [Fact]
+    public async Task With_six_workers_a_lone_job_costs_at_most_ten_requests()
+    {
+        const int Workers = 6;
+        const int Jobs = 30;
+        using var counter = new RequestCounter();
+        await using var counted = new KevaClient(new KevaClientOptions { Addresses = shared.Node.Address, Handler = counter });
+        var queue = new KevaQueue<string>(counted, name);
+        using var stop = new CancellationTokenSource();
+        var working = Task.WhenAll(
+            Enumerable.Range(0, Workers).Select(_ => queue.WorkAsync((_, _) => Task.CompletedTask, null, stop.Token)));
+        await UntilAsync(() => Task.FromResult(counter.Paths.Count(path => path == "/v1/storage/watch") >= Workers));
+        counter.Paths.Clear();
+
+        for (var i = 0; i < Jobs; i++)
+        {
+            var key = $"queue/{name}/jobs/{await queue.AddAsync("job")}";
+            await UntilAsync(async () => await keva.GetAsync(key) is null);
+        }
+
+        await stop.CancelAsync();
+        await working;
+        Assert.InRange(counter.Paths.Count, 3 * Jobs, 10 * Jobs);
+    }
+
+    [Fact]
+    public async Task With_a_backlog_one_transaction_finishes_a_job_and_claims_the_next()
+    {
+        const int Jobs = 128;
+        await keva.TransactAsync(new() { Then = [.. Enumerable.Range(0, Jobs).Select(_ => Queue.CreateAddCommand("job"))] });
+        using var counter = new RequestCounter();
+        await using var counted = new KevaClient(new KevaClientOptions { Addresses = shared.Node.Address, Handler = counter });
+        using var stop = new CancellationTokenSource();
+
+        var working = new KevaQueue<string>(counted, name).WorkAsync((_, _) => Task.CompletedTask, null, stop.Token);
+        await UntilAsync(async () => await Queue.CountAsync() is { Ready: 0, Running: 0 });
+        await stop.CancelAsync();
+        await working;
+
+        // The first list has no values, so its jobs take two transactions each.
+        Assert.InRange(counter.Paths.Count(path => path == "/v1/storage/txn"), Jobs, (2 * Jobs) - 32);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_stopping_application_claims_no_job_and_lets_a_running_job_finish_within_the_timeout_of_its_host(bool endsInTime)
+    {
+        var handler = new GatedHandler();
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = endsInTime ? 2 * Deadline : TimeSpan.FromSeconds(1));
+        builder.Services.AddSingleton(handler).AddKevaClient(shared.Node.Address)
+            .AddKevaWorker<string, GatedHandler>(name, new() { StopTimeout = TimeSpan.FromHours(1) });
+        using var host = builder.Build();
+        await Queue.AddAsync("first");
+        await Queue.AddAsync("second");
+        await host.StartAsync();
+        await handler.Begun.Task.WaitAsync(Deadline);
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        if (endsInTime)
+        {
+            handler.MayEnd.SetResult();
+        }
+
+        await ((BackgroundService)host.Services.GetRequiredService<IHostedService>()).ExecuteTask!.WaitAsync(Deadline);
+        Assert.Equal(new KevaQueueCounts(Ready: endsInTime ? 1 : 2, 0, 0, 0), await Queue.CountAsync());
+    }
+
+    [Fact]
+    public async Task A_trace_follows_a_job_into_its_handler_and_an_untraced_job_has_a_plain_id()
+    {
+        var plain = await Queue.AddAsync("plain");
+        using var mine = new RecordedTrace();
+        var traced = await Queue.AddAsync("traced");
+        using var stop = new CancellationTokenSource();
+        var working = Queue.WorkAsync((job, cancellation) => keva.SetAsync("secret-key", job.Value, null, cancellation), null, stop.Token);
+        mine.End();
+        await UntilAsync(async () => await Queue.CountAsync() is { Ready: 0, Running: 0 });
+        await stop.CancelAsync();
+        await working;
+
+        var send = Assert.Single(mine.Spans, span => span.Kind == ActivityKind.Producer);
+        var process = Assert.Single(mine.Spans, span => span.Kind == ActivityKind.Consumer);
+        Assert.Equal(($"send {name}", $"process {name}", send.SpanId), (send.DisplayName, process.DisplayName, process.ParentSpanId));
+        Assert.Equal((traced, send.Context.SpanId), (process.GetTagItem("messaging.message.id"), process.Links.Single().Context.SpanId));
+        Assert.Equal(("." + send.Id, 4), (traced[plain.Length..], mine.Spans.Count));
+        Assert.Single(mine.Spans, span => span.ParentSpanId == process.SpanId);
+        Assert.DoesNotContain(mine.Spans.SelectMany(span => span.Tags), tag => tag.Value!.Contains("secret", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Requests_outside_a_trace_make_no_span_and_HttpClient_makes_none_at_all()
+    {
+        var isMine = new AsyncLocal<bool> { Value = true };
+        var spans = new ConcurrentQueue<string>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name is KevaClient.TelemetryName or "System.Net.Http",
+            Sample = (ref _) => isMine.Value ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
+            ActivityStopped = span => spans.Enqueue(isMine.Value ? span.OperationName : ""),
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var client = new KevaClient(shared.Node.Address);
+
+        await client.SetAsync(name, "outside");
+        using (new Activity("request") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start())
+        {
+            await client.GetAsync(name);
+        }
+
+        Assert.Equal(["get"], spans.Where(operation => operation.Length > 0));
+    }
+
+    private sealed class GatedHandler : IKevaJobHandler<string>
+    {
+        public TaskCompletionSource Begun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource MayEnd { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task HandleAsync(KevaJob<string> job, CancellationToken cancellationToken)
+        {
+            Begun.SetResult();
+            return MayEnd.Task.WaitAsync(cancellationToken);
+        }
+    }
+
+    private sealed class RequestCounter() : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
+    {
+        public ConcurrentQueue<string> Paths { get; } = new();
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Paths.Enqueue(request.RequestUri!.AbsolutePath);
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
+}

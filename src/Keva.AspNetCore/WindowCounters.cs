@@ -12,7 +12,6 @@ namespace Keva.AspNetCore;
 internal sealed partial class WindowCounters
 {
     private const int MaxPartitionBytes = 128;
-    private const long MillisecondsBetweenWarnings = 60_000;
 
     private readonly KevaClient client;
     private readonly KevaRateLimiterOptions options;
@@ -20,7 +19,7 @@ internal sealed partial class WindowCounters
     private readonly PartitionBudget budget;
     private readonly ILogger logger;
     private readonly string prefix;
-    private long nextWarning;
+    private readonly WarningThrottle warnings = new();
 
     public WindowCounters(KevaClient client, string policy, KevaRateLimiterOptions options, ILogger logger)
     {
@@ -78,8 +77,7 @@ internal sealed partial class WindowCounters
 
     private Verdict LeaveUncounted(string reason)
     {
-        var (now, due) = (Environment.TickCount64, Volatile.Read(ref nextWarning));
-        if (now >= due && Interlocked.CompareExchange(ref nextWarning, now + MillisecondsBetweenWarnings, due) == due)
+        if (warnings.TryWarn())
         {
             LogUncounted(prefix, options.FailOpen ? "admits" : "rejects", reason);
         }

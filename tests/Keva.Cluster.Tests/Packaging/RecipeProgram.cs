@@ -41,6 +41,12 @@ internal static class RecipeProgram
             Console.WriteLine($"ready: {await http.GetStringAsync("/health/ready")}"); // prints ready: Healthy
             Console.WriteLine($"live: {await http.GetStringAsync("/health/live")}"); // prints live: Healthy
             """,
+        ["An output cache"] = """
+            var page = await http.GetStringAsync("/news");
+            while (page != (page = await http.GetStringAsync("/news"))) { }
+            (await http.PostAsync("/news", null)).EnsureSuccessStatusCode();
+            Console.WriteLine($"A new page: {page != await http.GetStringAsync("/news")}"); // prints A new page: True
+            """,
         ["A job queue"] = """(await http.PostAsync("/mail/ann", null)).EnsureSuccessStatusCode();""",
     };
 

@@ -1,0 +1,52 @@
+namespace Keva.AspNetCore.OutputCaching;
+
+/// <summary>A tag's key, with the revision that the key had when a page was stored.</summary>
+internal readonly record struct PageTag(string Key, long Revision);
+
+/// <summary>The value of a page's key: the format, the tags, and then the middleware's bytes.</summary>
+internal sealed record StoredPage(IReadOnlyList<PageTag> Tags, byte[] Content)
+{
+    private const byte Format = 1;
+
+    /// <summary>Returns null if the value has another format.</summary>
+    public static StoredPage? Parse(ReadOnlyMemory<byte> value)
+    {
+        using var stream = new MemoryStream(value.ToArray());
+        using var reader = new BinaryReader(stream);
+        try
+        {
+            if (reader.ReadByte() != Format)
+            {
+                return null;
+            }
+
+            var tags = new List<PageTag>();
+            for (var left = reader.Read7BitEncodedInt(); left > 0; left--)
+            {
+                tags.Add(new PageTag(reader.ReadString(), reader.ReadInt64()));
+            }
+
+            return new StoredPage(tags, value[(int)stream.Position..].ToArray());
+        }
+        catch (Exception exception) when (exception is IOException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    public byte[] ToBytes()
+    {
+        using var stream = new MemoryStream();
+        using var writer = new BinaryWriter(stream);
+        writer.Write(Format);
+        writer.Write7BitEncodedInt(Tags.Count);
+        foreach (var (key, revision) in Tags)
+        {
+            writer.Write(key);
+            writer.Write(revision);
+        }
+
+        writer.Write(Content);
+        return stream.ToArray();
+    }
+}

@@ -1,0 +1,104 @@
+using Keva.Client;
+using Keva.Tests.Client;
+using Keva.Tests.Queues;
+using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Keva.Tests.Extensions;
+
+public sealed class OutputCacheTests(InProcessNode shared) : IClassFixture<InProcessNode>, IDisposable
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    private readonly KevaClient keva = shared.Node.Client;
+    private readonly string prefix = $"{Guid.NewGuid():N}/";
+    private readonly List<ServiceProvider> instances = [];
+
+    public void Dispose() => instances.ForEach(instance => instance.Dispose());
+
+    [Fact]
+    public async Task After_an_eviction_no_instance_serves_an_older_page_of_that_tag()
+    {
+        var (one, other) = (CreateStore(), CreateStore());
+        await one.SetAsync("untouched", [0], ["news and more"], Hour, default);
+
+        for (byte round = 1; round <= 20; round++)
+        {
+            string[] pages = [.. Enumerable.Range(0, 8).Select(number => $"GET\u001e/page/{number}")];
+            await Task.WhenAll(pages.Select(page => one.SetAsync(page, [round], ["all", "news", "news"], Hour, default).AsTask()));
+            Assert.All(await ReadAllAsync(other, pages), page => Assert.Equal(round, Assert.Single(page!)));
+
+            await (round % 2 == 0 ? one : other).EvictByTagAsync("news", default);
+
+            // A new page of the tag must not bring the old pages back.
+            await other.SetAsync("new", [round], ["news"], Hour, default);
+            Assert.All([.. await ReadAllAsync(one, pages), .. await ReadAllAsync(other, pages)], Assert.Null);
+        }
+
+        Assert.Equal([0], await other.GetAsync("untouched", default));
+    }
+
+    [Fact]
+    public async Task A_tag_outlives_its_longest_page_and_no_key_stays_for_ever()
+    {
+        var store = CreateStore();
+
+        foreach (var hours in new[] { 1, 10, 2 })
+        {
+            await store.SetAsync($"page{hours}", [1], ["tag"], hours * Hour, default);
+        }
+
+        var keys = (await keva.ListPageAsync(new KevaRange { Prefix = prefix })).Keys;
+        Assert.All(keys, key => Assert.NotNull(key.TimeToLive));
+        Assert.InRange(keys.Single(key => key.Key == prefix + "tags/tag").TimeToLive!.Value, 10 * Hour, 21 * Hour);
+        Assert.NotNull(await store.GetAsync("page1", default));
+
+        await keva.DeleteAsync(prefix + "tags/tag");
+        Assert.Null(await store.GetAsync("page1", default));
+    }
+
+    [Fact]
+    public async Task Any_name_works_and_a_page_that_is_too_large_or_damaged_is_a_miss()
+    {
+        var store = CreateStore();
+        var name = new string('n', 10_000) + "\0";
+        await store.SetAsync(name, [1], [name, ""], TimeSpan.MaxValue, default);
+        await store.SetAsync("large", new byte[2 << 20], null, Hour, default);
+        await store.SetAsync("damaged", [], ["tag"], Hour, default);
+        var whole = (await keva.GetAsync(prefix + "pages/damaged"))!.Value;
+
+        Assert.Equal([1], await store.GetAsync(name, default));
+        Assert.Null(await store.GetAsync("large", default));
+        for (var length = 0; length < whole.Length; length++)
+        {
+            await keva.SetAsync(prefix + "pages/damaged", whole[..length]);
+            Assert.Null(await store.GetAsync("damaged", default));
+        }
+    }
+
+    [Fact]
+    public async Task In_an_outage_pages_are_misses_and_an_eviction_throws()
+    {
+        using var nodes = new FakeNodeHandler((_, _) => throw new HttpRequestException("refused"));
+        await using var services = new ServiceCollection().AddLogging()
+            .AddKevaClient(client => (client.Handler, client.Timeout) = (nodes, TimeSpan.FromMilliseconds(100)))
+            .AddKevaOutputCache(cache => cache.Timeout = TimeSpan.FromMilliseconds(100))
+            .BuildServiceProvider();
+        var store = services.GetRequiredService<IOutputCacheStore>();
+
+        Assert.Null(await store.GetAsync("page", default));
+        Assert.True(store.SetAsync("page", [1], ["tag"], Hour, default).AsTask().IsCompletedSuccessfully, "only the first call waits");
+        await Assert.ThrowsAsync<KevaException>(() => store.EvictByTagAsync("tag", default).AsTask());
+    }
+
+    private static Task<byte[]?[]> ReadAllAsync(IOutputCacheStore store, string[] pages) =>
+        Task.WhenAll(pages.Select(page => store.GetAsync(page, default).AsTask()));
+
+    private IOutputCacheStore CreateStore()
+    {
+        instances.Add(new ServiceCollection().AddLogging().AddKevaClient(shared.Node.Address)
+            .AddKevaOutputCache(cache => (cache.KeyPrefix, cache.Timeout) = (prefix, TimeSpan.FromMinutes(1)))
+            .BuildServiceProvider());
+        return instances[^1].GetRequiredService<IOutputCacheStore>();
+    }
+}

@@ -20,7 +20,7 @@ public static class KevaHealthCheckExtensions
     /// What the check reports if it fails. The default is <see cref="HealthStatus.Unhealthy"/>. If the application uses
     /// Keva only as a cache, <see cref="HealthStatus.Degraded"/> keeps the application's instances in service.
     /// </param>
-    /// <param name="tags">The tags of the check.</param>
+    /// <param name="tags">The tags of the check. It also has the tag <c>keva</c>, by which service discovery ignores it.</param>
     /// <param name="timeout">How long the check waits for a node. The default is 3 s, which is enough for an election.</param>
     /// <param name="clientName">The name of the client that <c>AddKeyedKevaClient</c> has added; null for the one without a name.</param>
     public static IHealthChecksBuilder AddKeva(
@@ -42,7 +42,7 @@ public static class KevaHealthCheckExtensions
                 ResolveClient(provider, clientName).WithTimeout(timeout ?? DefaultTimeout),
                 clientName is null ? provider.GetService<IConfiguration>() as IConfigurationRoot : null),
             failureStatus,
-            tags));
+            [.. tags ?? [], "keva"]));
     }
 
     private static KevaClient ResolveClient(IServiceProvider services, string? name) =>

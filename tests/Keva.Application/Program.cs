@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
@@ -21,6 +22,12 @@ new Thread(() =>
 if (args is ["work", var queue, var addresses])
 {
     await QueueWorkerMode.RunAsync(queue, addresses);
+    return;
+}
+
+if (args is ["serve", var cluster, var sessionTime])
+{
+    await ServiceMode.RunAsync(cluster, TimeSpan.Parse(sessionTime, CultureInfo.InvariantCulture));
     return;
 }
 

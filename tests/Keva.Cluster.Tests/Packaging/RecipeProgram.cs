@@ -47,6 +47,10 @@ internal static class RecipeProgram
             (await http.PostAsync("/news", null)).EnsureSuccessStatusCode();
             Console.WriteLine($"A new page: {page != await http.GetStringAsync("/news")}"); // prints A new page: True
             """,
+        ["Service discovery"] = """
+            while (!await keva.ListAsync("services/orders/").AnyAsync()) { }
+            Console.WriteLine(await http.GetStringAsync("/summary")); // prints 17 orders
+            """,
         ["A job queue"] = """(await http.PostAsync("/mail/ann", null)).EnsureSuccessStatusCode();""",
     };
 

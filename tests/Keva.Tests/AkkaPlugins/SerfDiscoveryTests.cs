@@ -26,9 +26,9 @@ public sealed class SerfDiscoveryTests
     [Fact]
     public void A_lookup_by_cluster_name_returns_the_HTTP_addresses_of_its_members() => Assert.Equal(
         [
-            new ServiceDiscovery.ResolvedTarget("10.0.0.1", 3800, IPAddress.Parse("10.0.0.1")),
-            new ServiceDiscovery.ResolvedTarget("host2.example", 3801, IPAddress.Parse("10.0.0.2")),
-            new ServiceDiscovery.ResolvedTarget("::1", 3800, IPAddress.IPv6Loopback),
+            new Akka.Discovery.ServiceDiscovery.ResolvedTarget("10.0.0.1", 3800, IPAddress.Parse("10.0.0.1")),
+            new Akka.Discovery.ServiceDiscovery.ResolvedTarget("host2.example", 3801, IPAddress.Parse("10.0.0.2")),
+            new Akka.Discovery.ServiceDiscovery.ResolvedTarget("::1", 3800, IPAddress.IPv6Loopback),
         ],
         SerfTargets.Resolve(Members, new Lookup("keva")));
 

@@ -33,7 +33,7 @@ public sealed class CSharpExampleTests
             TimeSpan.FromSeconds(10))
             .Select(match => match.Groups["line"].Value)
             .ToArray();
-        Assert.Equal(11, lines.Length);
+        Assert.Equal(12, lines.Length);
         Assert.All(lines, line => Assert.Empty(CSharpExample.Errors(
             $"using Akka.Hosting;\nusing Keva.DistributedLock;\nusing Keva.Node.Configuration;\n{line.TrimEnd(';')};\n")));
     }

@@ -1,0 +1,33 @@
+using System.Net;
+
+namespace Keva.ServiceDiscovery;
+
+/// <summary>The keys of services, and their values. docs/HTTP.md promises this layout to other programs.</summary>
+internal static class ServiceKeys
+{
+    public const string NameRule = "a service's name has 1 to 63 lowercase ASCII letters, digits and dashes, and is not 'localhost'";
+
+    private const int MaxNameLength = 63;
+
+    /// <summary>A name has no dot, so calls to the internet or to an IP address never ask Keva.</summary>
+    public static bool IsName(string name) => name is { Length: > 0 and <= MaxNameLength } and not "localhost"
+        && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
+
+    public static string FolderOf(KevaServiceOptions options, string name) => $"{options.KeyPrefix}{name}/";
+
+    public static string ValueOf(IEnumerable<Uri> endpoints) =>
+        string.Join(',', endpoints.Select(static url => url.AbsoluteUri.TrimEnd('/')));
+
+    /// <summary>Leaves out all that is no URL of a server.</summary>
+    public static Uri[] EndpointsIn(string value) =>
+        [.. value.Split([',', ' ', '\t', '\r', '\n', '\uFEFF'], StringSplitOptions.RemoveEmptyEntries).Select(ParseEndpoint).OfType<Uri>()];
+
+    /// <summary>Returns null if the text is no URL with a host, or if that host is a wildcard.</summary>
+    public static Uri? ParseEndpoint(string text) =>
+        text.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(text, UriKind.Absolute, out var url) && !IsWildcard(url.Host)
+            ? url
+            : null;
+
+    public static bool IsWildcard(string host) => host is "" or "*" or "+"
+        || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
+}

@@ -55,6 +55,7 @@ paths_of() {
       printf '%s\n' src/ keva.toml docs/ -docs/development/{RELEASING,SIMULATOR,TESTING}.md -tests/Keva.Simulator/Planted/
       ;;
     aspire) compiled_with tests/Keva.Aspire.Tests ;;
+    orleans) compiled_with tests/Keva.Orleans.Tests ;;
     simulator) compiled_with tests/Keva.Simulator.Tests && echo src/ ;;
     planted) compiled_with tests/Keva.Simulator && printf '%s\n' src/ scripts/simulate ;;
     seeds) compiled_with tests/Keva.Simulator && printf '%s\n' scripts/simulate -tests/Keva.Simulator/Planted/ ;;

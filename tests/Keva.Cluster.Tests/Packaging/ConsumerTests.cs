@@ -43,7 +43,12 @@ public sealed class ConsumerTests(PackedPackages packed, ITestOutputHelper outpu
             await cluster.Nodes[0].DoAsync("spread", "--parts", "3", "--force", "--yes");
         }
 
-        var environment = new Dictionary<string, string> { ["KEVA_ADDRESS"] = cluster.Nodes[0].Url, ["no_proxy"] = "127.0.0.1" };
+        var environment = new Dictionary<string, string>
+        {
+            ["KEVA_ADDRESS"] = cluster.Nodes[0].Url,
+            ["no_proxy"] = "127.0.0.1",
+            ["SILO_PORT"] = $"{FreePorts.Next()}",
+        };
         await using var recipes = KevaProcess.Start([], environment, directory.Sub("built"), program: directory.Sub("built/consumer"));
         foreach (var text in expected)
         {

@@ -51,6 +51,9 @@ internal static class RecipeProgram
             while (!await keva.ListAsync("services/orders/").AnyAsync()) { }
             Console.WriteLine(await http.GetStringAsync("/summary")); // prints 17 orders
             """,
+        ["Orleans"] = """
+            Console.WriteLine((await keva.ListAsync("orleans/default/clusters/default/silos/").SingleAsync()).Text); // prints "Active"
+            """,
         ["A job queue"] = """(await http.PostAsync("/mail/ann", null)).EnsureSuccessStatusCode();""",
     };
 
@@ -113,6 +116,9 @@ internal static class RecipeProgram
             {Usings}
             var builder = WebApplication.CreateBuilder(args);
             builder.WebHost.UseUrls("http://127.0.0.1:0");
+            builder.Configuration["Orleans:Endpoints:AdvertisedIPAddress"] = "127.0.0.1";
+            builder.Configuration["Orleans:Endpoints:SiloPort"] = Environment.GetEnvironmentVariable("SILO_PORT");
+            builder.Configuration["Orleans:Endpoints:GatewayPort"] = "0";
             {code.Replace("app.Run();", "", StringComparison.Ordinal)}
             """;
         return SourceOf(name, application, $$"""

@@ -32,7 +32,7 @@ public sealed class TestScriptTests : IAsyncLifetime
     private const string Release = "scripts/test --release";
 
     private static readonly string[] Stages =
-        ["conventions", "classes", "aspire", "simulator", "nodes", "long", "ordinary", "timed", "planted", "seeds"];
+        ["conventions", "classes", "aspire", "orleans", "simulator", "nodes", "long", "ordinary", "timed", "planted", "seeds"];
 
     private readonly TemporaryDirectory directory = new();
 
@@ -62,7 +62,7 @@ public sealed class TestScriptTests : IAsyncLifetime
             ("tests/Keva.Cluster.Tests/LongTests.cs", "conventions long"),
             ("tests/Keva.Cluster.Tests/Harness.cs", "conventions nodes long ordinary timed"),
             ("tests/Keva.Simulator.Tests/Story.cs", "conventions simulator"),
-            ("src/Keva.Raft/Raft.cs", "conventions classes simulator nodes long ordinary timed planted seeds"),
+            ("src/Keva.Raft/Raft.cs", "conventions classes orleans simulator nodes long ordinary timed planted seeds"),
         })
         {
             var output = await RunAsync($"echo // >>{file} && {Release}");
@@ -79,7 +79,7 @@ public sealed class TestScriptTests : IAsyncLifetime
         var flaky = await RunAsync(Release);
         Assert.Equal(["long"], StagesOf(flaky));
         Assert.Contains("FLAKY, failed earlier on the same files: the_test", flaky, StringComparison.Ordinal);
-        Assert.EndsWith("\n8 passed, 0 failed, 0 skipped\n", flaky, StringComparison.Ordinal);
+        Assert.EndsWith("\n9 passed, 0 failed, 0 skipped\n", flaky, StringComparison.Ordinal);
 
         await RunAsync($"STAGE=long OUTCOME=NotExecuted {Release} --stage long", exitCode: 1);
         await RunAsync($"echo // >>tests/Keva.Cluster.Tests/LongTests.cs && {Release}");
@@ -108,9 +108,9 @@ public sealed class TestScriptTests : IAsyncLifetime
         Assert.Equal(["nodes"], StagesOf(await RunAsync("scripts/test --all")));
 
         Assert.Empty(StagesOf(await RunAsync("scripts/test")));
-        Assert.Equal(Stages[5..], StagesOf(await RunAsync(Release)));
-        Assert.Equal(Stages[..5], StagesOf(await RunAsync("scripts/test --all --fresh")));
-        Assert.Equal(Stages[..5], StagesOf(await RunAsync("rm -rf .git && scripts/test >/dev/null && scripts/test")));
+        Assert.Equal(Stages[6..], StagesOf(await RunAsync(Release)));
+        Assert.Equal(Stages[..6], StagesOf(await RunAsync("scripts/test --all --fresh")));
+        Assert.Equal(Stages[..6], StagesOf(await RunAsync("rm -rf .git && scripts/test >/dev/null && scripts/test")));
     }
 
     [FactIfCommit("HEAD")]

@@ -32,6 +32,9 @@ public sealed class CSharpExampleTests
             RegexOptions.Multiline | RegexOptions.ExplicitCapture,
             TimeSpan.FromSeconds(10))
             .Select(match => match.Groups["line"].Value)
+
+            // This project cannot reference Orleans. ConsumerTests runs the same line, from RECIPES.
+            .Where(line => !line.StartsWith("silo.", StringComparison.Ordinal))
             .ToArray();
         Assert.Equal(12, lines.Length);
         Assert.All(lines, line => Assert.Empty(CSharpExample.Errors(

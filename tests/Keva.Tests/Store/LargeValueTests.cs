@@ -19,6 +19,7 @@ public sealed class LargeValueTests
     [InlineData(Large, 1024, true)]
     [InlineData(LargeValues.MinBytes, 0, true)]
     [InlineData(LargeValues.MinBytes - 1, 0, false)]
+    [InlineData(100_000, 0, false)]
     [InlineData(Large, Large, false)]
     [InlineData(100, Large, false)]
     public void Only_a_large_value_that_fills_its_batch_keeps_that_batch_alive(int valueBytes, int otherBytes, bool isBorrowed)

@@ -150,15 +150,17 @@ internal sealed class BackupSource(
 
     /// <summary>
     /// Returns null if the layout has changed meanwhile. Otherwise each owner had all its keys when its snapshot was opened, even those of
-    /// a closed slice: a group deletes them only under a later layout.
+    /// a closed slice: a group deletes them only under a later layout. Without a layout, the list of groups says who the owners are.
     /// </summary>
     private async Task<BackupOpening?> OpenUnlessMovedAsync(Layout? before, bool skipsUnavailable, CancellationToken cancellation)
     {
+        uint[] numbers = [.. groups().Select(group => group.Number)];
         var opening = await OpenGroupsAsync(before, skipsUnavailable, cancellation);
         var failure = opening.Snapshot is null || (opening.Groups is null && before is null && layout() is null)
             ? null
             : (await service.GetAsync(AnyKey)).Error;
-        if (failure is null && layout()?.Number == before?.Number)
+        var hasSameGroups = before is not null || groups().Select(group => group.Number).SequenceEqual(numbers);
+        if (failure is null && layout()?.Number == before?.Number && hasSameGroups)
         {
             return opening;
         }

@@ -23,6 +23,7 @@ public sealed class BackupSourceTests
         // The node lags behind, and catches up when it reads.
         service.Before = () =>
         {
+            service.Before = null;
             Add("b/", new FakeSnapshot(["b/1"], chunk: 1, revision: 4));
             return Task.CompletedTask;
         };
@@ -79,6 +80,25 @@ public sealed class BackupSourceTests
         Assert.True(first.Closed.Task.IsCompleted);
         Assert.Equal((8, moving.Number + 1), (opening.Snapshot!.Metadata.Revision, opening.Layout!.Number));
         Assert.Equal([true, false], holds);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_backup_begins_again_if_a_space_is_created_or_deleted_while_it_opens(bool isCreated)
+    {
+        var other = new BackupGroup("c/"u8.ToArray(), (_, _) => Task.FromResult(new BackupOpening(new FakeSnapshot([], 1, 4), null)));
+        groups.Add(new BackupGroup("b/"u8.ToArray(), (_, _) =>
+        {
+            groups.Remove(other);
+            groups.AddRange(isCreated ? [other] : []);
+            return Task.FromResult(new BackupOpening(new FakeSnapshot([], chunk: 1, revision: 4), null));
+        }));
+        groups.AddRange(isCreated ? [] : [other]);
+
+        var opening = await OpenAsync();
+
+        Assert.Equal(isCreated, opening.Groups!.Any(group => group.Prefix == "c/"));
     }
 
     [Fact]

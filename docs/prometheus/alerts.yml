@@ -220,6 +220,15 @@ groups:
           summary: "The cluster has no complete backup from the last two intervals of {{ $value | humanizeDuration }}"
           action: "Take a backup with keva backup. Then read the warnings of keva cluster status."
 
+      # Each node saves the changes of the whole cluster, so one node is enough. A restart interrupts a node's changes until its next backup.
+      - alert: KevaChangesStopped
+        expr: max(keva_warning_active{code="changes_stopped"}) == 1 unless on () (min(keva_backup_changes_age_seconds) < 60)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node saves the cluster's changes, so a restore cannot reach the last minutes"
+          action: "keva cluster status says why. Most often, a Raft group does not serve, or the backup directory is full."
+
       # Each node reports all queues, so the rules for queues take the maximum over the nodes.
       - alert: KevaDeadLetters
         expr: max by (job, queue) (keva_queue_dead_jobs) > 0

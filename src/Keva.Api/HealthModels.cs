@@ -38,7 +38,15 @@ internal sealed record WarningsModel(string Node, IReadOnlyList<WarningModel> Wa
 /// <param name="File">The name of the node's newest complete backup; null if the node knows none.</param>
 /// <param name="AgeSeconds">The age of that backup.</param>
 /// <param name="Problem">Why backups fail or are late; null if all is well.</param>
-internal sealed record BackupStatusModel(string Directory, long IntervalSeconds, string? File, long? AgeSeconds, string? Problem);
+/// <param name="Changes">Null without <c>backup.changes</c>.</param>
+internal sealed record BackupStatusModel(
+    string Directory, long IntervalSeconds, string? File, long? AgeSeconds, string? Problem, ChangeStatusModel? Changes = null);
+
+/// <summary>The state of the changes that a node writes into its backup directory.</summary>
+/// <param name="AgeSeconds">How long ago the files last had every write; null if they never had since the node's start.</param>
+/// <param name="ReachSeconds">The age of the oldest moment that can be restored from changes; null if there is none.</param>
+/// <param name="Problem">Why the changes have stopped; null if they have not.</param>
+internal sealed record ChangeStatusModel(long? AgeSeconds, long? ReachSeconds, string? Problem);
 
 /// <summary>A problem that a node has noticed.</summary>
 /// <param name="Since">In UTC.</param>

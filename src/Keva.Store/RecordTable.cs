@@ -1,3 +1,4 @@
+using Keva.Store.Backups;
 using Keva.Store.Checkpoints;
 using Keva.Store.Tree;
 
@@ -19,6 +20,9 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     public DirtyRecords Dirty { get; } = new(appliedIndex);
 
     public ChangeLog Changes { get; } = new();
+
+    /// <summary>Hears of the changes that the present command makes; null if nobody asks for them.</summary>
+    public ChangeRecorder? Recorder { get; set; }
 
     /// <summary>Whether a delta may name an interval instead of its keys (<see cref="CheckpointDelta.DeletedRanges"/>).</summary>
     public bool MayDeleteRanges { get; set; }
@@ -72,6 +76,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
         // it again.
         var slot = records.Locate(record.KeySpan);
         Replace(slot, slot.Record, record);
+        Recorder?.OnRenewed(record);
     }
 
     /// <summary>
@@ -90,6 +95,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
         Drop(removed);
         CleanIfSparse();
         Changes.Add(kind, revision, removed, removed);
+        Recorder?.OnRemoved(kind, revision, removed);
         if (SystemKeys.IsSession(removed.KeySpan, out var session))
         {
             foreach (var owned in derived.Lifetimes.KeysOf(session))
@@ -176,6 +182,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
         var previous = slot.Record;
         Replace(slot, previous, record);
         Changes.Add(KeyChangeKind.Set, revision, record, previous);
+        Recorder?.OnSet(record, previous);
         return slot.Found;
     }
 
@@ -187,10 +194,20 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
             Changes.AddSummary(keys.CommonPrefix.Span, revision);
         }
 
+        var first = records.FirstIn(keys);
         for (var left = count; left > 0; left--)
         {
             var removed = records.Remove(records.FirstIn(keys).KeySpan);
             Drop(removed);
+            if (count <= MaxListedKeys)
+            {
+                Recorder?.OnRemoved(KeyChangeKind.Deleted, revision, removed);
+            }
+            else if (left == 1)
+            {
+                Recorder?.OnRangeRemoved(KeyInterval.ForKey(removed.Key) with { Start = first.Key }, revision);
+            }
+
             if (!isSummary)
             {
                 Changes.Add(KeyChangeKind.Deleted, revision, removed, removed);

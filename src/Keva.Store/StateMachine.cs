@@ -1,3 +1,4 @@
+using Keva.Store.Backups;
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
@@ -264,6 +265,17 @@ public sealed class StateMachine
         }
 
         StoreInvariant.Check(scanned.At(Revision) == StateHash, "the state hash is the hash of the content");
+    }
+
+    /// <summary>Like <see cref="Apply"/>, and reports to a recorder, if any.</summary>
+    internal ApplyResult ApplyRecorded(
+        long index, long term, ReadOnlyMemory<byte> payload, List<KeyChange>? changes, ChangeRecorder? recorder)
+    {
+        table.Recorder = recorder?.BeginEntry(this) == true ? recorder : null;
+        var result = Apply(index, term, payload, changes);
+        table.Recorder?.EndEntry(this);
+        table.Recorder = null;
+        return result;
     }
 
     /// <summary>The hash that the same records would have in a state with another revision.</summary>

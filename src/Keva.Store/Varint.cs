@@ -8,7 +8,7 @@ internal static class Varint
 {
     public static int SizeOf(long number) => (BitOperations.Log2((ulong)number) / 7) + 1;
 
-    public static void Write(byte[] bytes, ref int at, long number)
+    public static void Write(Span<byte> bytes, ref int at, long number)
     {
         var rest = (ulong)number;
         for (; rest >= 0x80; rest >>= 7)

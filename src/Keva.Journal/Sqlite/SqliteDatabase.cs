@@ -64,6 +64,9 @@ internal sealed class SqliteDatabase : IDisposable
         return code == raw.SQLITE_OK ? new SqliteStatement(this, statement, sql) : throw Failure(code, sql);
     }
 
+    /// <summary>Makes the running statement fail soon. Any thread may call this method.</summary>
+    public void Interrupt() => raw.sqlite3_interrupt(handle);
+
     /// <summary>Undoes the open transaction, unless SQLite has already done that.</summary>
     public void RollBack()
     {

@@ -129,6 +129,9 @@ public enum NodeAbilities : ulong
     /// <summary>The node reads the identity of the term in a leader's messages. As a leader, it names its recent terms.</summary>
     TermIdentities = 262144,
 
+    /// <summary>The node sends the changes of its replicas to nodes that write them into their backup directories.</summary>
+    ChangeFeeds = 524288,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

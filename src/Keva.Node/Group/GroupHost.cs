@@ -3,6 +3,7 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Consensus;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Feeds;
 using Keva.Node.Hosting;
 using Keva.Node.Journaling;
 using Keva.Node.Platform.Fitness;
@@ -129,6 +130,12 @@ internal sealed class GroupHost : IDisposable
             Memory = memory,
             Revisions = setup.Revisions,
             ShowSpaces = publishSpaces,
+            Feed = setup.Feeds.Open(group.Value, () => views.Current switch
+            {
+                { Quarantine: not null } => FeedState.Missing,
+                { IsReady: true } => FeedState.Live,
+                _ => FeedState.Stale,
+            }),
         };
 
         // The list would keep its entries in memory after the log is trimmed.

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Feeds;
 using Keva.Node.Group.Membership;
 using Keva.Node.Group.Quarantines;
 using Keva.Node.Journaling;
@@ -30,6 +31,8 @@ internal sealed record GroupSetup(
     public NodeQuarantine Quarantine { get; init; } = NodeQuarantine.InMemory();
 
     public RevisionClock Revisions { get; init; } = new(Clock);
+
+    public ChangeFeeds Feeds { get; init; } = new(Memory, Clock);
 
     public required NodeFitness Fitness { get; init; }
 

@@ -1,5 +1,7 @@
 using Keva.Journal.Directories;
+using Keva.Journal.Storage;
 using Keva.Node.Configuration;
+using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Backups.Scheduled;
 using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Node.Service;
@@ -17,12 +19,31 @@ internal static class BackupSchedulerFactory
             return null;
         }
 
-        var ports = new BackupPorts(
+        var path = Path.GetFullPath(backup.Directory);
+        var ports = PortsOf(
+            services,
+            () => OpenDirectory(path, services.Clock),
+            () => DiskUsage.Query(working.DirectoryPath, working.JournalPath, working.CheckpointPath),
+            settings.Warnings.LowDiskBytes);
+        return new BackupScheduler(backup with { Directory = path }, ports, services.Clock, logger);
+    }
+
+    public static BackupPorts PortsOf(Services services, Func<BackupDirectory> open, Func<DiskUsage?> queryJournal, long lowDiskBytes) =>
+        new(
             cancellation => services.Operations.Backups.OpenAsync(skipsUnavailable: true, cancellation),
             services.Operations.BackupSlot,
             () => services.Operations.Views.Current,
-            () => DiskUsage.Query(working.DirectoryPath, working.JournalPath, working.CheckpointPath),
-            settings.Warnings.LowDiskBytes);
-        return new BackupScheduler(backup with { Directory = Path.GetFullPath(backup.Directory) }, ports, services.Clock, logger);
+            open,
+            queryJournal,
+            lowDiskBytes)
+        {
+            Changes = services.Operations.Changes,
+            NewChainId = () => (ulong)services.NewId(),
+        };
+
+    public static BackupDirectory OpenDirectory(string path, TimeProvider clock)
+    {
+        var thread = new WorkerThread("keva-backup");
+        return new BackupDirectory(new BackupDisk(path), call => thread.TryPost(call), clock);
     }
 }

@@ -100,6 +100,19 @@ public readonly ref struct BackupRecord
         return record.IsWellFormed;
     }
 
+    /// <summary>The record that a change of the kind <see cref="ChangeKind.Set"/> has written.</summary>
+    internal static BackupRecord Of(scoped in Change change) => new()
+    {
+        Key = change.Key,
+        Value = change.Value,
+        CreateRevision = change.CreateRevision,
+        ModRevision = change.Revision,
+        Version = change.Version,
+        EndsAt = change.EndsAt,
+    };
+
+    internal BackupRecord WithDeadline(long endsAt) => this with { EndsAt = endsAt };
+
     public void Write(Span<byte> destination)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(destination, (uint)Key.Length);

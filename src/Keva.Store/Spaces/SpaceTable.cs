@@ -144,6 +144,8 @@ public sealed class SpaceTable
     /// <summary>Whether both tables differ only in their layouts and holds.</summary>
     internal bool HasSameGroups(SpaceTable other) => All == other.All && Marks == other.Marks && refills == other.refills;
 
+    internal bool HasSameRefills(SpaceTable other) => refills == other.refills;
+
     internal SpaceTable With(Space space) => WithSpaces(All.Insert(CountUpTo(All, space.Prefix.Span), space));
 
     internal SpaceTable With(LeavingMark mark) => WithMarks(Marks.Add(mark));

@@ -23,6 +23,9 @@ internal static class Examples
     /// <summary>These need a space, and a node that has no replica of it.</summary>
     public static readonly string[] ForSpaces = ["keva space move", "keva space delete"];
 
+    /// <summary>These need a directory with backups and changes.</summary>
+    public static readonly string[] ForChanges = ["/backup/keva"];
+
     /// <summary>These need a lock that is held.</summary>
     public static readonly string[] ForHeldLocks = ["keva locks revoke"];
 
@@ -40,6 +43,11 @@ internal static class Examples
     public static string[]? Kind((Command Command, string Line) example)
     {
         var path = HelpText.PathOf(example.Command);
+        if (example.Line.Contains(ForChanges[0], StringComparison.Ordinal))
+        {
+            return ForChanges;
+        }
+
         if (Array.Find([ForHeldLocks, InTutorial], paths => paths.Contains(path, StringComparer.Ordinal)) is { } kind)
         {
             return kind;

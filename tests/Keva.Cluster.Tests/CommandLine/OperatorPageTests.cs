@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -23,6 +24,9 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
 
     /// <summary>The setup to run before a block of commands, keyed by the start of the block's first command.</summary>
     private readonly Dictionary<string, Func<Task>> situations = new(StringComparer.Ordinal);
+
+    // The revision that stands in for that time, because no cluster of a test is so old.
+    private long tenMinutesAgo;
 
     [FactOnLinux]
     public async Task The_commands_on_the_operations_page_work()
@@ -56,16 +60,23 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     [FactOnLinux]
     public async Task The_commands_on_the_backup_page_work()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: ElectionTimeouts.Quick);
+        using var backups = new TemporaryDirectory();
+        string[] settings = [.. ElectionTimeouts.Quick, .. ChangeSteps.SettingsFor(backups.Path)];
+        await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders", settings: settings);
         var client = cluster.Nodes[0].Client;
-        var backup = Path.Combine(cluster.DirectoryPath, "backup", "newest.backup");
-        situations["keva cluster repair --working-directory"] = async () =>
+        situations["keva backup history"] = async () =>
         {
-            await cluster.Nodes[0].DoAsync("backup", backup);
+            Directory.CreateSymbolicLink(Path.Combine(cluster.DirectoryPath, "backup", "keva"), backups.Path);
+            await cluster.Nodes[0].WaitUntilChangesAreSavedAsync();
+            tenMinutesAgo = (await client.SetAsync("settings/price", "10")).Revision;
+            await ChangeSteps.WaitForRevisionAsync(backups.Path, (await client.SetAsync("settings/price", "0")).Revision);
+        };
+        situations["keva backup list"] = () => LoseAsync(cluster.Nodes);
+        situations["keva backup build"] = async () =>
+        {
             await LoseAsync(cluster["host1"]);
             await StopAsync(cluster["host2"], cluster["host3"]);
         };
-        situations["keva backup check"] = () => LoseAsync(cluster.Nodes);
         situations["keva restore nightly.backup --space"] = async () =>
         {
             await cluster.CreateSpacesAsync("cache/");
@@ -210,7 +221,8 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
                 }
                 else
                 {
-                    await AssertWorksAsync(line, printed, runner);
+                    var typed = line.Replace("--until 10m", $"--until {tenMinutesAgo}", StringComparison.Ordinal);
+                    await AssertWorksAsync(typed, printed, runner);
                 }
             }
 

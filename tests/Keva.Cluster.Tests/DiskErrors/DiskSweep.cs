@@ -13,12 +13,14 @@ internal sealed class DiskSweep(ITestOutputHelper output, bool isWhole)
     private static readonly ParallelOptions Parallelism = new() { MaxDegreeOfParallelism = 4 };
 
     /// <param name="prefix">Only calls on paths with this prefix fail, and syncs of the directory that contains these paths.</param>
+    /// <param name="mainFile">The path of the main file, or the end of that path if its name differs from run to run.</param>
     public async Task RunAsync(string prefix, string mainFile, Func<FailingDisk, Task> scenario)
     {
         using var build = new TemporaryDirectory();
         var library = await CompileAsync(build);
         using var healthy = new FailingDisk(library, fault: null);
         await RunOnceAsync(healthy, scenario);
+        mainFile = mainFile[0] == '/' ? mainFile : healthy.Calls.First(call => call.File.EndsWith(mainFile, StringComparison.Ordinal)).File;
         Assert.Contains(healthy.Calls, call => call.IsGood(DiskCall.Write, mainFile));
         Assert.Contains(healthy.Calls, call => call.IsGood(DiskCall.Sync, mainFile));
 

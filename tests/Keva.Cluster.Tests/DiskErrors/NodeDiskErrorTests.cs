@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Capacity;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -90,6 +91,28 @@ public abstract class NodeDiskErrorTests(ITestOutputHelper output, bool isWhole)
             await node.AssertStartsWithAsync([.. KeysOf("old"), .. KeysOf("new")]);
         });
     }
+
+    [FactIfProgram(DiskSweep.Compiler)]
+    public Task An_error_in_the_backup_directory_gives_no_wrong_state() => sweep.RunAsync("/backups/", ".changes.new", async disk =>
+    {
+        var backups = Directory.CreateDirectory(disk.PathOf("backups")).FullName;
+        await using var node = NodeIn(disk.PathOf("node"), settings: [.. ChangeSteps.SettingsFor(backups), "backup.interval=4s"]);
+        var keys = new List<string>();
+        await node.RunOnAsync(disk, async () =>
+        {
+            // A failure ends the chain, and a later backup must begin a chain that has the next write.
+            do
+            {
+                await node.WaitUntilChangesAreSavedAsync();
+                keys.Add($"key{keys.Count}");
+                await ChangeSteps.WaitForRevisionAsync(backups, (await node.Client.SetAsync(keys[^1], "x")).Revision);
+            }
+            while (keys.Count < 2 || Directory.GetFiles(backups, "*.changes").Length == 0);
+        });
+
+        var latest = await ChangeSteps.BuildAsync(backups, "latest", disk.PathOf("built"));
+        Assert.Equal(keys.Order(StringComparer.Ordinal), latest.Keys.Keys.Where(key => key != "probe"));
+    });
 
     [FactIfProgram(DiskSweep.Compiler)]
     public async Task A_node_keeps_each_gossip_key_that_it_has_confirmed()

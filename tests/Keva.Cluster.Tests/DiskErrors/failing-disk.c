@@ -48,11 +48,11 @@ static const char *below_root(const char *path)
     return *rest == '\0' ? "/" : rest;
 }
 
-// A digit matches any digit, because a restored space gets another number in each run.
+// A digit matches any digit, also in hexadecimal, because spaces, clusters and chains get other numbers in each run.
 static bool is_failing_file(const char *file)
 {
     const char *wanted = fault.file;
-    while (*file != '\0' && (*file == *wanted || (isdigit(*file) && isdigit(*wanted)))) {
+    while (*file != '\0' && (*file == *wanted || (isxdigit(*file) && isxdigit(*wanted)))) {
         file++;
         wanted++;
     }

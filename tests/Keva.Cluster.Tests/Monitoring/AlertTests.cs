@@ -98,6 +98,18 @@ public sealed class AlertTests(ITestOutputHelper output)
                   - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
                     eval_time: 40m
                     exp_samples: [{ labels: '{alertname="KevaBackupOld"}', value: 1 }]
+              - name: one node's changes are enough
+                interval: 1m
+                input_series:
+                  - { series: 'keva_warning_active{instance="a",code="changes_stopped"}', values: 1+0x40 }
+                  - { series: 'keva_backup_changes_age_seconds{instance="b"}', values: 0+0x20 60+60x20 }
+                promql_expr_test:
+                  - expr: ALERTS{alertname="KevaChangesStopped"}
+                    eval_time: 20m
+                    exp_samples: []
+                  - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
+                    eval_time: 25m
+                    exp_samples: [{ labels: '{alertname="KevaChangesStopped"}', value: 1 }]
               - name: no node has ever completed a backup
                 interval: 1m
                 input_series: [{ series: 'keva_backup_interval_seconds{instance="a"}', values: 600+0x40 }]

@@ -28,5 +28,6 @@ internal static class FuzzTargets
         .. SqliteTargets.All(),
         .. CertificateTargets.All(),
         .. BackupTargets.All(),
+        .. ChangeTargets.All(),
     ];
 }

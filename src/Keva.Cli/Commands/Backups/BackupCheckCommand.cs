@@ -40,6 +40,7 @@ internal static class BackupCheckCommand
             progress.Dispose();
             var facts = new BackupSummary(description, reader.Keys, reader.Length);
             facts.WarnOfMissingSpaces($"{description.Node} could not read them");
+            facts.WarnOfLeftOutPrefixes();
             output.Print(
                 facts.ToOutput(path),
                 CliJson.Default.BackupOutput,

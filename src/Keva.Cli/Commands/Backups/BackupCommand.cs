@@ -60,6 +60,9 @@ internal static class BackupCommand
                     KevaOperations.BackupTimeout);
         });
         backup.Subcommands.Add(BackupCheckCommand.Create());
+        backup.Subcommands.Add(BackupListCommand.Create());
+        backup.Subcommands.Add(BackupBuildCommand.Create());
+        backup.Subcommands.Add(BackupHistoryCommand.Create());
         return backup;
     }
 

@@ -37,18 +37,7 @@ internal static class BackupFile
 
         await using (input)
         {
-            var options = new FileStreamOptions
-            {
-                Mode = FileMode.CreateNew,
-                Access = FileAccess.ReadWrite,
-                Options = FileOptions.DeleteOnClose,
-            };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
-            var kept = new FileStream(Path.Combine(Path.GetTempPath(), "keva-import-" + Path.GetRandomFileName()), options);
+            var kept = CreateTemporary();
             try
             {
                 await input.CopyToAsync(kept, cancellation);
@@ -61,6 +50,23 @@ internal static class BackupFile
                 throw;
             }
         }
+    }
+
+    /// <summary>Creates a file that only its owner may read, and that vanishes when it is closed or the process ends.</summary>
+    public static FileStream CreateTemporary()
+    {
+        var path = Path.Combine(Path.GetTempPath(), "keva-" + Path.GetRandomFileName());
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, BufferSize = 1 << 16 };
+        if (OperatingSystem.IsWindows())
+        {
+            options.Options = FileOptions.DeleteOnClose;
+            return new FileStream(path, options);
+        }
+
+        options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var file = new FileStream(path, options);
+        File.Delete(path);
+        return file;
     }
 
     public static string NameOf(string path) => path == "-" ? "the standard input" : path;

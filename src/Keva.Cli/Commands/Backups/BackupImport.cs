@@ -23,7 +23,7 @@ internal sealed class BackupImport(NodeConnection connection, string name, strin
     /// <param name="cancellation">Stops the import.</param>
     public async Task<int> RunAsync(Stream file, Func<ImportRun, string> summarize, CancellationToken cancellation)
     {
-        using var run = new ImportRun(connection.ForCluster(Timeout), isCreateOnly: true) { Refused = report.RecordRefusal };
+        using var run = new ImportRun(connection.ForCluster(Timeout), isConditional: true) { Refused = report.RecordRefusal };
         try
         {
             file.Position = 0;

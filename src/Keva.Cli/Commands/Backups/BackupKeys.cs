@@ -42,7 +42,7 @@ internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvide
                 var left = record.TimeToLiveAt(now);
                 var timeToLive = left > 0 ? string.Create(CultureInfo.InvariantCulture, $"{left}ms") : null;
                 var entry = ImportedEntry.Create(record.Key, record.Value.ToArray(), timeToLive);
-                selected.Add(new BackupKey(entry, record.ModRevision, HasExpired: left is null));
+                selected.Add(new BackupKey(entry, record.ModRevision, HasExpired: left is null) { EndsAt = record.EndsAt });
             }
         }
 
@@ -54,4 +54,8 @@ internal sealed class BackupKeys(BackupReader backup, string prefix, TimeProvide
 /// <param name="Entry">The key with its value and its remaining time to live.</param>
 /// <param name="Revision">The revision of the key's last change.</param>
 /// <param name="HasExpired">Whether the key has expired since the backup.</param>
-internal readonly record struct BackupKey(ImportedEntry Entry, long Revision, bool HasExpired);
+internal readonly record struct BackupKey(ImportedEntry Entry, long Revision, bool HasExpired)
+{
+    /// <summary>When the key expires, in milliseconds since 1970; 0 for never.</summary>
+    public long EndsAt { get; init; }
+}

@@ -2,12 +2,15 @@ using System.Globalization;
 using Keva.Cli.Outputs;
 using Keva.Node.Base.Text;
 using Keva.Node.Copies;
+using Keva.Node.Placement.Backups.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 
 /// <summary>Describes a complete backup. The text output and the JSON output contain the same facts.</summary>
 internal sealed record BackupSummary(BackupDescription Description, long Keys, long Length)
 {
+    public string TimeText => Moment.TextOf(Description.TakenAt);
+
     public BackupOutput ToOutput(string file) => new(
         File: file,
         Cluster: Description.Cluster,
@@ -41,6 +44,15 @@ internal sealed record BackupSummary(BackupDescription Description, long Keys, l
         foreach (var part in Description.MissingParts)
         {
             Terminal.Error($"the backup lacks the spread keys of '{part}', because {partReason ?? reason}");
+        }
+    }
+
+    public void WarnOfLeftOutPrefixes()
+    {
+        if (Description.Without is { } prefixes)
+        {
+            var names = NameList.Join(prefixes.Select(prefix => $"'{Terminal.OneLine(prefix)}'"));
+            Terminal.Error($"the keys under {names} are left out, because of backup.changes-without");
         }
     }
 

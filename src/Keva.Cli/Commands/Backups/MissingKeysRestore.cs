@@ -13,15 +13,15 @@ internal static class MissingKeysRestore
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(12);
 
     /// <param name="connection">The cluster.</param>
-    /// <param name="path">The path of the backup, or <c>-</c> for the standard input.</param>
+    /// <param name="input">The backup.</param>
     /// <param name="group">The space or part whose keys to restore; null for all keys.</param>
     /// <param name="cancellation">Stops the command.</param>
-    public static async Task<int> RunAsync(NodeConnection connection, string path, string? group, CancellationToken cancellation)
+    public static async Task<int> RunAsync(NodeConnection connection, BackupInput input, string? group, CancellationToken cancellation)
     {
         try
         {
-            await using var file = await BackupFile.OpenSeekableAsync(path, cancellation);
-            using var reader = new BackupReader(file, BackupFile.NameOf(path));
+            await using var file = await input.OpenSeekableAsync(cancellation);
+            using var reader = new BackupReader(file, input.Name);
             await reader.BeginAsync(cancellation);
             while (await reader.ReadAsync(cancellation) is not null)
             {

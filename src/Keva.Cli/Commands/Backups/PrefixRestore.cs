@@ -5,11 +5,11 @@ namespace Keva.Cli.Commands.Backups;
 
 /// <summary><c>keva restore --prefix --missing</c>: checks the whole backup, and then runs a <see cref="BackupImport"/>.</summary>
 /// <param name="connection">The cluster.</param>
-/// <param name="path">The path of the backup, or <c>-</c> for the standard input.</param>
+/// <param name="input">The backup.</param>
 /// <param name="prefix">The prefix of the keys. It is not empty, so it matches none of Keva's own records.</param>
-internal sealed class PrefixRestore(NodeConnection connection, string path, string prefix)
+internal sealed class PrefixRestore(NodeConnection connection, BackupInput input, string prefix)
 {
-    private string Name => BackupFile.NameOf(path);
+    private string Name => input.Name;
 
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
@@ -17,7 +17,7 @@ internal sealed class PrefixRestore(NodeConnection connection, string path, stri
         try
         {
             await connection.CheckAsync(stop.Token);
-            await using var file = await BackupFile.OpenSeekableAsync(path, stop.Token);
+            await using var file = await input.OpenSeekableAsync(stop.Token, prefix);
             await CheckAsync(file, stop.Token);
             return await new BackupImport(connection, Name, prefix).RunAsync(
                 file,

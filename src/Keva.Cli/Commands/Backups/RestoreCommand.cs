@@ -37,131 +37,80 @@ internal static class RestoreCommand
         --space. Keys that clients have deleted since the backup return, too. With --prefix, the token needs only the right to write
         these keys.
 
+        With --prefix and --replace, the command makes the keys with that prefix what they were: it also overwrites and deletes keys. It
+        shows how many, asks, and first saves the present keys to a file. Stop the programs that write these keys before.
+
+        With --until, the command takes a backup directory instead of a file, and restores any moment that the directory has (see
+        'keva backup list').
+
         Example:
           keva restore nightly.backup --working-directory ./restored1 --node-identity host1
           keva restore nightly.backup --space cache/
+          keva restore /backup/keva --until 10m --prefix settings/ --replace --yes
+          keva restore /backup/keva --until latest --working-directory ./restored2 --node-identity host1
         """;
-
-    private const string DefaultIdentity = "keva";
 
     public static Command Create()
     {
-        var file = new Argument<string[]>("file")
-        {
-            Description = "the backup file, or '-' to read standard input",
-            Arity = ArgumentArity.OneOrMore,
-        };
-        var directory = new Option<string?>("--working-directory")
-        {
-            HelpName = "directory",
-            Description = "a new or empty directory in which the new node will keep its data",
-        };
-        var identity = new Option<string>("--node-identity")
-        {
-            HelpName = "name",
-            Description = "the name of the new node",
-            DefaultValueFactory = _ => DefaultIdentity,
-        };
-        var space = PrefixOption("--space", "restore only the keys of this space, into a running cluster");
-        var without = new Option<string[]>("--without")
-        {
-            HelpName = "prefix",
-            Description = "do not restore keys that have this prefix; may be repeated",
-            DefaultValueFactory = _ => [],
-        };
-        var spread = new Option<bool>("--spread") { Description = "restore all keys into an empty, running cluster, and spread them" };
-        var yes = new Option<bool>("--yes")
-        {
-            Description = "accept a backup that lacks parts; with --space: give up a surviving replica that may be newer than the backup",
-        };
-        var missing = new Option<bool>("--missing") { Description = "write only the keys that the running cluster lacks" };
-        var only = KeysOption(missing, space);
-        var version = CommandVersionOption(directory);
+        var options = new RestoreOptions();
         var node = new NodeOptions(printsNothing: true);
-        var restore = new Command("restore", Description)
-        {
-            file, directory, identity, without, version, space, spread, missing, only, yes,
-        };
+        var restore = new Command("restore", Description);
+        options.AddTo(restore);
         node.AddTo(restore);
-        restore.SetAction((parsed, cancellation) =>
-        {
-            if (parsed.GetRequiredValue(file) is not [var path])
-            {
-                var second = Terminal.OneLine(parsed.GetRequiredValue(file)[1]);
-                Terminal.Error($"unexpected argument '{second}': only one backup file can be restored");
-                return Task.FromResult(ExitCode.Usage);
-            }
-
-            var leftOut = parsed.GetRequiredValue(without);
-            var force = parsed.GetValue(yes);
-            return (parsed.GetValue(directory), parsed.GetValue(space), parsed.GetValue(spread)) switch
-            {
-                (null, null, false) when parsed.GetValue(only) is { } keys && leftOut is [] => node.RunAsync(
-                    parsed, (connection, _) => new PrefixRestore(connection, path, keys).RunAsync(cancellation)),
-                (null, var group, false) when parsed.GetValue(missing) && leftOut is [] => node.RunAsync(
-                    parsed, (connection, _) => MissingKeysRestore.RunAsync(connection, path, group, cancellation)),
-                _ when parsed.GetValue(missing) => Task.FromResult(RefuseTarget()),
-                ({ } target, null, false) => RunAsync(
-                    path, target, parsed.GetRequiredValue(identity), leftOut, parsed.GetValue(version), force, cancellation),
-                (null, { } prefix, false) when leftOut is [] => node.RunAsync(
-                    parsed, (connection, _) => new SpaceRestore(connection, path, prefix, force).RunAsync(cancellation)),
-                (null, null, true) when leftOut is [] => node.RunAsync(
-                    parsed, (connection, _) => new RestoreIntoCluster(connection, path, force).RunAsync(cancellation)),
-                _ => Task.FromResult(RefuseTarget()),
-            };
-        });
+        restore.SetAction((parsed, cancellation) => RunAsync(parsed, options, node, cancellation));
         return restore;
     }
 
-    private static Option<string?> PrefixOption(string name, string description) =>
-        new(name) { HelpName = "prefix", Description = description };
-
-    private static Option<string?> KeysOption(Option<bool> missing, Option space)
+    private static Task<int> RunAsync(ParseResult parsed, RestoreOptions options, NodeOptions node, CancellationToken cancellation)
     {
-        var prefix = PrefixOption("--prefix", "with --missing: restore only the keys that have this prefix");
-        prefix.Validators.Add(given =>
+        if (parsed.GetRequiredValue(options.File) is not [var path])
         {
-            if (!given.GetValue(missing) || given.GetResult(space) is not null)
-            {
-                given.AddError("--prefix needs --missing, and cannot be combined with --space");
-            }
-            else if (given.Tokens is [{ Value: "" }])
-            {
-                given.AddError("--prefix is empty. To restore all missing keys, leave the option out");
-            }
-        });
-        return prefix;
-    }
+            var second = Terminal.OneLine(parsed.GetRequiredValue(options.File)[1]);
+            Terminal.Error(parsed.GetValue(options.Moment.Until) is null
+                ? $"unexpected argument '{second}': only one backup file can be restored"
+                : $"unexpected argument '{second}': name one directory, and put a moment with spaces in quotes");
+            return Task.FromResult(ExitCode.Usage);
+        }
 
-    private static Option<int?> CommandVersionOption(Option directory)
-    {
-        var version = new Option<int?>("--command-version")
+        var until = parsed.GetValue(options.Moment.Until);
+        if (until is null && Directory.Exists(path))
         {
-            HelpName = "number",
-            Description = "give the new cluster a lower command version than the latest, so that an older release can run it",
-        };
-        version.CustomParser = given =>
-        {
-            var (min, max) = (ClusterRestore.MinCommandVersion, CommandVersions.Latest);
-            if (!int.TryParse(given.Tokens[^1].Value, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
-            {
-                given.AddError(string.Create(CultureInfo.InvariantCulture, $"--command-version must be a number from {min} to {max}"));
-            }
-            else if (given.GetResult(directory) is null)
-            {
-                given.AddError("--command-version needs --working-directory, because a running cluster keeps its version");
-            }
+            Terminal.Error($"{path} is a directory, and no backup. To restore its newest state, add --until latest");
+            return Task.FromResult(ExitCode.Failure);
+        }
 
-            return number;
+        var input = new BackupInput(path, until, parsed.GetValue(options.Moment.Cluster));
+        var leftOut = parsed.GetRequiredValue(options.Without);
+        var (force, isMissing) = (parsed.GetValue(options.Yes), parsed.GetValue(options.Missing));
+        var (keys, replaces) = (parsed.GetValue(options.Prefix), parsed.GetValue(options.Replace));
+        return (parsed.GetValue(options.Directory), parsed.GetValue(options.Space), parsed.GetValue(options.Spread)) switch
+        {
+            (null, null, false) when replaces && leftOut is [] => node.RunAsync(parsed, (connection, _) =>
+                new PrefixReplacement(connection, input, keys!, force)
+                {
+                    SavePath = parsed.GetValue(options.Save),
+                    NodeArguments = node.ArgumentsOf(parsed),
+                }.RunAsync(cancellation)),
+            (null, null, false) when keys is not null && leftOut is [] => node.RunAsync(
+                parsed, (connection, _) => new PrefixRestore(connection, input, keys).RunAsync(cancellation)),
+            (null, var group, false) when isMissing && leftOut is [] => node.RunAsync(
+                parsed, (connection, _) => MissingKeysRestore.RunAsync(connection, input, group, cancellation)),
+            _ when isMissing || replaces => Task.FromResult(RefuseTarget()),
+            ({ } target, null, false) => RunAsync(
+                input, target, parsed.GetRequiredValue(options.Identity), leftOut, parsed.GetValue(options.Version), force, cancellation),
+            (null, { } prefix, false) when leftOut is [] => node.RunAsync(
+                parsed, (connection, _) => new SpaceRestore(connection, input, prefix, force).RunAsync(cancellation)),
+            (null, null, true) when leftOut is [] => node.RunAsync(
+                parsed, (connection, _) => new RestoreIntoCluster(connection, input, force).RunAsync(cancellation)),
+            _ => Task.FromResult(RefuseTarget()),
         };
-        return version;
     }
 
     private static int RefuseTarget()
     {
         Terminal.Error(
             "where to restore the backup? Give --working-directory, and perhaps --without, for the first node of a new cluster, "
-            + "or only --space, --spread or --missing for a running cluster");
+            + "or only --space, --spread, --missing or --replace for a running cluster");
         return ExitCode.Usage;
     }
 
@@ -178,7 +127,7 @@ internal static class RestoreCommand
     }
 
     private static async Task<int> RunAsync(
-        string path, string directory, string identity, string[] without, int? version, bool force, CancellationToken cancellation)
+        BackupInput input, string directory, string identity, string[] without, int? version, bool force, CancellationToken cancellation)
     {
         if (NodeName.Validate(identity) is { } problem)
         {
@@ -195,10 +144,10 @@ internal static class RestoreCommand
         using var stop = new StopSignals(cancellation);
         try
         {
-            await using var stream = BackupFile.Open(path);
-            using var reader = new BackupReader(stream, BackupFile.NameOf(path));
+            await using var stream = await input.OpenAsync(stop.Token);
+            using var reader = new BackupReader(stream, input.Name);
             var description = await reader.BeginAsync(stop.Token);
-            CheckParts(description, BackupFile.NameOf(path), force);
+            CheckParts(description, input.Name, force);
             var node = new RestoredNode(
                 identity, new NodeId(RandomId.Next()), new ClusterId(RandomId.Next()), TimeProvider.System.GetUtcNow());
             var restore = new ClusterRestore(reader, description, node, version ?? CommandVersions.Latest) { Without = without };
@@ -211,7 +160,7 @@ internal static class RestoreCommand
             foreach (var prefix in restore.WaitingSpaces)
             {
                 var isMissing = description.MissingSpaces.Contains(prefix, StringComparer.Ordinal);
-                var source = isMissing ? "ANOTHER-BACKUP" : ShellWords.Quote(path);
+                var source = isMissing ? "ANOTHER-BACKUP" : input.Arguments;
                 Terminal.Error(
                     $"the space '{Terminal.OneLine(prefix)}' has no keys yet, and will refuse all requests. When the nodes have joined, "
                     + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");

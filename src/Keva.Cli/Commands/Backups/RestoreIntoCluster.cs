@@ -7,9 +7,9 @@ namespace Keva.Cli.Commands.Backups;
 
 /// <summary><c>keva restore --spread</c>: checks the whole backup, and sends it to a node, which fills the cluster.</summary>
 /// <param name="connection">The cluster.</param>
-/// <param name="path">The path of the backup, or <c>-</c> for the standard input.</param>
+/// <param name="input">The backup.</param>
 /// <param name="force">Whether to accept a backup that lacks spaces or parts.</param>
-internal sealed class RestoreIntoCluster(NodeConnection connection, string path, bool force)
+internal sealed class RestoreIntoCluster(NodeConnection connection, BackupInput input, bool force)
 {
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(12);
 
@@ -26,7 +26,7 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
         try
         {
             await connection.CheckAsync(stop.Token);
-            await using var file = await BackupFile.OpenSeekableAsync(path, stop.Token);
+            await using var file = await input.OpenSeekableAsync(stop.Token);
             await RestoreAsync(file, stop.Token);
             return ExitCode.Ok;
         }
@@ -38,7 +38,7 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
 
     private async Task RestoreAsync(Stream file, CancellationToken cancellation)
     {
-        using var reader = new BackupReader(file, BackupFile.NameOf(path));
+        using var reader = new BackupReader(file, input.Name);
         var description = await reader.BeginAsync(cancellation);
         var beginning = new byte[reader.Length];
         using (var progress = new ProgressLine())
@@ -71,7 +71,7 @@ internal sealed class RestoreIntoCluster(NodeConnection connection, string path,
         Terminal.Error(problem);
         if (hasStarted)
         {
-            Terminal.Error("the cluster may still wait for its keys, and refuse all requests for keys. Run the same command again");
+            Terminal.Error($"the cluster may still wait for its keys, and refuse all requests for keys. {input.Repetition}");
         }
 
         return exitCode;

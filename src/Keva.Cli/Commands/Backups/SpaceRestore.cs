@@ -14,10 +14,10 @@ namespace Keva.Cli.Commands.Backups;
 /// node of an older release, with a token that may only write, and with a space that has keys.
 /// </summary>
 /// <param name="connection">The cluster.</param>
-/// <param name="path">The path of the backup, or <c>-</c> for the standard input.</param>
+/// <param name="input">The backup.</param>
 /// <param name="prefix">The prefix of the space.</param>
 /// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
-internal sealed class SpaceRestore(NodeConnection connection, string path, string prefix, bool force)
+internal sealed class SpaceRestore(NodeConnection connection, BackupInput input, string prefix, bool force)
 {
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(12);
 
@@ -26,7 +26,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
     /// <summary>Whether the command also waits until the space has all replicas that it can get.</summary>
     public bool AwaitsReplicas { get; init; } = true;
 
-    private string Name => BackupFile.NameOf(path);
+    private string Name => input.Name;
 
     private bool IsPart => BackupSpace.IsPartName(prefix);
 
@@ -39,7 +39,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         {
             await connection.CheckAsync(stop.Token);
             var space = await SpaceCommand.FindAsync(connection, prefix, stop.Token);
-            await using var file = await BackupFile.OpenSeekableAsync(path, stop.Token);
+            await using var file = await input.OpenSeekableAsync(stop.Token);
             return await RestoreAsync(file, space, stop.Token);
         }
         catch (Exception exception) when (RequestFailure.OfUpload(exception, connection.Node, stop.Token) is var (problem, exitCode))
@@ -140,7 +140,7 @@ internal sealed class SpaceRestore(NodeConnection connection, string path, strin
         Terminal.Error(problem);
         if (hasStarted)
         {
-            Terminal.Error("the space may still wait for its keys, and refuse all requests. Run the same command again");
+            Terminal.Error($"the space may still wait for its keys, and refuse all requests. {input.Repetition}");
         }
 
         return exitCode;

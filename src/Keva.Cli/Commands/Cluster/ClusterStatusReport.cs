@@ -165,6 +165,25 @@ internal sealed class ClusterStatusReport
             _ => "none yet",
         };
 
+    /// <summary>The newest saved changes of the members that answer; null if none of them has <c>backup.changes</c>.</summary>
+    public string? ChangesSentence
+    {
+        get
+        {
+            var savers = Members.Where(member => member.Backup?.Changes is not null).ToArray();
+            if (savers.MinBy(member => member.Backup!.Changes!.AgeSeconds ?? long.MaxValue) is not { } newest)
+            {
+                return null;
+            }
+
+            var age = newest.Backup!.Changes!.AgeSeconds;
+            var saved = age is null ? "none saved yet" : $"saved {AgeText.Format(age.Value)} ago by {newest.Name}";
+            return savers.Max(member => member.Backup!.Changes!.ReachSeconds) is { } reach
+                ? $"{saved}; a restore can go back {AgeText.Format(reach)}"
+                : saved;
+        }
+    }
+
     /// <summary>Whether <see cref="Advice"/> deals with members or groups that do not serve.</summary>
     public bool HasProblems => advice.Problems.Any();
 

@@ -79,6 +79,12 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             yield return ("backup", backup, isFailing ? TerminalTable.Warning : Style.Plain);
         }
 
+        if (report.ChangesSentence is { } changes)
+        {
+            var hasStopped = report.Members.Any(member => member.Backup?.Changes?.Problem is not null);
+            yield return ("changes", changes, hasStopped ? TerminalTable.Warning : Style.Plain);
+        }
+
         if (report.Spread?.Move is { } move)
         {
             yield return ("moving", SpreadText.Describe(move), move.Obstacle is null ? Style.Plain : TerminalTable.Warning);

@@ -42,29 +42,26 @@ internal sealed class ImportBatch(long first)
     }
 
     /// <param name="entries">The keys to set.</param>
-    /// <param name="isCreation">
-    /// Whether to set the keys only if none of them exists. If some of the keys exist, the node's answer says which ones.
+    /// <param name="isConditional">
+    /// Whether to set the keys only if all have their <see cref="ImportedEntry.ExpectedRevision"/>. If not, the answer has their revisions.
     /// </param>
     /// <param name="isTrial">
     /// Whether this is a dry run, which changes nothing. If so, the commands go into the <c>else</c> branch of the transaction. The cluster
     /// checks these commands as strictly as those in <c>then</c>. But it never runs them, because a transaction without conditions always
     /// takes the <c>then</c> branch.
     /// </param>
-    public static ReadOnlyMemory<byte> BodyOf(IReadOnlyList<ImportedEntry> entries, bool isCreation, bool isTrial = false)
+    public static ReadOnlyMemory<byte> BodyOf(IReadOnlyList<ImportedEntry> entries, bool isConditional, bool isTrial = false)
     {
         var body = new ArrayBufferWriter<byte>(1 << 12);
         using (var json = new Utf8JsonWriter(body, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
         {
             json.WriteStartObject();
-            if (isCreation)
+            if (isConditional)
             {
                 json.WriteStartArray("if"u8);
                 foreach (var entry in entries)
                 {
-                    json.WriteStartObject();
-                    WriteKey(json, entry);
-                    json.WriteBoolean("exists"u8, false);
-                    json.WriteEndObject();
+                    WriteCondition(json, entry);
                 }
 
                 json.WriteEndArray();
@@ -73,7 +70,7 @@ internal sealed class ImportBatch(long first)
             if (isTrial)
             {
                 json.WriteStartArray("then"u8);
-                WriteGet(json, entries[0]);
+                WriteCommand(json, "get"u8, entries[0]);
                 json.WriteEndArray();
             }
 
@@ -84,12 +81,12 @@ internal sealed class ImportBatch(long first)
             }
 
             json.WriteEndArray();
-            if (isCreation)
+            if (isConditional)
             {
                 json.WriteStartArray("else"u8);
                 foreach (var entry in entries)
                 {
-                    WriteGet(json, entry);
+                    WriteCommand(json, "get"u8, entry);
                 }
 
                 json.WriteEndArray();
@@ -113,16 +110,30 @@ internal sealed class ImportBatch(long first)
         }
     }
 
-    private static void WriteGet(Utf8JsonWriter json, ImportedEntry entry)
+    private static void WriteCondition(Utf8JsonWriter json, ImportedEntry entry)
     {
         json.WriteStartObject();
-        json.WriteString("cmd"u8, "get"u8);
+        WriteKey(json, entry);
+        json.WriteNumber("revision"u8, entry.ExpectedRevision);
+        json.WriteEndObject();
+    }
+
+    private static void WriteCommand(Utf8JsonWriter json, ReadOnlySpan<byte> command, ImportedEntry entry)
+    {
+        json.WriteStartObject();
+        json.WriteString("cmd"u8, command);
         WriteKey(json, entry);
         json.WriteEndObject();
     }
 
     private static void Write(Utf8JsonWriter json, ImportedEntry entry)
     {
+        if (entry.IsDeletion)
+        {
+            WriteCommand(json, "delete"u8, entry);
+            return;
+        }
+
         json.WriteStartObject();
         json.WriteString("cmd"u8, "set"u8);
         WriteKey(json, entry);

@@ -12,8 +12,8 @@ namespace Keva.Cli.Commands.ImportExport;
 /// again. A retry is safe, because it writes the same values again. A batch cannot span Raft groups, so each group has its own.
 /// </summary>
 /// <param name="cluster">Sends the requests.</param>
-/// <param name="isCreateOnly">Whether to skip keys that already exist in the cluster.</param>
-internal sealed class ImportRun(Requester cluster, bool isCreateOnly) : IDisposable
+/// <param name="isConditional">Whether to skip keys that lack their <see cref="ImportedEntry.ExpectedRevision"/>.</param>
+internal sealed class ImportRun(Requester cluster, bool isConditional) : IDisposable
 {
     /// <summary>
     /// The maximum number of concurrent requests. More requests would not speed up the import, and would slow down other clients.
@@ -53,7 +53,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreateOnly) : IDisposa
     /// <summary>The number of keys that were set.</summary>
     public long Written => Interlocked.Read(ref written);
 
-    /// <summary>The number of keys that existed already and were not overwritten.</summary>
+    /// <summary>The number of keys that were skipped, because they existed already or had another revision.</summary>
     public long Existing => Interlocked.Read(ref existing);
 
     /// <summary>Whether the cluster only checks the keys and sets none.</summary>
@@ -236,12 +236,12 @@ internal sealed class ImportRun(Requester cluster, bool isCreateOnly) : IDisposa
     }
 
     /// <summary>
-    /// Sends a transaction. Returns null if it has set the keys. If some keys exist and must not be overwritten, the transaction sets
-    /// nothing, and this method returns the keys that do not exist yet.
+    /// Sends a transaction. Returns null if it has set the keys. If some keys must not be overwritten, the transaction sets nothing, and
+    /// this method returns the other keys.
     /// </summary>
     private async Task<IReadOnlyList<ImportedEntry>?> TransactAsync(IReadOnlyList<ImportedEntry> entries, CancellationToken cancellation)
     {
-        var body = ImportBatch.BodyOf(entries, isCreateOnly, IsDryRun);
+        var body = ImportBatch.BodyOf(entries, isConditional, IsDryRun);
         var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
         {
             // The header tells the node that the keys are unrelated, so that it accepts several stems of one part.
@@ -253,7 +253,7 @@ internal sealed class ImportRun(Requester cluster, bool isCreateOnly) : IDisposa
         var result = KevaJson.Read((await cluster.AskAsync(request, cancellation)).Body.Span, KevaJson.Default.TransactedMessage);
         return IsDryRun || result.Succeeded
             ? null
-            : [.. result.Results.Zip(entries).Where(pair => pair.First.Code is not null).Select(pair => pair.Second)];
+            : [.. entries.Where((entry, at) => entry.ExpectedRevision == (result.Results[at] is { Code: null } read ? read.Revision : 0))];
     }
 
     private sealed record Refusal(ImportedEntry Entry, string Reason);

@@ -12,6 +12,12 @@ internal sealed record ImportedEntry(string Key, byte[] Value, string? TimeToLiv
     /// <summary>The exact key, if it is not UTF-8.</summary>
     public byte[]? Bytes { get; private init; }
 
+    /// <summary>If the import is conditional: the revision that the key must have; 0 if the key must not exist.</summary>
+    public long ExpectedRevision { get; init; }
+
+    /// <summary>Whether the key is deleted instead of being set.</summary>
+    public bool IsDeletion { get; init; }
+
     /// <summary>Why the key cannot be imported; null if it can.</summary>
     public string? Problem { get; init; }
 

@@ -205,7 +205,8 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
                 Terminal.Line($"{Terminal.OneLine(group)} serves again, from {rebuilt.From}");
                 return ExitCode.Ok;
             case RepairStep.Restore { Group: var group, Force: var force }:
-                return await new SpaceRestore(cluster, backupPath!, group, force) { AwaitsReplicas = false }.RunAsync(cancellation);
+                return await new SpaceRestore(cluster, new BackupInput(backupPath!), group, force) { AwaitsReplicas = false }
+                    .RunAsync(cancellation);
             default:
                 throw new UnreachableException($"Keva cannot take the step {step}");
         }

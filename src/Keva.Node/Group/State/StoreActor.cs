@@ -9,6 +9,7 @@ using Keva.Node.Contracts.Messages;
 using Keva.Node.Group.Capacity;
 using Keva.Node.Group.Checkpoints;
 using Keva.Node.Group.Expiry;
+using Keva.Node.Group.Feeds;
 using Keva.Node.Group.State;
 using Keva.Node.Group.Watching;
 using Keva.Node.Hosting;
@@ -59,6 +60,9 @@ public sealed record StoreActorSetup(
 
     /// <summary>The group's part of the node's memory.</summary>
     internal NodeMemory.Account Memory { get; init; } = NodeMemory.Account.Standalone();
+
+    /// <summary>Gets the changes for backup directories; null if the store runs without a node.</summary>
+    internal ChangeFeed? Feed { get; init; }
 }
 
 /// <summary>
@@ -109,6 +113,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         PublishStatistics();
         checkpoints.ResetCuts();
         publisher.Start(state);
+        setup.Feed?.Restart(state);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -156,7 +161,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         ScheduleEvictableCount();
     }
 
-    protected override void PostStop() => checkpoints.ResetCuts();
+    protected override void PostStop()
+    {
+        checkpoints.ResetCuts();
+        setup.Feed?.Close();
+    }
 
     private void OnApply(ApplyEntries message)
     {
@@ -166,6 +175,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         var changes = new List<KeyChange>(message.Entries.Count);
         var hasExpired = false;
         var terms = (state.AppliedTerm, time.Term);
+        var recorder = setup.Feed?.BeginBatch();
         foreach (ref readonly var entry in message.Entries.Entries)
         {
             // After a restart, one batch can take many seconds. The store must not look stuck meanwhile.
@@ -173,7 +183,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             if (entry.Kind == EntryKind.Command)
             {
                 var before = (Entry: LastApplied, Changes: changes.Count, state.Rounds.Hold);
-                var result = state.Apply(entry.Index.Value, entry.Term.Value, entry.Payload, changes);
+                var result = state.ApplyRecorded(entry.Index.Value, entry.Term.Value, entry.Payload, changes, recorder);
                 hasExpired |= result.Kind == CommandKind.EndDue;
                 if (result.Kind == CommandKinds.Advance)
                 {
@@ -205,6 +215,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         memory.UsedBytes = state.UsedBytes;
         PublishRevision();
         PublishChangedSpaces();
+        setup.Feed?.EndBatch(state);
         gateway.Tell(new CommandsApplied(LastApplied, own));
         consensus.Tell(new EntriesApplied(LastApplied.Index, LatestMark(), state.WantedCommands));
         if (publisher.HasUnpublished(state, changes))
@@ -347,6 +358,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void OnCheckpointTick()
     {
         publisher.Publish(state, []);
+        setup.Feed?.Tick();
         eviction.Tick(state.Revision);
         ScheduleEvictableCount();
         checkpoints.Tick();
@@ -386,6 +398,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         gateway.Tell(new StateReplaced(LastApplied));
         checkpoints.ResetCuts();
         publisher.Start(state);
+        setup.Feed?.Restart(state);
         Schedule(ExpiryTick.Instance, expiries.Check(state.FirstEnd, time.NowIn(state.AppliedTerm)).Wait);
         reader.ServeWaiting(state);
         reader.ServeHeld(state);

@@ -19,9 +19,14 @@ internal static class BackupDirectoryCheck
         .DistinctBy(problem => problem.Message, StringComparer.Ordinal);
 
     /// <summary>Returns why no backup can be written; null if the setting's text shows no reason.</summary>
-    public static string? FindMistake(NodeSettings settings) => settings.Backup?.Directory.Contains("://", StringComparison.Ordinal) == true
-        ? $"{Setting} is a URL, but a node writes only to a directory of its machine. Name one, and copy the files from there"
-        : null;
+    public static string? FindMistake(NodeSettings settings) => settings.Backup switch
+    {
+        { Directory: var path } when path.Contains("://", StringComparison.Ordinal) =>
+            $"{Setting} is a URL, but a node writes only to a directory of its machine. Name one, and copy the files from there",
+        { Directory: "", Changes: true } =>
+            $"backup.changes is on, but {Setting} is empty, so the node writes no changes. Name a directory",
+        _ => null,
+    };
 
     /// <summary>Returns why the backups would be lost together with the data; null if there is no such sign.</summary>
     public static string? FindRisk(NodeSettings settings) =>

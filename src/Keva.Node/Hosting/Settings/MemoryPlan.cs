@@ -38,6 +38,9 @@ internal sealed class MemoryPlan
 
     // Groups with one order of revisions keep previous values, and a list needs its revision until its last page.
     private const long HistoryBytesForGroups = 32 << 20;
+    // At full load, this holds a few seconds of short writes.
+    private const long MaxChangeFeedBytes = 32 << 20;
+
     private const long Mebibyte = 1 << 20;
 
     private readonly List<string> lowered = [];
@@ -70,6 +73,7 @@ internal sealed class MemoryPlan
             ConnectionInputBytes = MemoryBytes / InputDivisor / Settings.Http.MaxConnections,
             SavedHistoryBytes = settings.Store.HistoryBytes,
             OrderedHistoryBytes = Math.Min(HistoryBytesForGroups, queue / 2),
+            ChangeFeedBytes = Math.Max(Math.Min(MaxChangeFeedBytes, queue / 2), twoWrites),
             KeepsPreviousValues = settings.KeepsPreviousValues,
             EvictPrefixes = Outermost(settings.Store.EvictPrefixes),
         };

@@ -114,7 +114,7 @@ public static class SettingsLoader
         var logging = LoggingSettings.Bind(binder.Section("logging"));
         var telemetry = TelemetrySettings.Bind(binder.Section("telemetry"));
         var warnings = WarningSettings.Bind(binder.Section("warnings"));
-        var backup = BackupSettings.Bind(binder.Section("backup"));
+        var backup = BackupSettings.Bind(binder.Section("backup"), store.EvictPrefixes);
         return resolved is null ? null : new NodeSettings
         {
             Identity = resolved.Self.Name,

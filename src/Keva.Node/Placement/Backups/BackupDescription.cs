@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Api;
 using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Backups.Changes;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Copies;
@@ -44,6 +45,16 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal bool? Ordered { get; init; }
 
+    /// <summary>The change files that continue the backup; null if there are none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ChainLink? Chain { get; init; }
+
+    /// <summary>If the backup was built from changes: the prefixes whose keys it lacks. Null if it lacks none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Without { get; init; }
+
     /// <summary>The parts whose keys the backup lacks.</summary>
     internal IEnumerable<string> MissingParts => Parts?.Where(part => part.IsMissing).Select(part => part.Prefix) ?? [];
 
@@ -73,6 +84,8 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
             var description = JsonSerializer.Deserialize(bytes, BackupJson.Default.BackupDescription);
             return description is { Revision: >= 0 and <= MaxRevision }
                 && BackupSpace.AreValid(description.Spaces ?? [])
+                && description.Chain?.IsValid != false
+                && (description.Without ?? []).All(prefix => prefix is { Length: > 0 })
                 && BackupRule.AreValid(description.Rules ?? [])
                 && (description.Parts ?? []).All(part => part is { IsPart: true, LastTerm: >= 0, LastIndex: >= 0 })
                     ? description

@@ -27,4 +27,7 @@ internal static partial class BackupLog
 
     [LoggerMessage(3220, LogLevel.Information, "Wrote the backup {File} at revision {Revision}")]
     public static partial void Written(ILogger logger, string file, long revision);
+
+    [LoggerMessage(3221, LogLevel.Warning, "The saved changes end at revision {Revision}, until a new backup begins them again: {Problem}")]
+    public static partial void ChainEnded(ILogger logger, long revision, string problem);
 }

@@ -48,10 +48,10 @@ internal static class BackupTransfer
         }
     }
 
-    private static Task<ChunkReading> ReadAsync(ICheckpointSnapshot snapshot, long number)
+    private static async Task<ChunkReading> ReadAsync(ICheckpointSnapshot snapshot, long number)
     {
         var reading = new TaskCompletionSource<ChunkReading>(TaskCreationOptions.RunContinuationsAsynchronously);
         snapshot.Read(number, reading.SetResult);
-        return reading.Task;
+        return await reading.Task;
     }
 }

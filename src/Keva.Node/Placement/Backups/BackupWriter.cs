@@ -61,6 +61,16 @@ internal sealed class BackupWriter : IDisposable
         return Hashed();
     }
 
+    /// <summary>Adds this many records, which <see cref="BackupRecord.Write"/> has written.</summary>
+    public ReadOnlyMemory<byte> AddEncoded(ReadOnlySpan<byte> records, int count)
+    {
+        frame.ResetWrittenCount();
+        WriteHeader(BackupFormat.Records, records.Length);
+        frame.Write(records);
+        Count += count;
+        return Hashed();
+    }
+
     public ReadOnlyMemory<byte> End()
     {
         frame.ResetWrittenCount();

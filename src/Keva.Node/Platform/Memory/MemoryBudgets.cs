@@ -40,6 +40,9 @@ internal sealed record MemoryBudgets
     /// <summary>The smallest history for Raft groups that share one order of revisions.</summary>
     public long OrderedHistoryBytes { get; init; }
 
+    /// <summary>The limit on the changes that wait for the nodes that write them into their backup directories.</summary>
+    public long ChangeFeedBytes { get; init; } = NoLimit;
+
     /// <summary>Whether the history also holds the records that its changes replaced.</summary>
     public bool KeepsPreviousValues { get; init; }
 

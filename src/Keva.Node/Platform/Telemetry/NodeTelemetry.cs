@@ -261,6 +261,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new CheckpointRule(),
         new DamagedCheckpointRule(),
         new FailingBackupRule(),
+        new StoppedChangesRule(),
         new MailboxRule(settings.MailboxDepth),
         new LaggingPeerRule(settings.PeerLagEntries),
         new QuarantineRule(),

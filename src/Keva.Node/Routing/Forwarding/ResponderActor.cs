@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Feeds;
 using Keva.Node.Platform.Fitness;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Legacy;
@@ -106,7 +107,7 @@ internal sealed class ResponderActor(ForwardingSetup setup, IActorRef coordinato
             case DescribeReplica:
                 Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(requester));
                 break;
-            case var question and (AwaitTable or CountWatches or AskKeyUsage):
+            case var question and (AwaitTable or CountWatches or AskKeyUsage or ReadFeed):
                 Context.Parent.Tell(question, ReplyTo(requester));
                 break;
             case AskSpaceStatus when replica is not null:

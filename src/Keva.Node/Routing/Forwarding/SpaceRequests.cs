@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Google.Protobuf;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Feeds;
 using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Routing.Legacy;
 using Keva.Raft;
@@ -82,6 +83,13 @@ internal static class SpaceRequests
             _ => AskKeyUsage.Instance,
             (report, _) => EncodeUsage(report),
             (_, wire, _) => DecodeUsage(wire)),
+        RequestKind.Create<ReadFeed, FeedPage>(
+            15,
+            Delivery.Survey,
+            FeedCodec.Encode,
+            FeedCodec.Decode,
+            (page, _) => FeedCodec.Encode(page),
+            (_, wire, _) => FeedCodec.Decode(wire)),
     ];
 
     private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Events;
 using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Backups.Changes;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
@@ -54,6 +55,7 @@ internal sealed class OperatorServices
         {
             Revisions = new BackupRevision(groups, Directory, clock),
         };
+        Changes = new ChangeSource(groups, Directory, Views, actors, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
     }
@@ -64,6 +66,8 @@ internal sealed class OperatorServices
 
     /// <summary>The parent of the node's actors.</summary>
     public IActorRef NodeActor => setup.NodeActor;
+
+    public ChangeSource Changes { get; }
 
     public ClusterUpgrade Upgrade { get; }
 

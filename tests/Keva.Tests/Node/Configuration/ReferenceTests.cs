@@ -143,8 +143,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 23 settings without a range: seven switches, three choices, three names, a key, a hash, two addresses, four paths, two lists.
-        Assert.Equal(Defaults().Count - 23, checkedRanges);
+        // The 25 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 4 paths, 3 lists.
+        Assert.Equal(Defaults().Count - 25, checkedRanges);
     }
 
     [Fact]

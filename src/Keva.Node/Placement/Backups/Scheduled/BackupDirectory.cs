@@ -1,40 +1,54 @@
-using Keva.Journal.Storage;
+using Keva.Node.Placement.Backups.Changes;
 
 namespace Keva.Node.Placement.Backups.Scheduled;
+
+/// <summary>The files of one node and one cluster in a backup directory, each with its size.</summary>
+internal sealed record OwnFiles(IReadOnlyDictionary<BackupName, long> Backups, IReadOnlyDictionary<ChangeFileName, long> Changes);
 
 /// <summary>
 /// The directory for scheduled backups. It may be a network mount that hangs, and a system call cannot be cancelled. So all calls run on
 /// one thread of their own, and the caller waits only for a limited time.
 /// </summary>
-internal sealed class BackupDirectory(string path, TimeProvider clock)
+/// <param name="post">Runs a call on that thread, after all earlier calls.</param>
+internal sealed class BackupDirectory(IBackupDisk disk, Action<Action> post, TimeProvider clock)
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly WorkerThread thread = new("keva-backup");
     private volatile Task lastCall = Task.CompletedTask;
     private Task overdueCall = Task.CompletedTask;
+
+    /// <summary>Use it only inside a call.</summary>
+    public IBackupDisk Disk => disk;
 
     /// <summary>Completes when all calls so far have returned.</summary>
     public Task Idle => lastCall;
 
-    public string PathOf(BackupName name) => Path.Combine(path, name.ToString());
-
-    /// <summary>Never creates the directory: it may be missing because its disk is not mounted.</summary>
-    public async Task<IReadOnlyList<BackupName>> ListAsync(string owner, CancellationToken cancellation)
+    public async Task<OwnFiles> ListAsync(string owner, CancellationToken cancellation)
     {
-        var names = new List<BackupName>();
-        await CallAsync(
-            () => names.AddRange(
-                Directory.EnumerateFiles(path).Select(file => BackupName.Parse(Path.GetFileName(file), owner)).OfType<BackupName>()),
-            cancellation);
-        return names;
+        IReadOnlyList<(string Name, long Bytes)> files = [];
+        await CallAsync(() => files = disk.List(owner), cancellation);
+        var (backups, changes) = (new Dictionary<BackupName, long>(), new Dictionary<ChangeFileName, long>());
+        foreach (var (name, bytes) in files)
+        {
+            if (BackupName.Parse(name, owner) is { } backup)
+            {
+                backups[backup] = bytes;
+            }
+            else if (ChangeFileName.Parse(name) is { } file && file.Owner == owner)
+            {
+                changes[file] = bytes;
+            }
+        }
+
+        return new OwnFiles(backups, changes);
     }
 
-    public async Task DeleteAsync(IEnumerable<BackupName> names, CancellationToken cancellation)
+    public async Task DeleteAsync<T>(IEnumerable<T> names, CancellationToken cancellation)
+        where T : notnull
     {
         foreach (var name in names)
         {
-            await CallAsync(() => File.Delete(PathOf(name)), cancellation);
+            await CallAsync(() => disk.Delete(name.ToString()!), cancellation);
         }
     }
 
@@ -63,11 +77,11 @@ internal sealed class BackupDirectory(string path, TimeProvider clock)
     }
 
     /// <summary>Runs the call after all earlier calls, however long they take. Returns the call's exception, if any.</summary>
-    public Task<Exception?> EnqueueAsync(Action call)
+    public async Task<Exception?> EnqueueAsync(Action call)
     {
         var outcome = new TaskCompletionSource<Exception?>(TaskCreationOptions.RunContinuationsAsynchronously);
         lastCall = outcome.Task;
-        thread.TryPost(() =>
+        post(() =>
         {
             try
             {
@@ -79,7 +93,7 @@ internal sealed class BackupDirectory(string path, TimeProvider clock)
                 outcome.SetResult(exception);
             }
         });
-        return outcome.Task;
+        return await outcome.Task;
     }
 
     private static IOException NoAnswer() => new("the directory does not answer");

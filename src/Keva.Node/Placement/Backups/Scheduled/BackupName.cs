@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Node.Gateway;
 
 namespace Keva.Node.Placement.Backups.Scheduled;
 
@@ -20,6 +21,8 @@ internal sealed record BackupName(string Owner, long Number, DateTimeOffset Time
     private const int MaxDigits = 18;
 
     public bool IsComplete => Extension == Complete;
+
+    public static string OwnerOf(ClusterView view) => $"{view.SelfName}-{view.ClusterId}";
 
     /// <summary>Returns null unless the owner could have written exactly this name.</summary>
     public static BackupName? Parse(string file, string owner)

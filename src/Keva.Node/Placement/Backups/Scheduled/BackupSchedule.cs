@@ -15,6 +15,9 @@ internal sealed record BackupSchedule(BackupSettings Settings)
     private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LateGrace = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ExtraDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinExtraPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxExtraPause = TimeSpan.FromMinutes(10);
 
     /// <summary>Whether the schedule knows the backups from before the node's start.</summary>
     public bool HasListing { get; private init; }
@@ -28,6 +31,12 @@ internal sealed record BackupSchedule(BackupSettings Settings)
     private TimeSpan RetryAt { get; init; }
 
     private TimeSpan RetryDelay { get; init; }
+
+    private TimeSpan ExtraAt { get; init; }
+
+    private TimeSpan ExtraRetryAt { get; init; }
+
+    private TimeSpan ExtraPause { get; init; } = MinExtraPause;
 
     private string? Problem { get; init; }
 
@@ -43,8 +52,28 @@ internal sealed record BackupSchedule(BackupSettings Settings)
         && now >= ReadyAt + (Min(StartDelay, Interval / turn.Members) * (turn.Rank + 1))
         && (LastComplete is not { } last || now >= last.At + TimeUntilTurn(last.Name.Time, turn));
 
+    /// <summary>Whether the node may write a backup out of turn, because its changes need one.</summary>
+    public bool AllowsExtra(TimeSpan now) =>
+        HasListing
+        && now >= ReadyAt + ExtraDelay
+        && now >= RetryAt && now >= ExtraRetryAt && now >= ExtraAt
+        && (LastComplete is not { } last || now >= last.At + MinExtraPause);
+
+    /// <summary>No chain could begin, so the node has left an extra backup out.</summary>
+    public BackupSchedule OnExtraSkipped(TimeSpan now) => this with { ExtraRetryAt = now + ExtraDelay };
+
+    /// <summary>Under overload, each chain ends soon. The pause after each extra backup then doubles, to limit the load.</summary>
+    public BackupSchedule OnExtraEnded(TimeSpan begun, TimeSpan now)
+    {
+        var isRepeated = ExtraAt > TimeSpan.Zero && begun - ExtraAt < ExtraPause;
+        var pause = isRepeated ? Min(2 * ExtraPause, MaxExtraPause) : MinExtraPause;
+        return this with { ExtraAt = now + pause, ExtraPause = pause };
+    }
+
     /// <summary>A group often serves again at the first retry. Otherwise, the other groups get one backup in each interval.</summary>
     public bool AcceptsPartial(TimeSpan now) => IsRetrying && (LastPartialAt is not { } last || now >= last + Interval);
+
+    public bool IsLastComplete(BackupName name) => LastComplete?.Name == name;
 
     public BackupSchedule OnReady(TimeSpan now) => ReadyAt is null ? this with { ReadyAt = now } : this;
 

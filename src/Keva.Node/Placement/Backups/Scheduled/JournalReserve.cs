@@ -20,8 +20,7 @@ internal sealed class JournalReserve(long lowDiskBytes)
     /// <param name="targetFreeBytes">The free space in the backup directory; null if it is unknown.</param>
     public string? Refuse(long bytes, DiskUsage? journal, long? targetFreeBytes)
     {
-        // A node that receives a snapshot has a checkpoint twice.
-        var reserve = Math.Max(lowDiskBytes, MinBytes) + (journal is null ? 0 : journal.JournalBytes + journal.CheckpointBytes);
+        var reserve = BytesFor(journal);
         var free = journal?.FreeBytes ?? 0;
         freeAtStart ??= free;
 
@@ -31,4 +30,12 @@ internal sealed class JournalReserve(long lowDiskBytes)
             ? $"the journal's disk has {SizeText.Format(free)} free, and a backup must leave {SizeText.Format(reserve)}"
             : null;
     }
+
+    /// <summary>How many more bytes the backup directory may take; null if that is unknown.</summary>
+    public long? FindRoom(DiskUsage? journal, long? targetFreeBytes) =>
+        targetFreeBytes is { } free ? Math.Min(free, Math.Max(free, journal?.FreeBytes ?? 0) - BytesFor(journal)) : null;
+
+    // A node that receives a snapshot has a checkpoint twice.
+    private long BytesFor(DiskUsage? journal) =>
+        Math.Max(lowDiskBytes, MinBytes) + (journal is null ? 0 : journal.JournalBytes + journal.CheckpointBytes);
 }

@@ -1,4 +1,3 @@
-using Keva.Journal.Storage;
 using Keva.Node.Base;
 using Keva.Node.Copies;
 
@@ -12,11 +11,12 @@ internal sealed class UnfinishedBackup(BackupDirectory directory, BackupName nam
     // The file is synced in steps, because one large sync would delay the journal's syncs on the same disk.
     private const int StepBytes = 4 << 20;
 
-    private readonly string path = directory.PathOf(name with { Extension = BackupName.Unfinished });
+    private readonly IBackupDisk disk = directory.Disk;
+    private readonly string unfinished = (name with { Extension = BackupName.Unfinished }).ToString();
     private bool isPublished;
 
     // Only the directory's thread uses these fields.
-    private FileStream? file;
+    private Stream? file;
     private long allowedBytes;
 
     /// <inheritdoc cref="SendBackupBytes"/>
@@ -52,10 +52,10 @@ internal sealed class UnfinishedBackup(BackupDirectory directory, BackupName nam
 
     private void Append(ReadOnlySpan<byte> bytes)
     {
-        file ??= Create();
+        file ??= disk.Create(unfinished);
         if (bytes.Length > allowedBytes)
         {
-            FileSync.FlushIfSupported(file.SafeFileHandle, path);
+            disk.Sync(file);
             allowedBytes = Math.Max(bytes.Length, StepBytes);
             if (refuseSpace(allowedBytes) is { } refusal)
             {
@@ -67,42 +67,31 @@ internal sealed class UnfinishedBackup(BackupDirectory directory, BackupName nam
         file.Write(bytes);
     }
 
-    private FileStream Create()
-    {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        return new FileStream(path, options);
-    }
-
     private void Reopen()
     {
-        FileSync.FlushIfSupported(file!.SafeFileHandle, path);
-        file.Dispose();
-        file = File.OpenRead(path);
+        disk.Sync(file!);
+        file!.Dispose();
+        file = disk.OpenRead(unfinished);
     }
 
     private void Rename()
     {
         file!.Dispose();
-        File.Move(path, directory.PathOf(name), overwrite: true);
-        DirectorySync.FlushNameIfSupported(path);
+        disk.Rename(unfinished, name.ToString());
+        disk.SyncName(name.ToString());
     }
 
     private void Discard()
     {
         file?.Dispose();
-        File.Delete(path);
+        disk.Delete(unfinished);
 
         // The rename may have been late, or not durable. If each retry left such a file, these files would displace the older backups.
-        File.Delete(directory.PathOf(name));
+        disk.Delete(name.ToString());
     }
 
     /// <summary>Reads the file on the directory's thread.</summary>
-    private sealed class Content(BackupDirectory directory, FileStream file) : UnseekableStream
+    private sealed class Content(BackupDirectory directory, Stream file) : UnseekableStream
     {
         public override bool CanRead => true;
 

@@ -18,6 +18,16 @@ internal static class BackupInstruments
             () => IfKnown(status()?.IntervalSeconds),
             "s",
             "The setting backup.interval. Missing without backup.directory.");
+        meter.CreateObservableGauge(
+            "keva_backup_changes_age_seconds",
+            () => IfKnown(status()?.Changes?.AgeSeconds),
+            "s",
+            "How long ago this node's change files last had every write. Missing without backup.changes, and before the first backup.");
+        meter.CreateObservableGauge(
+            "keva_backup_changes_reach_seconds",
+            () => IfKnown(status()?.Changes?.ReachSeconds),
+            "s",
+            "How far back this node's backups and change files can restore. Missing without backup.changes.");
     }
 
     private static IEnumerable<Measurement<long>> IfKnown(long? value) => value is { } known ? [new Measurement<long>(known)] : [];

@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Feeds;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Legacy;
@@ -8,6 +9,7 @@ using Keva.Raft;
 using Keva.Store;
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
+using Keva.Tests.Fuzzing.Targets;
 
 namespace Keva.Tests.Node.Routing.Forwarding;
 
@@ -35,6 +37,8 @@ public sealed class SpaceRequestsTests
         new EndWatch(5),
         DescribeReplica.Instance,
         new CountWatches(Bytes("a/")),
+        new ReadFeed(3, After: null),
+        new ReadFeed(0, new FeedPosition(9, 2)),
     ];
 
     internal static readonly object[] Answers =
@@ -47,6 +51,7 @@ public sealed class SpaceRequestsTests
         new SpaceSnapshotState(null, new NodeId(3), 7, new StoreMetadata(9, 2, 8, 1, 5)),
         new SpaceSnapshotChunk(null, new CheckpointChunk(2, [Saved("a"), Saved("b")], IsLast: true)),
         new WatchPage(null, [new KeyChange(KeyChangeKind.Set, 4, Record("a")), new KeyChange(KeyChangeKind.Deleted, 5, Record("b"))], 4),
+        new FeedPage(FeedState.Live, ChangeTargets.SampleChanges(), FeedPosition.After(9), new FeedHead(9, 2, 8, 7)),
     ];
 
     public static TheoryData<int> Numbers => [.. Enumerable.Range(0, Requests.Length)];

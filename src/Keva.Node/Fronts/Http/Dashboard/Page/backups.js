@@ -17,3 +17,15 @@ export function lastBackupOf(members) {
 
   return schedules.length > 0 ? 'none known' : 'no schedule';
 }
+
+/** Describes the changes that these members have saved: how old the newest one is, and how far back a restore can go. */
+export function savedChangesOf(members) {
+  const all = members.map(({ own }) => own?.backup?.changes).filter(Boolean);
+  const ages = all.map((changes) => changes.age_seconds).filter(Number.isFinite);
+  const reaches = all.map((changes) => changes.reach_seconds).filter(Number.isFinite);
+  return {
+    isOn: all.length > 0,
+    age: ages.length > 0 ? `${span(Math.min(...ages) * 1000)} ago` : 'none yet',
+    reach: reaches.length > 0 ? span(Math.max(...reaches) * 1000) : nothing,
+  };
+}

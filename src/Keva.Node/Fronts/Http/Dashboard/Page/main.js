@@ -2,7 +2,7 @@
 
 import { hasToken, openAccess, refusal } from './access.js';
 import { splitCommand } from './advice.js';
-import { lastBackupOf } from './backups.js';
+import { lastBackupOf, savedChangesOf } from './backups.js';
 import { Chart } from './chart.js';
 import { clusterOf } from './cluster.js';
 import { Connections } from './connections.js';
@@ -170,6 +170,11 @@ function showFigures(cluster) {
   setText(byId('figure-keys'), totalOf(cluster, 'keys', count));
   setText(byId('figure-bytes'), totalOf(cluster, 'bytes', bytes));
   setText(byId('figure-backup'), lastBackupOf(cluster.members));
+  const changes = savedChangesOf(cluster.members);
+  byId('figure-changes-item').hidden = !changes.isOn;
+  byId('figure-reach-item').hidden = !changes.isOn;
+  setText(byId('figure-changes'), changes.age);
+  setText(byId('figure-reach'), changes.reach);
 }
 
 /** The sum over all Raft groups. If the size of a space is unknown, the sum is only a lower bound. */

@@ -1,3 +1,4 @@
+using Keva.Node.Hosting;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Backups.Scheduled;
 using Keva.Node.Platform.Telemetry.Measuring;
@@ -30,7 +31,13 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
 
     public BackupSchedulerTests() => scheduler = new BackupScheduler(
         new BackupSettings(directory.Path, Interval, Keep: 1),
-        new BackupPorts(_ => Task.FromResult(Open()), slot, () => Views.Leading("host1"), QueryDisk, LowDiskBytes),
+        new BackupPorts(
+            _ => Task.FromResult(Open()),
+            slot,
+            () => Views.Leading("host1"),
+            () => BackupSchedulerFactory.OpenDirectory(directory.Path, time),
+            QueryDisk,
+            LowDiskBytes),
         time,
         NullLogger.Instance);
 

@@ -1,0 +1,114 @@
+using System.Globalization;
+using Keva.Node.Base.Text;
+using Keva.Node.Copies;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Placement.Backups.Moments;
+
+namespace Keva.Cli.Commands.Backups;
+
+/// <summary>Reads a backup directory for a command: shows the progress, and warns of files that cannot be used.</summary>
+internal sealed class DirectoryReader(string path, CancellationToken cancellation) : IDisposable
+{
+    private readonly ProgressLine progress = new();
+    private long bytesRead;
+
+    public BackupDisk Disk { get; } = new(path);
+
+    /// <summary>Runs a command that needs no node, and turns its failures into messages.</summary>
+    public static async Task<int> RunAsync(
+        string path, Func<DirectoryReader, CancellationToken, Task<int>> run, CancellationToken cancellation)
+    {
+        using var stop = new StopSignals(cancellation);
+        try
+        {
+            using var directory = new DirectoryReader(path, stop.Token);
+            return await run(directory, stop.Token);
+        }
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        {
+            Terminal.Error("stopped; nothing was changed");
+            return ExitCode.Failure;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            Terminal.Error(Terminal.OneLine(exception.Message));
+            return ExitCode.Failure;
+        }
+    }
+
+    /// <exception cref="IOException">The path is no directory, or its files cannot be read.</exception>
+    public async Task<BackupCatalog> ReadCatalogAsync()
+    {
+        if (!Directory.Exists(path))
+        {
+            throw new IOException(File.Exists(path) || path == "-"
+                ? $"{BackupFile.NameOf(path)} is no directory. Name the directory with the backups and their changes"
+                : $"there is no directory {path}");
+        }
+
+        try
+        {
+            var catalog = await BackupCatalog.ReadAsync(Disk, cancellation);
+            Warn(catalog.Unreadable);
+            return catalog;
+        }
+        catch (UnauthorizedAccessException exception)
+        {
+            throw new IOException($"{exception.Message} Only the node's user and root may read backups", exception);
+        }
+    }
+
+    /// <param name="id">Null to choose the only cluster that has keys.</param>
+    public async Task<ClusterFiles> ChooseClusterAsync(string? id) => ClusterChoice.Choose(Disk, await ReadCatalogAsync(), id);
+
+    /// <summary>Writes a backup of the moment. If the backup that it starts from is damaged, tries the others.</summary>
+    /// <param name="restart">Empties the target. Returns false if that is impossible.</param>
+    /// <param name="prefix">Only the keys with this prefix are written.</param>
+    public async Task<BackupSummary> BuildAsync(
+        ClusterFiles cluster, RestoreTarget moment, Stream target, Func<bool> restart, ReadOnlyMemory<byte> prefix = default)
+    {
+        while (true)
+        {
+            var point = new MomentFinder(Disk, cluster, OnFrame).Find(moment);
+            Warn(point.Warnings);
+            using var builder = new BackupBuilder(Disk, point, progress.Print) { Prefix = prefix };
+            try
+            {
+                var description = await builder.BuildAsync(target, cancellation);
+                return new BackupSummary(description, builder.Keys, builder.Bytes);
+            }
+            catch (BackupException damage) when (restart())
+            {
+                // Another backup must lead to the same state, and not silently to an older one.
+                Warn([damage.Message]);
+                cluster = cluster.Without(point.Backup);
+                moment = new RestoreTarget(Revision: point.Moment.Revision);
+            }
+            finally
+            {
+                progress.Clear();
+            }
+        }
+    }
+
+    public void OnFrame(int bytes)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        bytesRead += bytes;
+        progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"searching the changes: {SizeText.Short(bytesRead)}"));
+    }
+
+    public void Warn(IEnumerable<string> problems)
+    {
+        progress.Clear();
+        foreach (var problem in problems)
+        {
+            Terminal.Error($"warning: {Terminal.OneLine(problem)}");
+        }
+    }
+
+    /// <summary>Makes room for other output.</summary>
+    public void ClearProgress() => progress.Clear();
+
+    public void Dispose() => progress.Dispose();
+}

@@ -1,0 +1,166 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Keva.Cli.Commands.ImportExport;
+using Keva.Client;
+using Keva.Node.Copies;
+using Keva.Node.Placement.Backups.Changes;
+
+namespace Keva.Cli.Commands.Backups;
+
+/// <summary>
+/// The writes that make a prefix what it was, and the keys as they are now. Both come from one listing, and each write names the revision
+/// that the listing saw. So the restore overwrites no value that it has not saved. Temporary files hold both, however many keys there are.
+/// </summary>
+internal sealed class ReplacementPlan(string prefix, TimeProvider clock) : IDisposable
+{
+    // A list rounds times to live, and the clocks of this machine and of the nodes differ.
+    private const long DeadlineToleranceMilliseconds = 5000;
+
+    private readonly FileStream writes = BackupFile.CreateTemporary();
+
+    /// <summary>The keys as they are now, in the format of <c>keva export</c>. Only complete once the comparison has ended.</summary>
+    public FileStream Present { get; } = BackupFile.CreateTemporary();
+
+    /// <summary>How many keys get an earlier value, or return.</summary>
+    public long Changed { get; private set; }
+
+    public long Deleted { get; private set; }
+
+    public long Unchanged { get; private set; }
+
+    /// <summary>How many keys do not return, because they have expired since.</summary>
+    public long Expired { get; private set; }
+
+    /// <summary>How many keys stay as they are, because they belong to a session, or because the backup leaves them out.</summary>
+    public long Spared { get; private set; }
+
+    public long Count => Changed + Deleted;
+
+    /// <param name="backup">Its description has been read.</param>
+    /// <exception cref="IOException">The backup is damaged, or a temporary file cannot be written.</exception>
+    /// <exception cref="KevaException">The cluster cannot list the keys.</exception>
+    public async Task CompareAsync(BackupReader backup, LeftOutPrefixes leftOut, KevaClient cluster, CancellationToken cancellation)
+    {
+        using var progress = new ProgressLine();
+        using var plan = new BinaryWriter(writes, Encoding.UTF8, leaveOpen: true);
+        await using var earlier = new BackupKeys(backup, prefix, clock).ReadAsync(cancellation).GetAsyncEnumerator(cancellation);
+        var hasEarlier = await earlier.MoveNextAsync();
+        await foreach (var present in ListAsync(cluster, cancellation))
+        {
+            var name = present.Bytes ?? Encoding.UTF8.GetBytes(present.Key);
+            for (; hasEarlier && NameOf(earlier.Current).SequenceCompareTo(name) < 0; hasEarlier = await earlier.MoveNextAsync())
+            {
+                Plan(plan, earlier.Current, present: null);
+            }
+
+            BackupKey? match = hasEarlier && NameOf(earlier.Current).SequenceEqual(name) ? earlier.Current : null;
+            hasEarlier = match is null ? hasEarlier : await earlier.MoveNextAsync();
+            if (present.IsOfSession || leftOut.Contains(name))
+            {
+                Spared++;
+            }
+            else
+            {
+                Plan(plan, match, present);
+            }
+
+            progress.Print(() => string.Create(CultureInfo.InvariantCulture, $"comparing: {Count + Unchanged} keys"));
+        }
+
+        for (; hasEarlier; hasEarlier = await earlier.MoveNextAsync())
+        {
+            Plan(plan, earlier.Current, present: null);
+        }
+    }
+
+    /// <summary>The writes, each with the time to live that is left now. A key that has expired meanwhile is deleted.</summary>
+    public IEnumerable<ImportedEntry> ReadWrites()
+    {
+        writes.Position = 0;
+        using var plan = new BinaryReader(writes, Encoding.UTF8, leaveOpen: true);
+        for (var left = Count; left > 0; left--)
+        {
+            var (key, value) = (plan.ReadBytes(plan.ReadInt32()), plan.ReadBytes(plan.ReadInt32()));
+            var (revision, endsAt, isDeletion) = (plan.ReadInt64(), plan.ReadInt64(), plan.ReadBoolean());
+            var timeLeft = endsAt - clock.GetUtcNow().ToUnixTimeMilliseconds();
+            var timeToLive = endsAt == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{timeLeft}ms");
+            yield return ImportedEntry.Create(key, value, timeToLive) with
+            {
+                ExpectedRevision = revision,
+                IsDeletion = isDeletion || (endsAt != 0 && timeLeft <= 0),
+            };
+        }
+    }
+
+    public void Dispose()
+    {
+        writes.Dispose();
+        Present.Dispose();
+    }
+
+    private static byte[] NameOf(BackupKey key) => key.Entry.Bytes ?? Encoding.UTF8.GetBytes(key.Entry.Key);
+
+    private async IAsyncEnumerable<KevaKey> ListAsync(KevaClient cluster, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var range = new KevaRange { Prefix = prefix, WithValues = true };
+        do
+        {
+            var page = await cluster.ListPageAsync(range, cancellation);
+            var lines = new ExportLines();
+            foreach (var key in page.Keys)
+            {
+                if (!key.IsOfSession && key.TimeToLive != TimeSpan.Zero)
+                {
+                    lines.Add(key);
+                }
+
+                yield return key;
+            }
+
+            Present.Write(lines.Written);
+            range = range.NextRange(page);
+        }
+        while (range.After is not null);
+    }
+
+    private void Plan(BinaryWriter plan, BackupKey? earlier, KevaKey? present)
+    {
+        if (earlier is { } same && present is not null && IsAsItWas(same, present))
+        {
+            Unchanged++;
+            return;
+        }
+
+        Expired += earlier is { HasExpired: true } ? 1 : 0;
+        if (earlier is { HasExpired: false } wanted)
+        {
+            Changed++;
+            Write(plan, NameOf(wanted), wanted, present?.Revision ?? 0);
+        }
+        else if (present is not null)
+        {
+            Deleted++;
+            Write(plan, present.Bytes ?? Encoding.UTF8.GetBytes(present.Key), wanted: null, present.Revision);
+        }
+    }
+
+    // A key that was renewed since keeps its later deadline.
+    private bool IsAsItWas(BackupKey earlier, KevaKey present) =>
+        present.Value.Span.SequenceEqual(earlier.Entry.Value) && (present.TimeToLive is { } left
+            ? earlier.EndsAt != 0 && (clock.GetUtcNow() + left).ToUnixTimeMilliseconds() >= earlier.EndsAt - DeadlineToleranceMilliseconds
+            : earlier.EndsAt == 0);
+
+    private static void Write(BinaryWriter plan, byte[] key, BackupKey? wanted, long revision)
+    {
+        foreach (var bytes in (ReadOnlySpan<byte[]>)[key, wanted?.Entry.Value ?? []])
+        {
+            plan.Write(bytes.Length);
+            plan.Write(bytes);
+        }
+
+        plan.Write(revision);
+        plan.Write(wanted?.EndsAt ?? 0);
+        plan.Write(wanted is null);
+    }
+}

@@ -1,0 +1,132 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using Keva.Node.Offline;
+using Keva.Store.Commands;
+
+namespace Keva.Cli.Commands.Backups;
+
+/// <summary>The options of <c>keva restore</c>, and which of them need each other.</summary>
+internal sealed class RestoreOptions
+{
+    public RestoreOptions()
+    {
+        Version.CustomParser = ParseVersion;
+        Prefix.Validators.Add(ValidatePrefix);
+        Needs(Replace, Prefix, "--replace needs --prefix");
+        Needs(Save, Replace, "--save needs --replace");
+        Needs(Moment.Cluster, Moment.Until, "--cluster needs --until");
+    }
+
+    public Argument<string[]> File { get; } = new("file")
+    {
+        Description = "the backup file, or '-' to read standard input; with --until, a backup directory",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    public MomentOptions Moment { get; } = new();
+
+    public Option<string?> Directory { get; } = new("--working-directory")
+    {
+        HelpName = "directory",
+        Description = "a new or empty directory in which the new node will keep its data",
+    };
+
+    public Option<string> Identity { get; } = new("--node-identity")
+    {
+        HelpName = "name",
+        Description = "the name of the new node",
+        DefaultValueFactory = _ => "keva",
+    };
+
+    public Option<string[]> Without { get; } = new("--without")
+    {
+        HelpName = "prefix",
+        Description = "do not restore keys that have this prefix; may be repeated",
+        DefaultValueFactory = _ => [],
+    };
+
+    public Option<int?> Version { get; } = new("--command-version")
+    {
+        HelpName = "number",
+        Description = "give the new cluster a lower command version than the latest, so that an older release can run it",
+    };
+
+    public Option<string?> Space { get; } = new("--space")
+    {
+        HelpName = "prefix",
+        Description = "restore only the keys of this space, into a running cluster",
+    };
+
+    public Option<bool> Spread { get; } = new("--spread")
+    {
+        Description = "restore all keys into an empty, running cluster, and spread them",
+    };
+
+    public Option<bool> Missing { get; } = new("--missing") { Description = "write only the keys that the running cluster lacks" };
+
+    public Option<bool> Replace { get; } = new("--replace") { Description = "with --prefix: also overwrite and delete keys" };
+
+    public Option<string?> Prefix { get; } = new("--prefix")
+    {
+        HelpName = "prefix",
+        Description = "with --missing or --replace: restore only the keys that have this prefix",
+    };
+
+    public Option<string?> Save { get; } = new("--save")
+    {
+        HelpName = "file",
+        Description = "with --replace: a new file for the present keys (default: keva-replaced-TIME.jsonl)",
+    };
+
+    public Option<bool> Yes { get; } = new("--yes")
+    {
+        Description = "accept a backup that lacks parts; with --space: give up a surviving replica that may be newer than the backup; "
+            + "with --replace: do not ask",
+    };
+
+    public void AddTo(Command command)
+    {
+        command.Add(File);
+        Option[] all =
+            [Moment.Until, Moment.Cluster, Directory, Identity, Without, Version, Space, Spread, Missing, Replace, Prefix, Save, Yes];
+        Array.ForEach(all, command.Add);
+    }
+
+    private static void Needs(Option option, Option other, string error) => option.Validators.Add(given =>
+    {
+        if (!given.Implicit && given.GetResult(other) is null or { Implicit: true })
+        {
+            given.AddError(error);
+        }
+    });
+
+    private void ValidatePrefix(OptionResult given)
+    {
+        if (given.GetValue(Missing) == given.GetValue(Replace) || given.GetResult(Space) is not null)
+        {
+            given.AddError("--prefix needs --missing or --replace, and cannot be combined with --space");
+        }
+        else if (given.Tokens is [{ Value: "" }])
+        {
+            given.AddError(given.GetValue(Missing)
+                ? "--prefix is empty. To restore all missing keys, leave the option out"
+                : "--prefix is empty. To replace all keys, restore a new cluster");
+        }
+    }
+
+    private int? ParseVersion(ArgumentResult given)
+    {
+        var (min, max) = (ClusterRestore.MinCommandVersion, CommandVersions.Latest);
+        if (!int.TryParse(given.Tokens[^1].Value, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
+        {
+            given.AddError(string.Create(CultureInfo.InvariantCulture, $"--command-version must be a number from {min} to {max}"));
+        }
+        else if (given.GetResult(Directory) is null)
+        {
+            given.AddError("--command-version needs --working-directory, because a running cluster keeps its version");
+        }
+
+        return number;
+    }
+}

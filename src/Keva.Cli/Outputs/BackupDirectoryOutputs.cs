@@ -1,0 +1,21 @@
+namespace Keva.Cli.Outputs;
+
+/// <summary><c>keva backup list</c>.</summary>
+internal sealed record BackupListOutput(IReadOnlyList<ListedClusterOutput> Clusters);
+
+internal sealed record ListedClusterOutput(
+    string Cluster, string ClusterId, IReadOnlyList<ListedBackupOutput> Backups, IReadOnlyList<SpanOutput> Spans);
+
+/// <param name="Complete">False if the backup lacks a space or a part.</param>
+internal sealed record ListedBackupOutput(string File, string Node, DateTime Time, long Revision, long Bytes, bool Complete);
+
+/// <summary>A span of moments that can be restored from the files of one node.</summary>
+/// <param name="Without">The prefixes whose keys the span lacks.</param>
+/// <param name="Damage">Why the span ends before its chain does.</param>
+internal sealed record SpanOutput(
+    string Node, DateTime From, long FromRevision, DateTime To, long ToRevision, IReadOnlyList<string> Without, string? Damage);
+
+/// <summary>A line of <c>keva backup history</c>.</summary>
+/// <param name="Change">set, deleted or expired.</param>
+/// <param name="FromBackup">Whether only a backup shows the change, so that it may be much older than the time.</param>
+internal sealed record PastValueOutput(string Change, long Revision, DateTime Time, bool FromBackup, string? Val, string? Val64);

@@ -1,0 +1,119 @@
+using System.Globalization;
+using System.Net;
+using System.Text;
+using System.Text.RegularExpressions;
+using Keva.Cluster.Tests.Harness;
+using Xunit.Abstractions;
+using static Keva.Cluster.Tests.Backups.ChangeSteps;
+
+namespace Keva.Cluster.Tests.Backups;
+
+/// <summary>Somebody overwrites a prefix by mistake, and <c>keva restore --replace</c> makes it what it was.</summary>
+public sealed partial class ReplaceTests(ITestOutputHelper output) : IDisposable
+{
+    private readonly TemporaryDirectory directory = new();
+    private readonly TemporaryDirectory backups = new();
+
+    public void Dispose()
+    {
+        directory.Dispose();
+        backups.Dispose();
+    }
+
+    [Fact]
+    public async Task One_command_makes_a_prefix_what_it_was_and_spares_all_other_keys()
+    {
+        string[] settings = [.. SettingsFor(backups.Path), "store.evict-prefixes=a/cache/"];
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings);
+        var node = cluster.Nodes[0];
+        await node.WaitUntilChangesAreSavedAsync();
+        await SetAsync(node, "old", "a/changed", "a/deleted", "a/same", "a/bound", "a/cache/1", "b/other");
+        await PutAsync(node, "a/lasting", "old", "?ttl=1h");
+        await node.SpreadAsync(parts: 2);
+        await node.WaitForEndOfMoveAsync();
+        var moment = await PutAsync(node, "a/expired", "old", "?ttl=1s");
+        var created = await node.Client.SendAsync(HttpMethod.Post, "/v1/sessions", """{"ttl":"5m"}"""u8.ToArray());
+        var session = created.Json.GetProperty("id").GetString();
+        await PutAsync(node, "a/bound", "new", $"?session={session}");
+        await PutAsync(node, "a/ephemeral", "new", $"?session={session}");
+        Assert.True((await node.Client.DeleteAsync("a/deleted")).IsSuccess);
+        await Eventually.BecomesTrueAsync(async () => (await node.Client.GetAsync("a/expired")).Text == "", "the key expires");
+        await WaitForRevisionAsync(backups.Path, await SetAsync(node, "new", "a/changed", "a/added", "a/lasting", "a/cache/1", "b/other"));
+
+        var unconfirmed = await node.OperateAsync(Replace(moment, "saved"));
+        Assert.Equal(1, unconfirmed.ExitCode);
+        Assert.Matches("3 keys to change, 1 to delete, 1 are as they were; 1 have expired since.*; 3 stay", unconfirmed.Output);
+        Assert.Equal("new", (await node.Client.GetAsync("a/changed")).Text);
+        await node.DoAsync([.. Replace(moment, "saved"), "--yes"]);
+
+        Assert.Equal("old old old old", await GetAsync(node, "a/changed", "a/deleted", "a/same", "a/lasting"));
+        Assert.Equal("new new new new", await GetAsync(node, "a/bound", "a/ephemeral", "a/cache/1", "b/other"));
+        Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("a/added")).Status);
+        Assert.Contains("\"ttl\":\"35", await node.DoAsync("export", "a/lasting"), StringComparison.Ordinal);
+        Assert.Contains("""{"key":"a/added","val":"new"}""", await File.ReadAllTextAsync(directory.Sub("saved")), StringComparison.Ordinal);
+        Assert.Contains("exists", (await node.OperateAsync([.. Replace(moment, "saved"), "--yes"])).Errors, StringComparison.Ordinal);
+
+        await WaitForRevisionAsync(backups.Path, (await node.Client.GetAsync("a/changed")).TaggedRevision);
+        var history = await KevaProcess.RunAsync("backup", "history", backups.Path, "a/changed");
+        Assert.Equal(["old", "new", "old"], history.Output.Trim().Split('\n').Select(line => line.Split(' ')[^1]));
+    }
+
+    [Fact]
+    public async Task The_printed_command_finishes_an_interrupted_replacement()
+    {
+        const int Keys = 5000;
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: SettingsFor(backups.Path));
+        var node = cluster.Nodes[0];
+        await node.WaitUntilChangesAreSavedAsync();
+        await BulkLoad.RunAsync([node.UserPort], connections: 8, Keys, "old"u8.ToArray());
+        await WaitForRevisionAsync(backups.Path, await SetAsync(node, "x", "other"));
+        var before = DateTime.UtcNow.ToString("o", CultureInfo.InvariantCulture);
+        var mistake = await node.Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=bulk/");
+        await WaitForRevisionAsync(backups.Path, mistake.Revision);
+
+        string[] replace = ["restore", backups.Path, "--until", before, "--prefix", "bulk/", "--replace", "--yes"];
+        await using var first = KevaProcess.Start([.. replace, "--save", directory.Sub("1"), "--address", node.Url]);
+        await Eventually.BecomesTrueAsync(() => Continuation().IsMatch(first.Output), "the command prints how to finish");
+        await first.KillAsync();
+        var command = Continuation().Match(first.Output).Groups["arguments"].Value.Split(' ');
+        var second = await KevaProcess.RunAsync([.. command, "--save", directory.Sub("2")]);
+
+        Assert.True(second.ExitCode == 0, second.Errors);
+        Assert.DoesNotContain(before, command, StringComparer.Ordinal);
+        Assert.Equal(Keys, (await node.DoAsync("export", "bulk/")).AsSpan().Count("old"));
+    }
+
+    [Theory]
+    [InlineData("--until", "10m", "--replace")]
+    [InlineData("--until", "10m", "--prefix", "a/", "--replace", "--missing")]
+    [InlineData("--until", "10m", "--prefix", "a/", "--replace", "--spread")]
+    [InlineData("--until", "10m", "--prefix", "", "--replace")]
+    [InlineData("--until", "14:03", "--prefix", "a/", "--replace")]
+    [InlineData("--until", "2027-01-05", "14:03", "--prefix", "a/", "--replace")]
+    [InlineData("--cluster", "00aa", "--missing")]
+    public async Task Options_that_do_not_fit_together_are_refused(params string[] options)
+    {
+        var unused = FormattableString.Invariant($"http://127.0.0.1:{FreePorts.Next()}");
+
+        Assert.Equal(2, (await KevaProcess.RunAsync(["restore", backups.Path, "--address", unused, .. options])).ExitCode);
+    }
+
+    [GeneratedRegex(@"finish it with: keva (?<arguments>.*)\n", RegexOptions.None, matchTimeoutMilliseconds: -1)]
+    private static partial Regex Continuation();
+
+    private static async Task<long> PutAsync(NodeUnderTest node, string key, string value, string query = "")
+    {
+        var answer = await node.Client.SendAsync(HttpMethod.Put, NodeClient.PathOf(key) + query, Encoding.UTF8.GetBytes(value));
+        Assert.True(answer.IsSuccess, answer.ToString());
+        return answer.Revision;
+    }
+
+    private static async Task<long> SetAsync(NodeUnderTest node, string value, params string[] keys) =>
+        (await Task.WhenAll(keys.Select(key => PutAsync(node, key, value)))).Max();
+
+    private static async Task<string> GetAsync(NodeUnderTest node, params string[] keys) =>
+        string.Join(' ', (await Task.WhenAll(keys.Select(key => node.Client.GetAsync(key)))).Select(answer => answer.Text));
+
+    private string[] Replace(long revision, string saved) =>
+        ["restore", backups.Path, "--until", $"{revision}", "--prefix", "a/", "--replace", "--save", directory.Sub(saved)];
+}

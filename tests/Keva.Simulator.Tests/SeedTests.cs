@@ -24,6 +24,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         RangePlan.SeedsFrom(1).First(),
         OrderPlan.SeedsFrom(1).First(),
         TransactionPlan.SeedsFrom(1).First(),
+        BackupPlan.SeedsFrom(1).First(),
         .. Enumerable.Range(1, 5),
     ]);
 

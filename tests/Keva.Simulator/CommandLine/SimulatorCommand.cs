@@ -24,6 +24,7 @@ internal static class SimulatorCommand
         var order = new Option<bool>("--order") { Description = "Take only seeds that test the one order of revisions." };
         var ranges = new Option<bool>("--ranges") { Description = "Take only seeds with etcd's transactions and leases." };
         var transactions = new Option<bool>("--transactions") { Description = "Take only seeds that test transactions over groups." };
+        var backups = new Option<bool>("--backups") { Description = "Take only seeds with scheduled backups and their changes." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
         var threads = new Option<int>("--threads")
@@ -50,7 +51,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            stalls, rollbacks, transactions, awake,
+            stalls, rollbacks, transactions, backups, awake,
         };
         root.SetAction(result =>
         {
@@ -67,6 +68,7 @@ internal static class SimulatorCommand
             all = result.GetValue(order) ? OrderPlan.SeedsFrom(from) : all;
             all = result.GetValue(ranges) ? RangePlan.SeedsFrom(from) : all;
             all = result.GetValue(transactions) ? TransactionPlan.SeedsFrom(from) : all;
+            all = result.GetValue(backups) ? BackupPlan.SeedsFrom(from) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
@@ -122,6 +124,7 @@ internal static class SimulatorCommand
             || seeds.All(RangePlan.OwnsSeed)
             || seeds.All(RollbackPlan.OwnsSeed)
             || seeds.All(TransactionPlan.OwnsSeed)
+            || seeds.All(BackupPlan.OwnsSeed)
             || seeds.All(OrderPlan.OwnsSeed);
         var missing = isOneKind ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)

@@ -65,6 +65,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if the run does not concentrate on transactions over several groups.</summary>
     public TransactionPlan? Transactions { get; private init; }
 
+    /// <summary>Null if no node writes scheduled backups.</summary>
+    public BackupPlan? Backups { get; private init; }
+
     /// <summary>Whether the nodes' counters of revisions jump and stand still.</summary>
     public bool HasErraticCounters { get; private init; }
 
@@ -90,6 +93,7 @@ internal sealed record SimulationPlan
         plan = OrderPlan.OwnsSeed(seed)
             ? plan.With(OrderPlan.Draw(new SeededRandom(seed ^ 0x0de4)))
             : plan.WithOrderDetails(new SeededRandom(seed ^ 0x0de4));
+        plan = BackupPlan.OwnsSeed(seed) ? plan.With(BackupPlan.Draw(new SeededRandom(seed ^ 0xbac))) : plan;
         return TransactionPlan.OwnsSeed(seed) ? plan.With(TransactionPlan.Draw(new SeededRandom(seed ^ 0x2bc))) : plan;
     }
 
@@ -110,7 +114,7 @@ internal sealed record SimulationPlan
     /// <summary>Whether all values of this key are unique numbers, so that the rules can check the key's history.</summary>
     public bool HasNumberedValue(ReadOnlyMemory<byte> key) => IsScripted
         ? ClientHistory.IsOf(key.Span)
-        : this is { Cache: null, Ranges: null, Order: null, Stalls: null, Transactions: null };
+        : this is { Cache: null, Ranges: null, Order: null, Stalls: null, Transactions: null, Backups: null };
 
     /// <param name="random">The random generator for the parts that the plan has always had.</param>
     /// <param name="laterRandom">A separate generator for later additions, so that known seeds still give the same runs.</param>
@@ -209,6 +213,18 @@ internal sealed record SimulationPlan
         Transactions = transactions,
         HasErraticCounters = transactions.HasErraticCounters,
     };
+
+    public SimulationPlan With(BackupPlan backups)
+    {
+        var plan = WithHealthy(backups.Nodes, int.MaxValue);
+        return plan with
+        {
+            Backups = backups,
+            HasErraticCounters = backups.HasErraticCounters,
+            Settings = plan.Settings with { Store = plan.Settings.Store with { EmptyGroupLifetime = Settings.Store.EmptyGroupLifetime } },
+            Capacity = new CapacityPlan(MemoryBudgets.Unlimited with { ChangeFeedBytes = backups.FeedBytes }, LimitStep: 0),
+        };
+    }
 
     public SimulationPlan WithOrderDetails(SeededRandom random)
     {

@@ -9,7 +9,9 @@ internal sealed record PlantedBug(string Name, string Area, string What, int? Se
 {
     /// <summary>The options that choose the seeds which can catch the bug; empty if any seed can.</summary>
     public string[] SeedOptions =>
-        Area is "moves" or "repairs" or "caches" or "ranges" or "order" or "stalls" or "rollbacks" or "transactions" ? [$"--{Area}"] : [];
+        Area is "moves" or "repairs" or "caches" or "ranges" or "order" or "stalls" or "rollbacks" or "transactions" or "backups"
+            ? [$"--{Area}"]
+            : [];
 }
 
 /// <summary>A change at one site of the product. It has an effect while the bug is active.</summary>

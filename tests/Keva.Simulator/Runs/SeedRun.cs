@@ -1,4 +1,5 @@
 using Keva.Linearizability;
+using Keva.Simulator.Backups;
 using Keva.Simulator.Caches;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
@@ -93,6 +94,10 @@ internal static class SeedRun
         else if (cluster.Plan.Transactions is { } transactions)
         {
             new TransactionRun(cluster, transactions, random).Run();
+        }
+        else if (cluster.Plan.Backups is { } backups)
+        {
+            new BackupRun(cluster, backups, random).Run();
         }
         else
         {

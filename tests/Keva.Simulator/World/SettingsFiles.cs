@@ -26,6 +26,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
         {
             Identity = machine.Name,
             WorkingDirectory = machine.Name,
+            Backup = machine.Number <= plan.Backups?.Writers ? plan.Backups.Settings : null,
             PeerEndpoint = machine.PeerAddress,
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),

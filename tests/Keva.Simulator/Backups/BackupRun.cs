@@ -1,0 +1,227 @@
+using System.Text;
+using Keva.Api;
+using Keva.Node.Copies;
+using Keva.Node.Routing;
+using Keva.Simulator.Actors;
+using Keva.Simulator.Faults;
+using Keva.Simulator.Losses;
+using Keva.Simulator.Plans;
+using Keva.Simulator.Ranges;
+using Keva.Simulator.Situations;
+using Keva.Simulator.World;
+using Keva.Store;
+using Keva.Store.Commands;
+using static Keva.Simulator.Backups.BackupClients;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Backups;
+
+/// <summary>
+/// Nodes write scheduled backups and changes, while keys move, nodes and the directory fail, and a space is deleted, restored or rebuilt.
+/// In the end all nodes lose power under load, and the <see cref="RestoreJudge"/> reads the directory.
+/// </summary>
+internal sealed class BackupRun
+{
+    private static readonly byte[] SpaceName = Encoding.UTF8.GetBytes(SpacePrefix);
+
+    private readonly SimulatedCluster cluster;
+    private readonly BackupPlan plan;
+    private readonly SeededRandom random;
+    private readonly OperatorTerminal terminal;
+    private readonly ServiceCaller caller;
+    private readonly SingleNodeFaults nodes;
+    private readonly BackupClients clients;
+    private readonly BackupWriters writers;
+    private int running;
+
+    public BackupRun(SimulatedCluster cluster, BackupPlan plan, SeededRandom random)
+    {
+        (this.cluster, this.plan, this.random) = (cluster, plan, random);
+        terminal = new OperatorTerminal(cluster);
+        caller = new ServiceCaller(cluster, random.Fork());
+        nodes = new SingleNodeFaults(cluster, terminal, random.Fork());
+        clients = new BackupClients(cluster, caller, random.Fork());
+        writers = new BackupWriters(cluster, plan, random.Fork());
+    }
+
+    private Space? PresentSpace => nodes.AnyNode.Spaces.Table.Named(SpacePrefix);
+
+    public void Run()
+    {
+        nodes.StartAll();
+        cluster.World.Execute(writers.Start);
+        terminal.Await("all nodes are ready", nodes.AreAllReady);
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
+        cluster.World.Execute(nodes.AnyNode.TryUpgrade);
+        terminal.Await("the upgrade", () => cluster.Running.All(node => node.Views.Current.CommandVersion == CommandVersions.Latest));
+        Start(clients.WriteAsync, clients.WriteAsync, clients.RenewAsync, clients.DeleteManyAsync, clients.DownloadAsync);
+        AwaitCurrentChanges();
+        for (var step = 0; step < plan.Steps; step++)
+        {
+            random.Pick<Action>([Move, Move, Move, ChangeSpace, ChangeSpace, Repair, DisturbNode, DisturbNode, DisturbDirectory])();
+            cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)));
+        }
+
+        terminal.Await("the move ends", () => cluster.Running.All(node => node.Spaces.Table.Layout.IsSettled));
+        CheckIdleCluster();
+        LoseAllNodes();
+    }
+
+    private void AwaitCurrentChanges() => Require(
+        cluster.World.RunUntil(() => writers.AreCurrent, TimeSpan.FromMinutes(6)),
+        "backups: the changes begin again after a fault",
+        $"{string.Join("; ", writers.Statuses.Select(status => status?.ToString()))}");
+
+    private void CheckIdleCluster()
+    {
+        caller.IsOver = true;
+        terminal.Await("the clients have ended", () => running == 0);
+        terminal.Await("the emptied groups have ended", () => cluster.Running.All(node => IsAtRest(node.Spaces.Table)));
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(8));
+        AwaitCurrentChanges();
+
+        // Sessions end late after an election, and replicas may still move. Both take revisions.
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            var before = writers.ChangeBytes;
+            cluster.World.AdvanceBy(TimeSpan.FromSeconds(3));
+            if (writers.ChangeBytes <= before)
+            {
+                return;
+            }
+        }
+
+        Require(false, "backups: an idle cluster writes no changes", $"the change files keep growing");
+    }
+
+    private static bool IsAtRest(SpaceTable table) => table.All.All(space => space.IsSettled && table.Layout.Groups.Contains(space.Name));
+
+    private void LoseAllNodes()
+    {
+        caller.IsOver = false;
+        var from = cluster.World.Now;
+        Start(clients.WriteAsync, clients.RenewAsync, clients.DownloadAsync);
+        cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(6)));
+        var lostAt = cluster.World.Now;
+        var clocks = writers.Processes.Select(process => (process.Name, Time: process.Host.TimeProvider.GetUtcNow())).ToArray();
+        caller.IsOver = true;
+        cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Crash));
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(1));
+
+        var judge = new RestoreJudge(cluster, writers.Disk, clients, random.Fork());
+        judge.CompareBackups();
+        judge.CheckRenewals(clocks[0].Time);
+        foreach (var (writer, time) in clocks)
+        {
+            judge.CheckTimes(writer, at => time - (lostAt - at), from, lostAt);
+        }
+    }
+
+    private void Move() => random.Pick<Func<bool>>(
+    [
+        Spread,
+        Spread,
+        () => terminal.Change(nodes.AnyNode, "unspread", async all => (await all.Layouts.UnspreadAsync(Moving, isDryRun: false)).Failure),
+        () => terminal.Change(nodes.AnyNode, "move into a space", all => all.Layouts.MoveIntoSpaceAsync(Moving, Space.DefaultReplicas)),
+    ])();
+
+    private bool Spread() => terminal.Change(nodes.AnyNode, "spread", async services =>
+        (await services.Layouts.SpreadAsync(new SpreadRequest { Prefix = Moving, Parts = random.Between(1, 3) })).Failure);
+
+    private void ChangeSpace()
+    {
+        if (PresentSpace is null)
+        {
+            terminal.Change(nodes.AnyNode, "create the space", async services =>
+            {
+                var isEmpty = await services.Spaces.CreateAsync(SpaceName, force: true, movesKeys: false, Space.DefaultReplicas) is null;
+                return isEmpty ? null : await services.Layouts.MoveIntoSpaceAsync(SpacePrefix, Space.DefaultReplicas);
+            });
+        }
+        else
+        {
+            terminal.Change(nodes.AnyNode, "delete the space", services => services.Spaces.DeleteAsync(SpaceName));
+        }
+    }
+
+    /// <summary>Changes the past of the space. Raft's rules end here, because they know no such groups.</summary>
+    private void Repair()
+    {
+        if (PresentSpace is not { IsSettled: true } space || !nodes.AnyNode.Spaces.Table.Layout.IsSettled || clients.Downloads.Count == 0)
+        {
+            ChangeSpace();
+            return;
+        }
+
+        cluster.ChecksRules = false;
+        if (plan.Nodes == 5 && random.Chance(0.5))
+        {
+            Rebuild([.. cluster.Machines.Where(machine => SpaceMembers.Possible(space).Contains(machine.Node))]);
+            return;
+        }
+
+        // Clients must not write under the prefix meanwhile, or the space cannot return.
+        var backup = clients.Downloads[^1];
+        caller.IsOver = true;
+        terminal.Await("the clients have ended", () => running == 0);
+        terminal.Change(nodes.AnyNode, "delete the space", services => services.Spaces.DeleteAsync(SpaceName));
+        cluster.World.RunUntil(() => cluster.Running.All(node => node.Spaces.Table.Named(SpacePrefix) is null), TimeSpan.FromSeconds(10));
+        terminal.Change(nodes.AnyNode, "restore the space", async services =>
+        {
+            using var file = new BackupReader(new MemoryStream(backup), "the backup");
+            return await services.Recovery.RestoreAsync(SpaceName, file, await file.BeginAsync(default), force: true, default);
+        });
+        caller.IsOver = false;
+        Start(clients.WriteAsync, clients.WriteAsync, clients.RenewAsync, clients.DeleteManyAsync, clients.DownloadAsync);
+    }
+
+    /// <summary>The space loses its majority, and continues from a replica that lacks the last writes.</summary>
+    private void Rebuild(SimulatedMachine[] members)
+    {
+        cluster.World.Execute(() => cluster.Crash(members[0]));
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
+        cluster.World.Execute(() => Array.ForEach(members[1..], cluster.Crash));
+        cluster.World.Execute(() => cluster.Start(members[0]));
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(8));
+        terminal.Await("a node leads", () => cluster.Running.Any(process => process.IsLeader));
+        terminal.Change(cluster.Running.First(process => process.IsLeader), "rebuild the space", async services =>
+            (await services.Recovery.RebuildAsync(SpaceName, isDryRun: false, mayBeEmpty: false)).Failure);
+        cluster.World.Execute(() => Array.ForEach(members, cluster.Start));
+        terminal.Await("all nodes are ready", nodes.AreAllReady);
+    }
+
+    private void DisturbNode() => random.Pick<Action>([nodes.DisturbOneNode, nodes.DisturbOneNode, nodes.IsolateOneNode])();
+
+    private void DisturbDirectory()
+    {
+        var (duration, delay, capacity) = (TimeSpan.FromSeconds(random.Pick([2, 8, 23])), writers.MaxDelay, writers.Disk.Capacity);
+        random.Pick<Action>(
+        [
+            () => writers.MaxDelay = TimeSpan.FromSeconds(2),
+            () => writers.HangsUntil = cluster.World.Now + duration,
+            () => writers.Disk.Capacity = writers.Disk.UsedBytes + random.Below(3000),
+        ])();
+        cluster.World.AdvanceBy(duration);
+        if (writers.Statuses.Any(status => status?.Problem is not null))
+        {
+            cluster.Situations.Count(Situation.ChangesStopped);
+        }
+
+        (writers.MaxDelay, writers.Disk.Capacity) = (delay, capacity);
+    }
+
+    private void Start(params Func<Task>[] all)
+    {
+        foreach (var client in all)
+        {
+            running++;
+            cluster.World.Execute(() => new InlineContext(cluster.World).Run(
+                async () =>
+                {
+                    await client();
+                    return true;
+                },
+                _ => running--));
+        }
+    }
+}

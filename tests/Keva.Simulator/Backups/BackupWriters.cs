@@ -1,0 +1,169 @@
+using Keva.Api;
+using Keva.Node.Hosting;
+using Keva.Node.Placement.Backups.Changes;
+using Keva.Node.Placement.Backups.Scheduled;
+using Keva.Simulator.Actors;
+using Keva.Simulator.Plans;
+using Keva.Simulator.Situations;
+using Keva.Simulator.World;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Backups;
+
+/// <summary>Runs the product's scheduler on the nodes that have a backup directory, and checks the directory's bounds.</summary>
+internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, SeededRandom random)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly Dictionary<SimulatedProcess, Writer> writers = [];
+    private readonly HashSet<string> ownersWithBackups = new(StringComparer.Ordinal);
+
+    public SimulatedBackupDisk Disk { get; } = new();
+
+    /// <summary>The longest time that a call of the directory takes.</summary>
+    public TimeSpan MaxDelay { get; set; } = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>No call of the directory returns before this time.</summary>
+    public TimeSpan HangsUntil { get; set; }
+
+    public IEnumerable<SimulatedProcess> Processes => writers.Keys;
+
+    public ChangeStatusModel?[] Statuses => [.. writers.Values.Select(writer => writer.Scheduler?.Status.Changes)];
+
+    public bool AreCurrent => writers.Count == plan.Writers && Statuses.All(status => status is { AgeSeconds: <= 1, Problem: null });
+
+    public long ChangeBytes => Disk.List("").Where(file => ChangeFileName.Parse(file.Name) is not null).Sum(file => file.Bytes);
+
+    public void Start()
+    {
+        Disk.Changed = () => cluster.Guard(CheckBounds);
+        Poll();
+    }
+
+    private void Poll()
+    {
+        foreach (var (process, writer) in writers.Where(writer => writer.Key.IsEnded).ToArray())
+        {
+            writers.Remove(process);
+            EndInMidCall(writer);
+            if (Disk.Crash($"{process.Name}-", random.Below))
+            {
+                cluster.Situations.Count(Situation.ChangeFileTorn);
+            }
+        }
+
+        foreach (var process in cluster.Running.Where(process => process.Machine.Number <= plan.Writers && !process.Host.IsPaused))
+        {
+            if (process.Gateway is not null && !writers.ContainsKey(process))
+            {
+                Begin(process, writers[process] = new Writer());
+            }
+        }
+
+        cluster.After(PollInterval, Poll);
+    }
+
+    private void EndInMidCall(Writer writer)
+    {
+        Disk.Tear = size => random.Chance(0.5) ? random.Below(size) : size;
+        foreach (var queue in writer.Queues.Where(queue => queue.Count > 0))
+        {
+            queue.Dequeue()();
+        }
+
+        Disk.Tear = null;
+    }
+
+    private void Begin(SimulatedProcess process, Writer writer) => process.TryUse(
+        services =>
+        {
+            var ports = BackupSchedulerFactory.PortsOf(services, () => OpenDirectory(process, writer), () => null, lowDiskBytes: 0);
+            writer.Scheduler = new BackupScheduler(plan.Settings, ports, process.Host.TimeProvider, cluster.Logger);
+            new ProcessContext(process).Post(_ => _ = RunAsync(writer.Scheduler), state: null);
+            return Task.FromResult(true);
+        },
+        static _ => { });
+
+    private async Task RunAsync(BackupScheduler scheduler)
+    {
+        await scheduler.RunAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        cluster.Guard(() => Require(false, "backups: the scheduler runs as long as its node", $"it has ended"));
+    }
+
+    private BackupDirectory OpenDirectory(SimulatedProcess process, Writer writer)
+    {
+        var queue = new Queue<Action>();
+        writer.Queues.Add(queue);
+        return new BackupDirectory(Disk, Post, process.Host.TimeProvider);
+
+        void Post(Action call)
+        {
+            queue.Enqueue(call);
+            if (queue.Count == 1)
+            {
+                Schedule();
+            }
+        }
+
+        void Schedule() => cluster.After(random.Between(TimeSpan.Zero, MaxDelay), () =>
+        {
+            if (process.IsEnded)
+            {
+                return;
+            }
+
+            if (cluster.World.Now >= HangsUntil && !process.Host.IsPaused)
+            {
+                queue.Peek()();
+                queue.Dequeue();
+            }
+
+            if (queue.Count > 0)
+            {
+                Schedule();
+            }
+        });
+    }
+
+    private void CheckBounds()
+    {
+        var files = Disk.List("");
+        foreach (var own in files.GroupBy(file => ChangeFileName.Parse(file.Name)?.Owner).Where(own => own.Key is not null))
+        {
+            var bytes = own.Sum(file => file.Bytes);
+            Require(bytes <= plan.Settings.ChangesMaxBytes, "backups: the changes have a bound", $"{own.Key} has {bytes} bytes");
+        }
+
+        var owners = files.Where(file => file.Name.EndsWith(BackupName.Complete, StringComparison.Ordinal))
+            .Select(file => file.Name.Split('-')[0])
+            .ToHashSet(StringComparer.Ordinal);
+        Require(owners.IsSupersetOf(ownersWithBackups), "backups: the newest complete backup stays", $"a node has lost its last one");
+        ownersWithBackups.UnionWith(owners);
+    }
+
+    private sealed class Writer
+    {
+        public BackupScheduler? Scheduler { get; set; }
+
+        /// <summary>The calls that wait for each of the process's threads.</summary>
+        public List<Queue<Action>> Queues { get; } = [];
+    }
+
+    /// <summary>Like <see cref="InlineContext"/>, but nothing continues once the process has ended.</summary>
+    private sealed class ProcessContext(SimulatedProcess process) : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            var outer = Current;
+            SetSynchronizationContext(this);
+            try
+            {
+                (process.IsEnded ? null : d)?.Invoke(state);
+            }
+            finally
+            {
+                SetSynchronizationContext(outer);
+            }
+        }
+    }
+}

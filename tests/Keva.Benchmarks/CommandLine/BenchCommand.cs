@@ -25,6 +25,11 @@ internal static class BenchCommand
         HelpName = "etcd|zookeeper|ordinary|COMMIT",
     };
 
+    private static readonly Option<bool> WithChanges = new("--with-changes")
+    {
+        Description = "Also measure today's program with backup.changes on all nodes, in a directory on the same disk.",
+    };
+
     private static readonly Option<bool> EtcdUnshared = new("--etcd-unshared")
     {
         Description = "Also drive etcd with one gRPC connection for each request under way. Workloads with 64 KiB values always do.",
@@ -91,7 +96,7 @@ internal static class BenchCommand
         var root = new RootCommand(
             "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
-            Against, EtcdUnshared, Seconds, Minutes, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
+            Against, WithChanges, EtcdUnshared, Seconds, Minutes, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
         root.Validators.Add(result =>
         {
@@ -203,6 +208,7 @@ internal static class BenchCommand
             IsWithUnsharedEtcd = result.GetValue(EtcdUnshared),
             Release = release,
             Ordinary = ordinary,
+            WithChanges = result.GetValue(WithChanges) ? KevaBuild.WithChanges : null,
             Directory = directory,
         };
         await using var generator = new GeneratorProcess();

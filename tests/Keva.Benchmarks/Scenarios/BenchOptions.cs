@@ -31,8 +31,11 @@ internal sealed record BenchOptions
     /// <summary>The ordinary build of today's sources, to measure beside the native program.</summary>
     public KevaBuild? Ordinary { get; init; }
 
+    /// <summary>Null unless the run also measures nodes that save their changes.</summary>
+    public KevaBuild? WithChanges { get; init; }
+
     /// <summary>All builds of Keva that the run compares.</summary>
-    public KevaBuild[] Builds => [.. new[] { KevaBuild.Current, Ordinary, Release }.OfType<KevaBuild>()];
+    public KevaBuild[] Builds => [.. new[] { KevaBuild.Current, WithChanges, Ordinary, Release }.OfType<KevaBuild>()];
 
     /// <summary>The directory for the servers' data.</summary>
     public required string Directory { get; init; }

@@ -12,6 +12,9 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// </summary>
     public static readonly KevaBuild Current = new(Name, ProgramIn("KEVA_PROGRAM") ?? Path.Combine(AppContext.BaseDirectory, Name));
 
+    /// <summary>Today's program, with <c>backup.changes</c> on every node.</summary>
+    public static readonly KevaBuild WithChanges = Current with { SystemName = "changes" };
+
     /// <summary>Whether the program lacks the assembly that an ordinary build has beside it.</summary>
     public bool IsNative =>
         File.Exists(Program) && !File.Exists((File.ResolveLinkTarget(Program, returnFinalTarget: true)?.FullName ?? Program) + ".dll");

@@ -39,6 +39,12 @@ internal sealed class KevaCluster : ServerCluster
             }
         }
 
+        if (build == KevaBuild.WithChanges)
+        {
+            var backups = Directory.CreateDirectory(Path.Combine(ClusterDirectory, "backups")).FullName;
+            text.Append(CultureInfo.InvariantCulture, $"[backup]\ndirectory='{backups}'\nchanges=true\n");
+        }
+
         configFile = Path.Combine(ClusterDirectory, "keva.toml");
         File.WriteAllText(configFile, text.ToString());
     }

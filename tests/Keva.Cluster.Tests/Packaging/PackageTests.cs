@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Packaging;
@@ -51,6 +52,25 @@ public sealed class PackageTests(PackedPackages packed)
                 File.ReadAllText(File.Exists(own) ? own : Repository.PathOf("src", "PACKAGE.md")),
                 package.TextOf(package.Metadata("readme")));
         });
+    }
+
+    [FactOnLinux]
+    public void The_notices_of_the_tool_name_each_package_whose_files_the_tool_contains()
+    {
+        using var tool = new PackageFile(packed.Files.Single(file => Path.GetFileName(file).StartsWith("keva.", StringComparison.Ordinal)));
+        using var dependencies = JsonDocument.Parse(tool.TextOf("tools/net10.0/any/keva.deps.json"));
+        var libraries = dependencies.RootElement.GetProperty("libraries");
+        var contained = dependencies.RootElement.GetProperty("targets").EnumerateObject().Single().Value.EnumerateObject()
+            .Where(library => libraries.GetProperty(library.Name).GetProperty("type").GetString() == "package")
+            .Where(library => library.Value.EnumerateObject().Any(part => part.Name != "dependencies"))
+            .Select(library => library.Name.Replace('/', ' '))
+            .ToArray();
+
+        var notices = tool.TextOf("tools/net10.0/any/THIRD-PARTY-NOTICES.txt");
+
+        Assert.Contains(contained, package => package.StartsWith("SQLite ", StringComparison.Ordinal));
+        Assert.All(contained, package => Assert.Contains($"\n{package}", notices, StringComparison.Ordinal));
+        Assert.DoesNotContain("\nMeziantou.Analyzer ", notices, StringComparison.Ordinal);
     }
 
     [FactOnLinux]

@@ -6,12 +6,14 @@ namespace Keva.Cluster.Tests.Packaging;
 /// <summary>What <c>scripts/release</c> writes and refuses. Small scripts replace the compilers, so nothing is built.</summary>
 public sealed class ReleaseScriptTests : IDisposable
 {
+    private const string Notices = "THIRD-PARTY-NOTICES.txt";
+
     /// <summary>Commits release 1.2.0 with a fake <c>scripts/publish</c>, and puts fakes of other tools on the path.</summary>
     private const string Release = """
         fake() { { echo '#!/usr/bin/env bash'; cat; } > "$1"; chmod +x "$1"; }
         mkdir ../fakes
         fake scripts/publish <<'END'
-          mkdir "${!#}" && cd "${!#}"
+          mkdir "${!#}" && cd "${!#}" && touch THIRD-PARTY-NOTICES.txt
           case $* in
             --native*) printf '#!/bin/sh\n' > keva; chmod +x keva; touch keva.dbg $SHARED_LIBRARY ;;
             *win-x64*) touch keva.exe; exit "${WINDOWS_EXIT_CODE:-0}" ;;
@@ -53,12 +55,12 @@ public sealed class ReleaseScriptTests : IDisposable
                 "keva.nupkg: OK",
             ],
             (await repository.LinesOfAsync("cd ../files; LC_ALL=C sha256sum -c SHA256SUMS")).Order(StringComparer.Ordinal));
-        Assert.Equal(["644 LICENSE", "755 keva", "644 keva.service"], await FilesOfAsync("keva-1.2.0-linux-x64"));
+        Assert.Equal(["644 LICENSE", $"644 {Notices}", "755 keva", "644 keva.service"], await FilesOfAsync("keva-1.2.0-linux-x64"));
         Assert.Equal(["644 LICENSE", "644 keva.dbg"], await FilesOfAsync("keva-1.2.0-linux-x64-symbols"));
-        Assert.Equal(["644 LICENSE", "755 keva"], await FilesOfAsync("keva-1.2.0-osx-arm64"));
+        Assert.Equal(["644 LICENSE", $"644 {Notices}", "755 keva"], await FilesOfAsync("keva-1.2.0-osx-arm64"));
         await using var windows = await ZipFile.OpenReadAsync(repository.PathBeside("files/keva-1.2.0-win-x64.zip"));
         Assert.Equal(
-            ["keva-1.2.0-win-x64/", "keva-1.2.0-win-x64/LICENSE", "keva-1.2.0-win-x64/keva.exe"],
+            ["keva-1.2.0-win-x64/", "keva-1.2.0-win-x64/LICENSE", $"keva-1.2.0-win-x64/{Notices}", "keva-1.2.0-win-x64/keva.exe"],
             windows.Entries.Select(entry => entry.FullName));
     }
 

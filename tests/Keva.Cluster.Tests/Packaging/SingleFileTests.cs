@@ -21,7 +21,9 @@ public sealed class SingleFileTests
             new Dictionary<string, string>(),
             DotnetProgram.Deadline);
         Assert.True(published.ExitCode == 0, published.Output + published.Errors);
-        Assert.Equal(directory.Sub("program/keva"), Assert.Single(Directory.GetFiles(directory.Sub("program"))));
+        var notices = directory.Sub("program/THIRD-PARTY-NOTICES.txt");
+        Assert.Equal([notices, directory.Sub("program/keva")], Directory.GetFiles(directory.Sub("program")).Order(StringComparer.Ordinal));
+        Assert.Contains($"\nMicrosoft.NETCore.App.Runtime.{system} ", await File.ReadAllTextAsync(notices), StringComparison.Ordinal);
 
         var port = FreePorts.NextRange(1);
         await using var dev = KevaProcess.Start(

@@ -21,9 +21,14 @@ public sealed class ReleaseScriptTests : IDisposable
           esac
         END
         fake ../fakes/dotnet <<'END'
-          [ "$1" = pack ] || PATH=${PATH#*:} exec dotnet "$@"
-          while [ "$1" != -o ]; do shift; done
-          touch "$2/keva.nupkg"
+          case $* in
+            pack*) while [ "$1" != -o ]; do shift; done; touch "$2/keva.nupkg" ;;
+            restore*)
+              [ -z "$OFFLINE" ] && mkdir "$2/obj" || exit 1
+              echo "\"System.IO.Hashing/${LATEST_RUNTIME:-10.0.9}\": {" > "$2/obj/project.assets.json" ;;
+            *BundledNETCoreAppPackageVersion) echo 10.0.9 ;;
+            *) PATH=${PATH#*:} exec dotnet "$@" ;;
+          esac
         END
         fake ../fakes/objdump <<< 'printf "    0x0d696914 0x00 02 GLIBC_%s\n" 2.4 "${NEEDED_GLIBC:-2.34}" 2.17'
         fake ../fakes/readelf <<< 'echo "      Properties: x86 ISA needed: x86-64-baseline${NEEDED_LEVEL:+, $NEEDED_LEVEL}"'
@@ -42,7 +47,7 @@ public sealed class ReleaseScriptTests : IDisposable
     [FactIfCommit("HEAD")]
     public async Task A_release_has_an_archive_for_each_system_and_a_checksum_for_each_file()
     {
-        await repository.LinesOfAsync(Release + "scripts/release --tag v1.2.0 ../files");
+        await repository.LinesOfAsync(Release + "scripts/release --tag v1.2.0 --latest-runtime ../files");
 
         Assert.Equal(
             [
@@ -99,6 +104,23 @@ public sealed class ReleaseScriptTests : IDisposable
     [FactIfCommit("HEAD")]
     public Task A_native_program_without_SQLite_is_refused() =>
         AssertRefusedAsync("SHARED_LIBRARY=libe_sqlite3.so scripts/release ../files", naming: "SQLite");
+
+    [FactIfCommit("HEAD")]
+    public async Task An_old_patch_of_the_runtime_causes_a_warning()
+    {
+        var result = await repository.RunAsync(Release + "LATEST_RUNTIME=10.0.10 scripts/release ../files");
+
+        Assert.Equal(0, result.ExitCode);
+        Assert.Matches("warning: .*10.0.9.*10.0.10", result.Errors);
+    }
+
+    [FactIfCommit("HEAD")]
+    public Task An_old_patch_of_the_runtime_is_refused_if_the_latest_is_required() =>
+        AssertRefusedAsync("LATEST_RUNTIME=10.0.10 scripts/release --latest-runtime ../files", naming: "10.0.10");
+
+    [FactIfCommit("HEAD")]
+    public Task A_runtime_that_cannot_be_checked_is_refused_if_the_latest_is_required() =>
+        AssertRefusedAsync("OFFLINE=yes scripts/release --latest-runtime ../files", naming: "NuGet");
 
     [FactIfCommit("HEAD")]
     public Task The_release_script_refuses_a_non_empty_output_directory() =>

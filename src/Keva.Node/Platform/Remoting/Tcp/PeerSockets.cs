@@ -22,9 +22,9 @@ internal static class PeerSockets
         socket.NoDelay = true;
         var seconds = Math.Max(2, (int)options.Settings.DeadPeerTimeout.TotalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, optionValue: true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, Math.Max(1, seconds / 2));
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Max(1, seconds / 2 / Probes));
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, Probes);
+        TuneKeepAlive(socket, SocketOptionName.TcpKeepAliveTime, Math.Max(1, seconds / 2));
+        TuneKeepAlive(socket, SocketOptionName.TcpKeepAliveInterval, Math.Max(1, seconds / 2 / Probes));
+        TuneKeepAlive(socket, SocketOptionName.TcpKeepAliveRetryCount, Probes);
         if (OperatingSystem.IsLinux())
         {
             socket.SetRawSocketOption(LinuxTcpLevel, LinuxTcpUserTimeout, BitConverter.GetBytes(seconds * 1000));
@@ -46,6 +46,20 @@ internal static class PeerSockets
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
             return "?";
+        }
+    }
+
+    // Older versions of Windows and Wine lack these options, and each system limits their values. The connection works without them: the
+    // system then only needs longer to notice a dead peer.
+    private static void TuneKeepAlive(Socket socket, SocketOptionName option, int value)
+    {
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, option, value);
+        }
+        catch (SocketException refusal) when (refusal.SocketErrorCode is SocketError.ProtocolOption or SocketError.InvalidArgument)
+        {
+            // The system's default applies.
         }
     }
 }

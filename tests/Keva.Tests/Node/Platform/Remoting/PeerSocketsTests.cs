@@ -26,5 +26,17 @@ public sealed class PeerSocketsTests
         }
     }
 
+    [Fact]
+    public void A_keepalive_option_that_the_system_refuses_does_not_prevent_the_other_options()
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+
+        // Linux refuses an idle time of more than 32,767 s.
+        PeerSockets.Configure(socket, TestNetwork.OptionsWith(settings => settings with { DeadPeerTimeout = TimeSpan.FromDays(1) }));
+
+        Assert.Equal(14_400, Option(socket, SocketOptionName.TcpKeepAliveInterval));
+        Assert.Equal(3, Option(socket, SocketOptionName.TcpKeepAliveRetryCount));
+    }
+
     private static int Option(Socket socket, SocketOptionName name) => (int)socket.GetSocketOption(SocketOptionLevel.Tcp, name)!;
 }

@@ -1,4 +1,4 @@
-# Builds the files of a release, starts each archive on its own system, and attaches the files to a draft.
+# Builds the files of a release, tries each archive on its own system, and attaches the files to a draft.
 # docs/development/RELEASING.md says how a release is made.
 name: Release
 
@@ -58,7 +58,8 @@ jobs:
         with:
           name: release
           path: downloads
-      - run: bash scripts/lib/try-archive downloads/keva-*-${{ matrix.archive }}
+      - name: Try keva dev, the client commands, a killed leader and a restore
+        run: bash scripts/lib/try-archive downloads/keva-*-${{ matrix.archive }}
         shell: bash
 
   # Only this job may write to the repository, and it runs no code of the build.

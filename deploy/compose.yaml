@@ -13,6 +13,9 @@ x-node: &node
     KEVA__MEMBERSHIP__BOOTSTRAP_EXPECT: "3"
   # Without a limit, each node would plan with all memory of the machine.
   mem_limit: 2g
+  # A node writes only to its volume. Some commands, such as 'keva import' from a pipe, also need temporary files.
+  read_only: true
+  tmpfs: [/tmp]
   restart: unless-stopped
   # A node needs up to 10 s to pass leadership on and to finish its requests.
   stop_grace_period: 30s

@@ -74,14 +74,20 @@ public sealed class DeploymentFileTests
     [Trait(Tier.Name, Tier.Quick)]
     public void The_Containerfile_copies_only_existing_files()
     {
-        var sources = File.ReadLines(DeploymentFiles.PathOf("Containerfile"))
-            .Where(line => line.StartsWith("COPY ", StringComparison.Ordinal) && !line.Contains("--from", StringComparison.Ordinal))
-            .SelectMany(line => line.Split(' ')[1..^1])
-            .Where(source => !source.Contains('[', StringComparison.Ordinal)) // a pattern matches optional files
+        var sources = File.ReadLines(DeploymentFiles.PathOf("Containerfile.dockerignore"))
+            .Where(line => line.StartsWith('!') && line != "!.git")
+            .Select(line => line[1..])
             .ToArray();
         Assert.NotEmpty(sources);
         Assert.All(sources, source => Assert.True(Path.Exists(Repository.PathOf(source)), source));
     }
+
+    // Unlike Docker, podman refuses a pattern that matches no file, such as .git in an archive of the sources.
+    [Fact]
+    [Trait(Tier.Name, Tier.Quick)]
+    public void The_Containerfile_names_no_file_that_the_sources_may_lack() => Assert.Equal(
+        ["COPY . ."],
+        DeploymentFiles.InstructionsOf("source").Where(line => line.StartsWith("COPY ", StringComparison.Ordinal)));
 
     [Fact]
     [Trait(Tier.Name, Tier.Quick)]

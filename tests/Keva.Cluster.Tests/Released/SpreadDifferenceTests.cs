@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 
-/// <summary>The released requests that differ on spread keys, in a cluster that was not upgraded. docs/UPGRADES.md lists them.</summary>
+/// <summary>The released requests that differ on spread keys, in a cluster that was not upgraded: see EARLIER-RELEASES.md.</summary>
 public sealed class SpreadDifferenceTests(ITestOutputHelper output)
 {
     // In all requests, @ stands for a prefix and # for a session. The keys under @a/ are one stem, and those under @b/ are another.

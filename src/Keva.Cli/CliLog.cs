@@ -18,4 +18,7 @@ internal static partial class CliLog
         LogLevel.Information,
         "SIGHUP has no effect: a node reads its settings only when it starts, and has no log file to reopen. SIGTERM stops this node")]
     public static partial void HungUp(ILogger logger);
+
+    [LoggerMessage(4003, LogLevel.Warning, "systemd may keep waiting for this node, because NOTIFY_SOCKET ({Address}) fails: {Reason}")]
+    public static partial void StartNotReported(ILogger logger, string address, string reason);
 }

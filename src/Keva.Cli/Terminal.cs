@@ -7,6 +7,9 @@ namespace Keva.Cli;
 /// <summary>Prints results to the standard output and errors to the standard error. Each error takes one line.</summary>
 internal static class Terminal
 {
+    /// <summary>Whether errors begin with the mark that gives them the priority "err" in systemd's journal.</summary>
+    public static bool MarksErrorsForJournal { get; set; }
+
     public static void Line(string text) => Console.Out.WriteLine(Console.IsOutputRedirected ? text : Sanitize(text));
 
     /// <summary>
@@ -35,7 +38,8 @@ internal static class Terminal
         return text.ToString();
     }
 
-    public static void Error(string sentence) => Console.Error.WriteLine($"keva: {sentence.ReplaceLineEndings(" ")}");
+    public static void Error(string sentence) =>
+        Console.Error.WriteLine($"{(MarksErrorsForJournal ? "<3>" : "")}keva: {sentence.ReplaceLineEndings(" ")}");
 
     private static string Escape(string text, Func<char, bool> needsEscape) => string.Concat(
         text.Select(c => needsEscape(c) ? string.Create(CultureInfo.InvariantCulture, $"\\x{(int)c:x2}") : c.ToString()));

@@ -27,6 +27,7 @@ internal static class StartCommand
 
     public static async Task<int> RunAsync(StartOptionSet options, ParseResult parsed, CancellationToken cancellation)
     {
+        Terminal.MarksErrorsForJournal = Systemd.IsLoggingToJournal;
         if (OpenFileLimit.IsTooLow(OpenFileLimit.MinForNode) || options.Load(parsed) is not { } settings)
         {
             return ExitCode.Usage;

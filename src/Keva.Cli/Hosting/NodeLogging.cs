@@ -25,6 +25,10 @@ internal static class NodeLogging
                 console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
             });
         }
+        else if (Systemd.IsLoggingToJournal)
+        {
+            builder.AddSystemdConsole();
+        }
         else
         {
             builder.AddSimpleConsole(console =>

@@ -93,6 +93,7 @@ internal static class NodeProcess
     private static async Task<int> ServeAsync(IHost host, ILogger logger, CancellationTokenSource stop)
     {
         var node = host.Services.GetRequiredService<KevaNode>();
+        _ = Systemd.ReportStartAsync(logger);
         _ = StartupMemory.ReleaseAsync(TimeProvider.System, stop.Token);
         _ = HeapControl.RunAsync(() => node.HeldBytes, TimeProvider.System, stop.Token);
         var catchUp = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);

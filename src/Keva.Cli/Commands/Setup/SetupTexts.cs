@@ -21,7 +21,7 @@ internal static class SetupTexts
         tokens = true
         bootstrap_hash = '{{bootstrapHash}}'
 
-        # If you change the directory, also change ReadWritePaths in keva.service.
+        # For a directory outside /var/backups, add its parent to ReadWritePaths: systemctl edit keva
         [backup]
         directory = '/var/backups/keva'
         interval = '1h'

@@ -8,7 +8,7 @@ internal static class CommandGroups
     private static readonly (string Heading, string[] Names)[] Groups =
     [
         ("Keys and locks", ["kv", "lock", "locks", "queue", "shell"]),
-        ("Running nodes", ["dev", "init", "start", "config"]),
+        ("Running nodes", ["dev", "init", "start", "restart", "config"]),
         ("The cluster", ["cluster", "space", "spread", "unspread", "health", "verify", "actor"]),
         ("Copies of the data", ["backup", "restore", "export", "import"]),
         ("Security", ["login", "cert", "token"]),

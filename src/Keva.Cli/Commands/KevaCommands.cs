@@ -8,6 +8,7 @@ using Keva.Cli.Commands.ImportExport;
 using Keva.Cli.Commands.Keys;
 using Keva.Cli.Commands.Locks;
 using Keva.Cli.Commands.Queues;
+using Keva.Cli.Commands.Restarts;
 using Keva.Cli.Commands.Setup;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
@@ -42,6 +43,7 @@ internal static class KevaCommands
         root.Subcommands.Add(ShellCommand.Create());
         root.Subcommands.Add(InitCommand.Create());
         root.Subcommands.Add(LoginCommand.Create());
+        root.Subcommands.Add(RestartCommand.Create());
         root.Subcommands.Add(CertCommand.Create());
         root.Subcommands.Add(CompletionCommand.Create(root));
         return WithCustomHelp(root);

@@ -61,6 +61,17 @@ internal sealed class StartOptionSet
         Description = "one setting, as in --set raft.election-timeout=800ms",
     };
 
+    /// <summary>Reads the options of another process's <c>keva start</c>.</summary>
+    /// <exception cref="InputException">The options are not valid.</exception>
+    public static StartOptions Parse(IReadOnlyList<string> arguments)
+    {
+        var options = new StartOptionSet();
+        var command = new RootCommand();
+        options.AddTo(command);
+        var parsed = command.Parse(arguments, CommandRunner.ParserOptions);
+        return parsed.Errors is [var error, ..] ? throw new InputException(error.Message) : options.Read(parsed);
+    }
+
     public void AddTo(Command command)
     {
         Option[] options = [configFile, identity, directory, kevaAddress, userAddress, etcdAddress, join, expect, hocon, set];

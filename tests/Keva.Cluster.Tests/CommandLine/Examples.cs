@@ -35,6 +35,9 @@ internal static class Examples
     /// <summary>These need a cluster that <c>keva init</c> has prepared. The tutorial has the same line, and its test runs it.</summary>
     public static readonly string[] InTutorial = ["keva login"];
 
+    /// <summary>These act on the service of the machine on which they run, so they run only on test servers.</summary>
+    public static readonly string[] UnderSystemd = ["keva restart"];
+
     /// <summary>All examples. <c>kv set</c> comes first and <c>kv delete</c> last, because other examples read the key.</summary>
     public static IEnumerable<(Command Command, string Line)> All => ProgramCommands.All()
         .SelectMany(command => HelpText.ExamplesOf(command).Select(line => (command, line)))
@@ -48,7 +51,7 @@ internal static class Examples
             return ForChanges;
         }
 
-        if (Array.Find([ForHeldLocks, InTutorial], paths => paths.Contains(path, StringComparer.Ordinal)) is { } kind)
+        if (Array.Find([ForHeldLocks, InTutorial, UnderSystemd], paths => paths.Contains(path, StringComparer.Ordinal)) is { } kind)
         {
             return kind;
         }

@@ -8,6 +8,8 @@ internal static class SetupTexts
 {
     public static string InstallScript => Resource("install.sh");
 
+    public static string UnitTemplate => Resource("keva.service");
+
     public static string Settings(string cluster, string gossipKey, string bootstrapHash) => $$"""
         # Keep this file private: it contains the gossip key.
         [cluster]
@@ -43,14 +45,8 @@ internal static class SetupTexts
             """);
     }
 
-    /// <summary>The release's unit, with the node's name in place of the machine's name (%l).</summary>
-    public static string Unit(string node, IReadOnlyList<HostAndPort> seeds)
-    {
-        var join = seeds is [] ? "" : $" --join {string.Join(',', seeds)}";
-        return string.Join('\n', Resource("keva.service").Split('\n').Where(line => !line.StartsWith("# %l", StringComparison.Ordinal)))
-            .Replace("--node-identity %l", $"--node-identity %l{join}", StringComparison.Ordinal)
-            .Replace("%l", node, StringComparison.Ordinal);
-    }
+    public static string Unit(string node, IReadOnlyList<HostAndPort> seeds) =>
+        UnitFile.ForNode(UnitTemplate, node, string.Join(',', seeds));
 
     public static string ShellVariables(IEnumerable<PlannedNode> nodes) => $$"""
         # After 'keva login', read this file into bash or zsh with the command '.'.

@@ -1,0 +1,44 @@
+using Keva.Cli.Commands.Cluster;
+using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Raft.Messages;
+
+namespace Keva.Cli.Commands.Restarts;
+
+/// <summary>Decides from the cluster's status when a node may stop, and when its restart is over.</summary>
+internal static class RestartRules
+{
+    /// <summary>Returns null if every Raft group keeps its majority without the node.</summary>
+    public static string? FindReasonNotToStop(ClusterStatusReport report, string node)
+    {
+        if (report.Seen.Node != node)
+        {
+            return $"{report.Seen.Node} answers at the address of {node}";
+        }
+
+        return report.MayStop.Contains(node, StringComparer.Ordinal) ? null : Describe(report);
+    }
+
+    /// <summary>
+    /// Returns null if the node serves, another member may stop, and so may all members that could before the restart. A member that was
+    /// down all along, in a cluster that can spare it, does not hold up the restarts.
+    /// </summary>
+    public static string? FindReasonToWait(ClusterStatusReport before, ClusterStatusReport now, string node)
+    {
+        var own = now.Members.FirstOrDefault(member => member.Name == node);
+        if (own is not { Ready: true })
+        {
+            return $"{node} is not ready: {own?.NotReadyReason ?? now.Seen.NotReadyReason ?? "it does not answer"}";
+        }
+
+        if (own.Standing != HealthModels.NameOf(MemberStanding.Serves))
+        {
+            return $"the leader does not count on {node} ({own.Standing})";
+        }
+
+        var needed = before.MayStop.Except(now.MayStop, StringComparer.Ordinal).Where(name => now.Members.Any(one => one.Name == name));
+        return needed.Any() || now.MayStop.All(name => name == node) ? Describe(now) : null;
+    }
+
+    private static string Describe(ClusterStatusReport report) =>
+        report.HasProblems ? $"{report.QuorumSentence}. To do: {report.Advice.First()}" : report.QuorumSentence;
+}

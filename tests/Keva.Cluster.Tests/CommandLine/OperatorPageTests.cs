@@ -12,12 +12,15 @@ namespace Keva.Cluster.Tests.CommandLine;
 public sealed partial class OperatorPageTests(ITestOutputHelper output)
 {
     private const string UnderLoad = "SecuringProcedureTests runs these commands while applications use the cluster";
+    private const string UnderSystemd = "SystemdTests runs these commands on servers that boot systemd";
 
     /// <summary>Sections whose commands do not run here, and why.</summary>
     private static readonly Dictionary<string, string> RunElsewhere = new(StringComparer.Ordinal)
     {
         ["From a seed list"] = "the command needs three machines; SeedListTests and FormationTests cover it",
         ["Spread keys"] = "the command needs a second, empty cluster; SpreadBackupTests runs it",
+        ["With systemd"] = UnderSystemd,
+        ["Going back with systemd"] = UnderSystemd,
         ["TLS for a running cluster"] = UnderLoad,
         ["Tokens for a running cluster"] = UnderLoad,
     };

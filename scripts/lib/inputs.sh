@@ -69,10 +69,11 @@ paths_of() {
   case $1 in
     nodes)
       printf '%s\n' README.md scripts/ .gitattributes .gitignore
-      grep -rlE --include='*Tests.cs' '^\[Trait\(Tier.Name, Tier.(Release|Search)\)\]' tests/Keva.Cluster.Tests | sed 's/^/-/'
+      grep -rlE --include='*Tests.cs' '^\[Trait\(Tier.Name, Tier.(Release|Search|Systemd)\)\]' tests/Keva.Cluster.Tests | sed 's/^/-/'
       ;;
     long) echo samples/ && tests_without Tier.Release ;;
     timed) tests_without Tier.Timed ;;
+    systemd) tests_without Tier.Systemd ;;
     ordinary) tests_without Builds.Both ;;
   esac
   printf '%s\n' scripts/test scripts/lib/

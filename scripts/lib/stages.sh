@@ -29,7 +29,7 @@ prepare_run() {
 
   # Each stage sets these itself, so that the caller's environment cannot change its result.
   unset KEVA_PROGRAM KEVA_NATIVE_PROGRAM KEVA_TIME_LIMITS KEVA_RESTARTS KEVA_GOSSIP_MINUTES KEVA_REWRITE KEVA_WRITE_RELEASED
-  unset KEVA_STAGE_INPUTS "${!KEVA_FUZZ_@}" "${!KEVA_STORY_@}"
+  unset KEVA_STAGE_INPUTS KEVA_SYSTEMD_IMAGE "${!KEVA_FUZZ_@}" "${!KEVA_STORY_@}"
   export KEVA_BUILT_RELEASES=none
 }
 
@@ -65,6 +65,10 @@ released_commits() {
 build_releases() {
   export KEVA_BUILT_RELEASES="$*"
   dotnet artifacts/bin/Keva.Benchmarks/release/Keva.Benchmarks.dll build-commits "$@"
+}
+
+find_systemd_image() {
+  KEVA_SYSTEMD_IMAGE=$(scripts/lib/systemd-image) && export KEVA_SYSTEMD_IMAGE
 }
 
 # Arguments: the project, a filter by the traits in tests/Keva.Tests/Tier.cs, and options for 'dotnet test'.

@@ -20,6 +20,9 @@ internal static class Tier
     /// <summary>Runs only with <c>--release</c>.</summary>
     public const string Release = "Release";
 
+    /// <summary>Runs only with <c>--release</c>, on servers that boot systemd.</summary>
+    public const string Systemd = "Systemd";
+
     /// <summary>Runs only in <c>scripts/search</c>: a story with real nodes at full size.</summary>
     public const string Search = "Search";
 

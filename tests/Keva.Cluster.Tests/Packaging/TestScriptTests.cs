@@ -22,17 +22,18 @@ public sealed class TestScriptTests : IAsyncLifetime
     private const string Preparation = """
         git init -q && echo artifacts >.gitignore && chmod +x dotnet && mkdir -p scripts docs/development
         (cd "$SOURCES" && cp -r --parents scripts/{test,search,lib} {src,tests}/*/*.csproj tests/*/Released/Releases.cs "$OLDPWD")
-        cp dotnet scripts/publish && cp dotnet scripts/simulate && cd tests/Keva.Cluster.Tests
+        cp dotnet scripts/publish && cp dotnet scripts/simulate && cp dotnet scripts/lib/systemd-image && cd tests/Keva.Cluster.Tests
         echo '[Fact]' >PlainTests.cs
         echo '[Trait(Tier.Name, Tier.Release)]' >LongTests.cs
         echo '[Trait(Tier.Name, Tier.Search)]' >HugeTests.cs
+        echo '[Trait(Tier.Name, Tier.Systemd)]' >BootedTests.cs
         """;
 
     private const string Commit = "git add --all && git -c user.name=test -c user.email=test@keva.example commit -q --allow-empty -m test";
     private const string Release = "scripts/test --release";
 
     private static readonly string[] Stages =
-        ["conventions", "classes", "aspire", "orleans", "simulator", "nodes", "long", "ordinary", "timed", "planted", "seeds"];
+        ["conventions", "classes", "aspire", "orleans", "simulator", "nodes", "long", "ordinary", "timed", "systemd", "planted", "seeds"];
 
     private readonly TemporaryDirectory directory = new();
 
@@ -60,9 +61,10 @@ public sealed class TestScriptTests : IAsyncLifetime
             ("tests/Keva.Cluster.Tests/HugeTests.cs", "conventions"),
             ("tests/Keva.Cluster.Tests/PlainTests.cs", "conventions nodes"),
             ("tests/Keva.Cluster.Tests/LongTests.cs", "conventions long"),
-            ("tests/Keva.Cluster.Tests/Harness.cs", "conventions nodes long ordinary timed"),
+            ("tests/Keva.Cluster.Tests/BootedTests.cs", "conventions systemd"),
+            ("tests/Keva.Cluster.Tests/Harness.cs", "conventions nodes long ordinary timed systemd"),
             ("tests/Keva.Simulator.Tests/Story.cs", "conventions simulator"),
-            ("src/Keva.Raft/Raft.cs", "conventions classes orleans simulator nodes long ordinary timed planted seeds"),
+            ("src/Keva.Raft/Raft.cs", "conventions classes orleans simulator nodes long ordinary timed systemd planted seeds"),
         })
         {
             var output = await RunAsync($"echo // >>{file} && {Release}");
@@ -79,7 +81,7 @@ public sealed class TestScriptTests : IAsyncLifetime
         var flaky = await RunAsync(Release);
         Assert.Equal(["long"], StagesOf(flaky));
         Assert.Contains("FLAKY, failed earlier on the same files: the_test", flaky, StringComparison.Ordinal);
-        Assert.EndsWith("\n9 passed, 0 failed, 0 skipped\n", flaky, StringComparison.Ordinal);
+        Assert.EndsWith("\n10 passed, 0 failed, 0 skipped\n", flaky, StringComparison.Ordinal);
 
         await RunAsync($"STAGE=long OUTCOME=NotExecuted {Release} --stage long", exitCode: 1);
         await RunAsync($"echo // >>tests/Keva.Cluster.Tests/LongTests.cs && {Release}");

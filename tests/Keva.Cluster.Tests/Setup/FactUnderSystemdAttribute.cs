@@ -1,0 +1,10 @@
+namespace Keva.Cluster.Tests.Setup;
+
+/// <summary>A test whose servers boot systemd. It is reported as skipped unless its stage has prepared their image.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class FactUnderSystemdAttribute : FactAttribute
+{
+    public static readonly string? Image = Environment.GetEnvironmentVariable("KEVA_SYSTEMD_IMAGE");
+
+    public FactUnderSystemdAttribute() => Skip = Image is null ? "runs with scripts/test --release --stage systemd" : null;
+}

@@ -3,6 +3,7 @@ namespace Keva.Extensions.Caching;
 /// <summary>
 /// Stores an entry that its header makes slightly longer than Keva's default limit for a value. One transaction writes the entry's head
 /// into its key, and the few remaining bytes into a second key. So a cached value may have a full MiB, which is HybridCache's limit.
+/// The second key expires with the entry. A removal leaves it.
 /// </summary>
 internal static class SplitEntry
 {

@@ -11,8 +11,8 @@ namespace Keva.Cli.Commands.Backups;
 internal static class BackupHistoryCommand
 {
     private const string Description = """
-        Lists the values that a key had, oldest first, from the backups and the changes in a directory. Needs no node. On a healthy cluster,
-        each change was made at most 2 s before its time. If only a backup shows a change, its time says 'before'.
+        Lists the values that a key had, oldest first. Reads the backups and the changes in a directory, and needs no node. On a healthy
+        cluster, each change was made at most 2 s before its time. If only a backup shows a change, its time says 'before'.
 
         Example:
           keva backup history /backup/keva settings/price

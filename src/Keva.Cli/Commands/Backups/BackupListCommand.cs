@@ -10,8 +10,8 @@ namespace Keva.Cli.Commands.Backups;
 internal static class BackupListCommand
 {
     private const string Description = """
-        Shows the backups of each cluster in a directory, and the spans of time that 'keva restore --until' can restore. Needs no node.
-        The command checks all change files, but only the beginning of each backup.
+        Shows the backups in a directory, and the spans of time that can be restored. Needs no node. The command checks all change files,
+        but only the beginning of each backup.
 
         Example:
           keva backup list /backup/keva

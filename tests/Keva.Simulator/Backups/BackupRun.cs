@@ -110,6 +110,7 @@ internal sealed class BackupRun
 
         var judge = new RestoreJudge(cluster, writers.Disk, clients, random.Fork());
         judge.CompareBackups();
+        judge.CheckMoments();
         judge.CheckRenewals(clocks[0].Time);
         foreach (var (writer, time) in clocks)
         {

@@ -2,6 +2,7 @@ using Keva.Node.Copies;
 using Keva.Node.Placement.Backups.Moments;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
+using Keva.Store.Backups;
 using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Backups;
@@ -38,6 +39,30 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
         foreach (var span in new MomentFinder(disk, files, static _ => { }).ListSpans())
         {
             Require(span.Damage is null || span.To == span.From, "backups: a crash damages no chain", $"{span.First.File}: {span.Damage}");
+        }
+    }
+
+    /// <summary>Any moment may be the last one before a loss. So no change may follow a moment that includes its revision.</summary>
+    public void CheckMoments()
+    {
+        foreach (var start in Starts.DistinctBy(backup => backup.Description.Chain!.Id))
+        {
+            using var chain = new ChainReader(disk, files, start);
+            var complete = 0L;
+            while (chain.Read() is { } frame)
+            {
+                var changes = frame.Span;
+                while (Change.TryRead(ref changes, out var change))
+                {
+                    var revision = change.Revision;
+                    var isLate = revision <= complete && revision > start.Moment.Revision;
+                    Require(
+                        !isLate || change.Kind is ChangeKind.Renewed or ChangeKind.Applied or ChangeKind.Moment,
+                        "backups: a moment has all changes up to its revision",
+                        $"a change at revision {revision} follows the moment {complete}");
+                    complete = change.Kind == ChangeKind.Moment ? revision : complete;
+                }
+            }
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed record BackupPlan(int Nodes, int Writers, int Steps, BackupSetti
         var settings = new BackupSettings("backups", interval, Keep: random.Pick([2, 100, 100, 100]))
         {
             Changes = true,
-            ChangesMaxBytes = random.Pick([400_000, 100_000_000, 100_000_000, 100_000_000]),
+            ChangesMaxBytes = random.Pick([30_000, 100_000_000, 100_000_000, 100_000_000]),
             ChangesWithout = random.Chance(0.5) ? [LeftOut] : [],
         };
         var writers = random.Between(1, Math.Min(nodes, 3));

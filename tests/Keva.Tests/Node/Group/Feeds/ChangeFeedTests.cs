@@ -4,6 +4,7 @@ using Keva.Node.Platform.Memory;
 using Keva.Store;
 using Keva.Store.Backups;
 using Keva.Store.Commands;
+using Keva.Store.Rounds;
 
 namespace Keva.Tests.Node.Group.Feeds;
 
@@ -42,6 +43,19 @@ public sealed class ChangeFeedTests
         Assert.InRange(replica.Feed.Bytes, 1, 100_000);
         Assert.Equal(FeedState.Compacted, replica.Feeds.Read(FromStart).State);
         Assert.Equal(2, KeysIn(replica.Feeds.Read(new ReadFeed(0, FeedPosition.After(48)))).Count);
+    }
+
+    [Fact]
+    public void A_feed_is_complete_only_up_to_a_round_that_its_group_has_not_resolved()
+    {
+        var replica = new Replica(time);
+        replica.Set(1, "before");
+        replica.Apply(new RoundCommand.Prepare(0, 1_000, []).ToTransaction());
+        replica.Set(1, "meanwhile");
+
+        var head = replica.Feeds.Read(FromStart).Head!;
+
+        Assert.Equal((3, 2), (head.Revision, head.Complete));
     }
 
     [Fact]
@@ -105,7 +119,11 @@ public sealed class ChangeFeedTests
         public void Set(int valueBytes, params string[] keys)
         {
             var steps = keys.Select(key => TransactionStep.Set(Encoding.UTF8.GetBytes(key), new byte[valueBytes]));
-            var command = new Transaction([], [.. steps], []);
+            Apply(new Transaction([], [.. steps], []));
+        }
+
+        public void Apply(Transaction command)
+        {
             state.ApplyRecorded(state.AppliedIndex + 1, 1, command.Encode(default), changes: null, Feed.BeginBatch());
             Feed.EndBatch(state);
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Harness.History;
 using Keva.Linearizability;
@@ -25,6 +26,27 @@ public sealed class NeighbourTests(ITestOutputHelper output)
     [FactIfCommit(WithoutCounters)]
     [Trait(Tier.Name, Tier.Release)]
     public Task An_increment_refused_during_an_upgrade_does_not_prevent_a_downgrade() => UpgradeAndGoBackAsync(WithoutCounters);
+
+    [FactIfCommit(Releases.Neighbour)]
+    public async Task A_new_node_saves_the_changes_of_older_nodes_and_the_older_release_reads_a_built_backup()
+    {
+        using var backups = new TemporaryDirectory();
+        var before = await Releases.ProgramOfAsync(Releases.Neighbour);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, program: before);
+        var (present, earlier, built) = (cluster.Nodes[0], cluster.Nodes[1], Path.Combine(cluster.DirectoryPath, "built.backup"));
+        await present.StopAsync();
+        present.Program = null;
+        present.Start(ChangeSteps.SettingsFor(backups.Path));
+        await cluster.WaitUntilReadyAsync();
+        await present.WaitUntilChangesAreSavedAsync();
+
+        await cluster.CreateSpacesAsync("shop/");
+        await ChangeSteps.WaitForRevisionAsync(backups.Path, (await earlier.Client.SetAsync("shop/price", "10")).Revision);
+
+        Assert.Equal("10", (await ChangeSteps.BuildAsync(backups.Path, "latest", built)).Keys["shop/price"]);
+        var restored = await KevaProcess.RunAsync(["restore", built, "--working-directory", backups.Sub("node")], program: before);
+        Assert.True(restored.ExitCode == 0, restored.Errors);
+    }
 
     private async Task UpgradeAndGoBackAsync(string release)
     {

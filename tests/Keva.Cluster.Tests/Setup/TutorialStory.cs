@@ -47,6 +47,7 @@ internal sealed class TutorialStory(TestServers servers)
         await WaitForSuccessAsync(Next("keva cluster status"));
         await RunNextAsync("--allow metrics");
         await WaitForAccessAsync("prod/operator/metrics.token", "3800/metrics");
+        await Eventually.BecomesTrueAsync(SavesChangesAsync, "db1 saves changes");
 
         await LoseAllDataAsync();
         await RestoreAsync();
@@ -56,6 +57,9 @@ internal sealed class TutorialStory(TestServers servers)
         await WaitForVotersAsync("db4", 4);
         Assert.Empty(blocks);
     }
+
+    private async Task<bool> SavesChangesAsync() => (await AskAsync("db1", "3800/metrics", SecretIn("prod/operator/metrics.token")))
+        .Body.Contains("\nkeva_backup_changes_age_seconds", StringComparison.Ordinal);
 
     private async Task LoseAllDataAsync()
     {
@@ -70,11 +74,10 @@ internal sealed class TutorialStory(TestServers servers)
     private async Task RestoreAsync()
     {
         await RunNextAsync("systemctl stop");
-        var checks = (await RunNextAsync("keva backup check")).Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Where(line => line.Contains("/db1-", StringComparison.Ordinal))
-            .ToLookup(line => line.Contains(" 0 keys", StringComparison.Ordinal), line => line.Split(' ')[0]);
-        Assert.NotEmpty(checks[true]);
-        await servers.RunAsync(Next("keva restore").Replace("FILE", checks[false].Last(), StringComparison.Ordinal));
+        await RunNextAsync("--until latest");
+        var checks = await servers.RunAsync("for file in backups/keva/db1-*.backup; do keva backup check $file; done");
+        Assert.Contains(" 0 keys", checks, StringComparison.Ordinal);
+        await RunNextAsync("keva restore");
         await RunNextAsync("systemctl start");
         await WaitForVotersAsync("db1", 3);
         await WaitForAccessAsync("shop.token", Greeting);

@@ -28,6 +28,7 @@ internal static class SetupTexts
         directory = '/var/backups/keva'
         interval = '1h'
         keep = 24
+        changes = true
 
         """;
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
@@ -20,6 +21,16 @@ internal static class ChangeSteps
 
     public static Task WaitUntilChangesAreSavedAsync(this NodeUnderTest node) =>
         Eventually.BecomesTrueAsync(node.SavesChangesAsync, $"{node.Name} saves changes");
+
+    /// <summary>Waits for the node's word. The files may show a write whose sync has failed.</summary>
+    public static Task WaitUntilEarlierWritesAreSavedAsync(this NodeUnderTest node)
+    {
+        var waited = Stopwatch.StartNew();
+        return Eventually.BecomesTrueAsync(
+            async () => waited.Elapsed.TotalSeconds is var seconds
+                && (await node.ChangesAsync()).TryGetProperty("age_seconds", out var age) && age.GetInt64() + 1 <= seconds,
+            $"{node.Name} has saved the earlier writes");
+    }
 
     /// <summary>The spans that <c>keva backup list</c> shows, of all clusters.</summary>
     public static async Task<JsonElement[]> SpansAsync(string directory)

@@ -105,7 +105,8 @@ public abstract class NodeDiskErrorTests(ITestOutputHelper output, bool isWhole)
             {
                 await node.WaitUntilChangesAreSavedAsync();
                 keys.Add($"key{keys.Count}");
-                await ChangeSteps.WaitForRevisionAsync(backups, (await node.Client.SetAsync(keys[^1], "x")).Revision);
+                await node.Client.SetAsync(keys[^1], "x");
+                await node.WaitUntilEarlierWritesAreSavedAsync();
             }
             while (keys.Count < 2 || Directory.GetFiles(backups, "*.changes").Length == 0);
         });

@@ -5,6 +5,7 @@ namespace Keva.Cluster.Tests.DiskErrors;
 /// <summary>A directory in which one call of one process fails.</summary>
 internal sealed class FailingDisk : IDisposable
 {
+    private const string ChainEnded = "The saved changes end at revision";
     private const int Killed = 128 + 9;
 
     private readonly TemporaryDirectory root = new();
@@ -83,7 +84,7 @@ internal sealed class FailingDisk : IDisposable
         else
         {
             Assert.DoesNotContain("crit: ", result.Errors, StringComparison.Ordinal);
-            AssertRenamesAreDurable(Calls);
+            AssertRenamesAreDurable(Calls, hasWarnedOfChanges: result.Errors.Contains(ChainEnded, StringComparison.Ordinal));
         }
     }
 
@@ -93,15 +94,18 @@ internal sealed class FailingDisk : IDisposable
         records.Dispose();
     }
 
-    private static void AssertRenamesAreDurable(DiskCall[] calls)
+    private static void AssertRenamesAreDurable(DiskCall[] calls, bool hasWarnedOfChanges)
     {
         foreach (var (index, rename) in calls.Index().Where(call => call.Item is { Kind: DiskCall.Rename, HasFailed: false }))
         {
             Assert.True(
                 calls[..index].LastOrDefault(call => call.File == rename.File) is null or { Kind: DiskCall.Sync, HasFailed: false },
                 $"{rename.File} was renamed without a good sync");
+
+            // A backup directory never fails a node, and a restore reads a change file under either of its names.
+            var mayKeepOldName = hasWarnedOfChanges && rename.File.EndsWith(".changes.new", StringComparison.Ordinal);
             Assert.True(
-                calls[index..].Any(call => call.IsGood(DiskCall.Sync, Path.GetDirectoryName(rename.NewName))),
+                mayKeepOldName || calls[index..].Any(call => call.IsGood(DiskCall.Sync, Path.GetDirectoryName(rename.NewName))),
                 $"the directory of {rename.NewName} had no good sync after the rename");
         }
     }

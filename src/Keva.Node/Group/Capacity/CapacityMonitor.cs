@@ -94,7 +94,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
     {
         if (message is ConditionReport condition && leader == self)
         {
-            reports[from] = (condition, now);
+            reports[from] = (condition with { EvictionFloor = FloorFor(condition) }, now);
         }
         else if (message is HealthReport health && from == leader)
         {
@@ -170,6 +170,11 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
 
         return Members.Where(known => known.Member == member).Cast<MemberCapacity?>().FirstOrDefault();
     }
+
+    // A follower that lags behind, as after a pause, reports old sizes. If this group has grown since, other groups may have shrunk as
+    // much, so the growth is no reason to evict. If the follower is still too full after it has caught up, it reports again.
+    private long FloorFor(ConditionReport report) =>
+        report.EvictionFloor == 0 ? 0 : report.EvictionFloor + Math.Max(0, memory.UsedBytes - report.GroupBytes);
 
     /// <summary>Returns null if the voter is not nearly full.</summary>
     private long? ShareOf(NodeCapacity voter, long floor, long shortfall) => voter.BytesAbove(EvictionFloor.HighWatermark) > 0

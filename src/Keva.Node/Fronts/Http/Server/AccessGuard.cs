@@ -73,7 +73,7 @@ internal sealed class AccessGuard(
             return new KevaFailure(KevaError.Joining, view.NotReadyReason ?? "this node is not yet part of a cluster");
         }
 
-        var needsCluster = access == RouteAccess.Keys && !IsLocalRequest(exchange, access);
+        var needsCluster = access is (RouteAccess.Keys or RouteAccess.Backups) && !IsLocalRequest(exchange, access);
         for (var poll = 0; poll < MaxPolls; poll++)
         {
             if (needsCluster && services.View.StartingFailure is { } refusal)
@@ -195,9 +195,23 @@ internal sealed class AccessGuard(
         return access switch
         {
             RouteAccess.Anyone or RouteAccess.Metrics => true,
-            RouteAccess.Keys => isRead && exchange.Target.Query.Contains("consistency=stale", StringComparison.Ordinal),
+            RouteAccess.Keys => isRead && AsksForStaleRead(exchange.Target.Query),
+            RouteAccess.Backups => false,
             _ => isRead || services.View.ClusterId is null,
         };
+    }
+
+    private static bool AsksForStaleRead(ReadOnlySpan<char> query)
+    {
+        while (ReadParameters.TryTake(ref query, out var name, out var value))
+        {
+            if (name is "consistency")
+            {
+                return value is "stale";
+            }
+        }
+
+        return false;
     }
 
     private KevaFailure? Authorize(HttpExchange exchange, AccessToken token, RouteAccess access)

@@ -1,6 +1,8 @@
 using System.Text;
+using Keva.Node.Access;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
 using Keva.Node.Platform.Security;
 using Keva.Node.Service.Access;
 using Keva.Store;
@@ -14,6 +16,9 @@ namespace Keva.Tests.Node.Service.Access;
 public sealed class RestartedNodeTests : IAsyncLifetime
 {
     private const string Stale = "/v1/storage/key/a?consistency=stale";
+
+    private static readonly HttpRoute Backups = new(
+        "/v1/backup", RouteAccess.Backups, ("GET", _ => ValueTask.FromResult<KevaFailure?>(new(KevaError.Busy, "The route was reached."))));
 
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("keva-access-");
     private readonly string ann = TokenSecret.Create();
@@ -39,6 +44,22 @@ public sealed class RestartedNodeTests : IAsyncLifetime
         Assert.Equal(503, await StatusAsync("GET", "/v1/storage/key/a", ann));
         Assert.Equal(503, await StatusAsync("POST", "/v1/cluster", ann));
         Assert.Equal((401, 401), (await StatusAsync("GET", "/v1/cluster"), await StatusAsync("GET", Stale)));
+    }
+
+    [Theory]
+    [InlineData("/v1/backup")]
+    [InlineData("/v1/backup?consistency=stale")]
+    [InlineData("/v1/storage/keys?after=consistency=stale")]
+    [InlineData("/v1/storage/keys?after=consistency=stale&consistency=lease")]
+    public async Task A_request_for_current_data_does_not_reach_its_route_with_a_token_that_may_be_revoked(string target)
+    {
+        await GuardedNode.UntilAsync(() => Task.FromResult(registry.Current.ByHash.Count == 1));
+        gateway.Service.View = Views.Leading("host2");
+
+        var answer = await SendAsync("GET", target, ann);
+
+        Assert.Equal((503, "not_ready"), (answer.Status, answer.Error.Code));
+        Assert.Equal(200, await StatusAsync("GET", "/v1/storage/keys?after=a&consistency=stale", ann));
     }
 
     [Fact]
@@ -138,7 +159,7 @@ public sealed class RestartedNodeTests : IAsyncLifetime
         registry = new TokenRegistry(store, files, TimeProvider.System);
         var clients = new AnonymousClients(TimeProvider.System);
         return new AccessGuard(all, registry, files, clients, TimeSpan.FromMilliseconds(1), NullLogger.Instance);
-    });
+    }, moreRoutes: [Backups]);
 
     private async Task RestartAsync(string[] anonymous, bool isLoading = false)
     {

@@ -8,7 +8,7 @@ namespace Keva.Cli.Commands.Gossip;
 internal static class EventCommand
 {
     private const string Description = """
-        Sends an event to all nodes. The name and the payload together must not exceed 512 bytes.
+        Sends an event to all nodes. Name, payload and about 40 bytes of encoding must fit into 512 bytes.
 
         Example:
           keva event deploy 1.4.2

@@ -24,7 +24,7 @@ internal sealed class LayoutOperations(
     private static readonly KevaFailure HasEtcdClients = new(
         KevaError.PreconditionFailed,
         "The cluster serves etcd's clients, and they would lose the spread keys and every range that overlaps them. Nothing was done. "
-        + "To spread the keys anyway, add --force.");
+        + "To spread the keys anyway, add --force. That also spreads the keys of sessions and leases, unless --keep names their prefix.");
 
     public required ReplicaBarrier Barrier { get; init; }
 

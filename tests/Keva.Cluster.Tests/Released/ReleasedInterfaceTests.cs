@@ -1,3 +1,4 @@
+using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released.Lists;
 using Xunit.Abstractions;
@@ -38,6 +39,19 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4, RequestTimeouts.Patient);
         var outputs = await new OperatorOutputList(cluster).CurrentAsync();
         Releases.AssertKept("operator-outputs.txt", outputs.Lines, outputs.MayHold);
+    }
+
+    [Fact]
+    public async Task Saved_changes_and_queues_keep_their_JSON_fields_and_metrics()
+    {
+        using var backups = new TemporaryDirectory();
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, ChangeSteps.SettingsFor(backups.Path));
+        var outputs = await new OperatorOutputList(cluster).OfChangesAsync(backups.Path);
+        await cluster.Nodes[0].DoAsync("queue", "add", "mail", "job");
+        var metrics = await MetricList.CollectAsync([cluster.Nodes[0].Client], ["keva_backup_changes_", "keva_queue_ready_jobs has"]);
+
+        Releases.AssertKept("change-outputs.txt", outputs.Lines, outputs.MayHold);
+        Releases.AssertKept("backup-and-queue-metrics.txt", metrics.Where(line => line.Split('_') is ["keva", "backup" or "queue", ..]));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Keva.Client;
+using Keva.Cluster.Tests.Backups;
 using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Released.Lists;
@@ -22,6 +23,17 @@ internal sealed class OperatorOutputList(ClusterUnderTest cluster)
         await AddTokensAsync();
         await Node.KillAsync();
         await AddAsync("cluster recover", "--working-directory", Node.DataDirectory, "--yes");
+        return fields;
+    }
+
+    /// <summary>Needs a node that saves its changes in the directory.</summary>
+    public async Task<PromisedFields> OfChangesAsync(string directory)
+    {
+        await Node.WaitUntilChangesAreSavedAsync();
+        await ChangeSteps.WaitForRevisionAsync(directory, (await Node.Client.SetAsync("key", "value")).Revision);
+        await AddAsync("backup list", directory);
+        await AddAsync("backup history", directory, "key");
+        await AddAsync("backup build", directory, "--until", "latest", "--output", Path.Combine(cluster.DirectoryPath, "built"));
         return fields;
     }
 

@@ -11,11 +11,11 @@ namespace Keva.Cluster.Tests.Released.Lists;
 /// </summary>
 internal static class TypeList
 {
-    // Keva.Aspire.Hosting is missing: Aspire needs later versions of some packages than the tests have.
+    // This project does not load Keva.Aspire.Hosting, Keva.Orleans and Keva.Testing, so only the analyzer guards them.
     private static readonly string[] Packages =
     [
         "Keva.Akka", "Keva.AspNetCore", "Keva.Client", "Keva.DistributedLock", "Keva.Extensions", "Keva.FusionCache", "Keva.Journal",
-        "Keva.Node", "Keva.Raft", "Keva.Serf", "Keva.Store",
+        "Keva.Node", "Keva.Raft", "Keva.Serf", "Keva.ServiceDiscovery", "Keva.Store",
     ];
 
     public static IEnumerable<string> Current()

@@ -75,6 +75,7 @@ public sealed class QueueLayoutTests(ITestOutputHelper output)
 
     private async Task RunInFullStoreAsync(int jobs)
     {
+        const int JobsPerStep = 60;
         string[] names = ["main", "space", "spread"];
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
@@ -102,11 +103,18 @@ public sealed class QueueLayoutTests(ITestOutputHelper output)
             await retrying.Log.WaitForAsync("LogSkipped");
             await using var givingUp = new RunningWorker(queue, CountAsync, new() { MaxAttempts = 1 });
 
-            await Eventually.BecomesTrueAsync(
-                async () => (await keva.GetJsonAsync<int>($"queue/{name}/count"))?.Value == jobs, "all jobs count", SpaceSteps.MaxWait);
+            // Each step has its own deadline, so a stalled queue fails the test, and a busy machine does not.
+            for (var wanted = JobsPerStep; wanted <= jobs; wanted += JobsPerStep)
+            {
+                await Eventually.BecomesTrueAsync(async () => await ReadCountAsync() >= wanted, $"{wanted} jobs of '{name}' count");
+            }
+
             await givingUp.Log.WaitForAsync("LogSkipped");
             Assert.Equal(["\"slow\"", "\"bad\""], (await keva.WaitForKeysAsync($"queue/{name}/jobs/", 2)).Select(job => job.Text));
             Assert.True((await slow.Begun.Single().FinishAsync(new KevaTransaction())).Succeeded, "nobody has taken over the slow job");
+            Assert.Equal(jobs, await ReadCountAsync());
+
+            async Task<int> ReadCountAsync() => (await keva.GetJsonAsync<int>($"queue/{name}/count"))!.Value;
 
             Task CountAsync(KevaJob<string> job, CancellationToken cancellation) => job.Value == "good"
                 ? job.FinishAsync(new KevaTransaction { Then = [KevaCommand.Increment($"queue/{name}/count")] })

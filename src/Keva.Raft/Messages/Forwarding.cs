@@ -12,7 +12,10 @@ public sealed record Proposal(ProposalId Id, ReadOnlyMemory<byte> Payload)
     /// <summary>Whether a leader takes the proposal even if its disk is full, because users need such commands to free space.</summary>
     internal bool MayUseReserve { get; init; }
 
-    /// <summary>Whether the other proposals of the batch depend on this one. If the leader refuses it, the leader refuses all.</summary>
+    /// <summary>
+    /// Whether the other proposals of the batch depend on this one. If the leader refuses the preface, it refuses all proposals. If it
+    /// refuses all other proposals, it drops the preface.
+    /// </summary>
     internal bool IsPreface { get; init; }
 }
 

@@ -81,6 +81,7 @@ internal sealed class LeaderRole : Role
     {
         var refusalOfAll = proposals is [{ IsPreface: true } preface, ..] ? RefusalOf(preface, bytesBefore: 0) : null;
         var index = State.Log.LastIndex;
+        var hasMoreThanPreface = false;
         foreach (var proposal in proposals)
         {
             if ((refusalOfAll ?? RefusalOf(proposal, nextBatch.Bytes)) is { } reason)
@@ -97,11 +98,19 @@ internal sealed class LeaderRole : Role
             }
 
             nextBatch.Add(entry);
+            hasMoreThanPreface |= !proposal.IsPreface;
         }
 
-        if (nextBatch.Bytes > 0)
+        if (nextBatch.Bytes == 0)
         {
-            Append(nextBatch.Take());
+            return;
+        }
+
+        // Drop a lone preface. Otherwise the retries of refused writes would fill the log with prefaces, and keep all writes out.
+        var last = nextBatch.Take();
+        if (hasMoreThanPreface)
+        {
+            Append(last);
         }
     }
 

@@ -164,6 +164,23 @@ public sealed class ProposalTermTests
         Assert.Equal("1:- 1:aaa 1:c", leader.Propose("c").LogText);
     }
 
+    [Theory]
+    [InlineData("1:- 1:a", "long")]
+    [InlineData("1:- 1:a", "long", "longer")]
+    [InlineData("1:- 1:a 1:p 1:b", "long", "b")]
+    [InlineData("1:- 1:a 1:p 1:b", "b", "long")]
+    public void A_preface_enters_the_log_only_together_with_a_proposal(string log, params string[] commands)
+    {
+        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxUncommittedBytes = 43 }).Propose("a");
+        var batch = ServerUnderTest.ProposalsOf(["p", .. commands]);
+
+        leader.Do(driver => driver.Propose(driver.Core.Term, [batch[0] with { IsPreface = true }, .. batch.Skip(1)]));
+
+        Assert.Equal(log, leader.LogText);
+        Assert.Contains(("long", ProposalRefusal.Busy), leader.Refused);
+        Assert.Equal(log + " 1:c", leader.AnswerAppends(2).Propose("c").LogText);
+    }
+
     [Fact]
     public void Committed_but_unapplied_entries_count_towards_the_proposal_limit()
     {

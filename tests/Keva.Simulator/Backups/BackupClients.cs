@@ -13,7 +13,11 @@ internal sealed record AnsweredWrite(long Revision, TimeSpan Begun, TimeSpan Ans
 
 /// <summary>A renewal that a client has seen succeed.</summary>
 /// <param name="Days">The time to live. Each renewal has a longer one, so a deadline tells which renewal has set it.</param>
-internal sealed record AnsweredRenewal(string Key, long ModRevision, long Days, TimeSpan Answered);
+internal sealed record AnsweredRenewal(string Key, long ModRevision, long Days, TimeSpan Answered)
+{
+    /// <summary>After this revision, an operator has replaced the key with one from a backup that is older than this renewal.</summary>
+    public long UndoneAfter { get; set; } = long.MaxValue;
+}
 
 /// <summary>Clients that make every kind of change that a backup can show, and download backups to compare with.</summary>
 internal sealed class BackupClients(SimulatedCluster cluster, ServiceCaller caller, SeededRandom random)
@@ -85,6 +89,23 @@ internal sealed class BackupClients(SimulatedCluster cluster, ServiceCaller call
             }
 
             await caller.PauseAsync(TimeSpan.FromMilliseconds(200));
+        }
+    }
+
+    /// <summary>A restored key has its old revision and its old deadline. Call this before the clients write again.</summary>
+    public void OnSpaceRestored(BackupContent backup, DateTimeOffset now)
+    {
+        const string Key = SpacePrefix + Renewed;
+        if (!backup.Keys.TryGetValue(Key, out var restored))
+        {
+            return;
+        }
+
+        var days = DaysOf(restored.EndsAt, now);
+        cluster.Log($"{Key} has the deadline of {days} days again, from the backup of {backup.Description.Time:O}");
+        foreach (var renewal in Renewals.Where(renewal => renewal.Key == Key && renewal.Days > days))
+        {
+            renewal.UndoneAfter = Math.Min(renewal.UndoneAfter, Writes.Max(write => write.Revision));
         }
     }
 

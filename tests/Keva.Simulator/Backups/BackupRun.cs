@@ -172,6 +172,7 @@ internal sealed class BackupRun
             using var file = new BackupReader(new MemoryStream(backup), "the backup");
             return await services.Recovery.RestoreAsync(SpaceName, file, await file.BeginAsync(default), force: true, default);
         });
+        clients.OnSpaceRestored(BackupContent.Read(new MemoryStream(backup)), cluster.Running.First().Host.TimeProvider.GetUtcNow());
         caller.IsOver = false;
         Start(clients.WriteAsync, clients.WriteAsync, clients.RenewAsync, clients.DeleteManyAsync, clients.DownloadAsync);
     }

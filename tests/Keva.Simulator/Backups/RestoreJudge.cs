@@ -115,7 +115,8 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
         {
             var days = BackupClients.DaysOf(record.EndsAt, now);
             var own = clients.Renewals.FindAll(renewal => renewal.Key == key && renewal.ModRevision == record.ModRevision);
-            var missing = own.FindLast(renewal => renewal.Answered < answeredBefore && renewal.Days > days);
+            var missing = own.FindLast(renewal =>
+                renewal.Answered < answeredBefore && renewal.Days > days && built.Description.Revision <= renewal.UndoneAfter);
 
             // A renewal without an answer may have taken effect after a later one.
             var answered = clients.Renewals.Find(renewal => renewal.Days == days);

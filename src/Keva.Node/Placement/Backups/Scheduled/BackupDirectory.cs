@@ -62,6 +62,9 @@ internal sealed class BackupDirectory(IBackupDisk disk, Action<Action> post, Tim
         }
 
         var running = EnqueueAsync(call);
+
+        // The directory's thread completes this task itself. The other task completes later, once its continuation gets a thread.
+        var returned = lastCall;
         try
         {
             if (await running.WaitAsync(Timeout, clock, cancellation) is { } failure)
@@ -71,7 +74,7 @@ internal sealed class BackupDirectory(IBackupDisk disk, Action<Action> post, Tim
         }
         catch (TimeoutException)
         {
-            overdueCall = running;
+            overdueCall = returned;
             throw NoAnswer();
         }
     }

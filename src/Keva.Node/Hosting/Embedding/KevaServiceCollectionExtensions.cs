@@ -2,6 +2,7 @@ using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Layers;
 using Keva.Node.Gateway;
+using Keva.Node.Gossip;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Embedding;
 using Microsoft.Extensions.Configuration;
@@ -17,7 +18,7 @@ public static class KevaServiceCollectionExtensions
     /// <summary>
     /// Adds a node with these options. The host starts and stops the node. If the node fails, the host stops. Code in the host can ask
     /// for <see cref="IKeyValueStore"/>, <see cref="IKeyValueService"/>, <see cref="ISessionService"/>, <see cref="ILockService"/>,
-    /// <see cref="IClusterService"/> and <see cref="Keva.Node.Gossip.IGossipService"/>. Other programs use the node over HTTP.
+    /// <see cref="IClusterService"/> and <see cref="IGossipService"/>. Other programs use the node over HTTP.
     /// </summary>
     /// <exception cref="KevaConfigurationException">The options are invalid. Thrown when the host starts.</exception>
     public static IServiceCollection AddKeva(this IServiceCollection services, StartOptions options)
@@ -42,12 +43,13 @@ public static class KevaServiceCollectionExtensions
 
             return new KevaNode(settings, loggers, ApplicationActorSystem.Find(provider));
         });
-        services.TryAddSingleton<IKeyValueStore>(provider => provider.GetRequiredService<KevaNode>().Store);
-        services.TryAddSingleton<IKeyValueService>(provider => provider.GetRequiredService<KevaNode>().Store);
-        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Gossip);
-        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Cluster);
-        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Sessions);
-        services.TryAddSingleton(provider => provider.GetRequiredService<KevaNode>().Locks);
+        services.AddSingleton<EmbeddedServices>();
+        services.TryAddSingleton<IKeyValueStore>(provider => provider.GetRequiredService<EmbeddedServices>());
+        services.TryAddSingleton<IKeyValueService>(provider => provider.GetRequiredService<EmbeddedServices>());
+        services.TryAddSingleton<IGossipService>(provider => provider.GetRequiredService<EmbeddedServices>());
+        services.TryAddSingleton<IClusterService>(provider => provider.GetRequiredService<EmbeddedServices>());
+        services.TryAddSingleton<ISessionService>(provider => provider.GetRequiredService<EmbeddedServices>());
+        services.TryAddSingleton<ILockService>(provider => provider.GetRequiredService<EmbeddedServices>());
         services.AddHostedService<KevaHostedService>();
         return services;
     }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway;
+using Keva.Node.Gossip;
 using Keva.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -145,6 +146,37 @@ public sealed class EmbeddedNodeTests : IDisposable
         Assert.Contains("raft.no-such-setting", exception.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_hosted_service_gets_every_service_of_the_node_in_its_constructor()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+        });
+        builder.Services.AddHostedService<Worker>();
+        using var host = builder.Build();
+
+        await host.StartAsync();
+        await Assert.Single(host.Services.GetServices<IHostedService>().OfType<Worker>()).ExecuteTask!.WaitAsync(TimeSpan.FromMinutes(1));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_call_before_the_start_of_the_node_says_what_to_change()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions { WorkingDirectory = directory.FullName });
+        using var host = builder.Build();
+        var store = host.Services.GetRequiredService<IKeyValueStore>();
+
+        var exception = await Assert.ThrowsAsync<InvalidOperationException>(() => store.GetAsync("any"u8.ToArray()));
+
+        Assert.Contains("Call AddKeva before", exception.Message, StringComparison.Ordinal);
+    }
+
     // A cluster of one forms and elects itself within moments; until then it says that it is joining.
     private static async Task<WriteOutcome> SetWhenServingAsync(IKeyValueService store, byte[] key, byte[] value)
     {
@@ -159,6 +191,25 @@ public sealed class EmbeddedNodeTests : IDisposable
 
             deadline.Token.ThrowIfCancellationRequested();
             await Task.Yield();
+        }
+    }
+
+    private sealed class Worker(
+        IKeyValueService keys,
+        IKeyValueStore store,
+        ISessionService sessions,
+        ILockService locks,
+        IClusterService cluster,
+        IGossipService gossip) : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            Assert.Null((await SetWhenServingAsync(keys, "any"u8.ToArray(), [])).Error);
+            Assert.True((await store.GetAsync("any"u8.ToArray())).Found);
+            var session = (await sessions.CreateAsync(TimeSpan.FromMinutes(1))).Session;
+            Assert.Null((await locks.AcquireAsync("lock"u8.ToArray(), session, TimeSpan.Zero, stoppingToken)).Error);
+            Assert.NotNull(await cluster.TransferAsync("no-such-member"));
+            Assert.Single((await gossip.GetViewAsync(stoppingToken)).Members);
         }
     }
 }

@@ -12,6 +12,8 @@ internal sealed class InflightWindow(int maxMessages, long maxBytes)
 
     public bool IsFull => messages.Count >= Math.Min(limit, maxMessages) || bytes >= maxBytes;
 
+    public bool HasRoomForOneOnly => messages.Count + 1 == Math.Min(limit, maxMessages);
+
     public bool IsEmpty => messages.Count == 0;
 
     public void Add(LogIndex last, long size)

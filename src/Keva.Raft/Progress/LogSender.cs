@@ -31,7 +31,8 @@ internal sealed class LogSender(RaftState state)
                 return;
             }
 
-            var entries = progress.Deferral.HasEntries
+            // The last message of a window takes all that waits. With one old batch for each answer, the follower might never catch up.
+            var entries = progress.Deferral.HasEntries || progress.Inflight.HasRoomForOneOnly
                 ? log.Merge(progress.NextIndex, log.LastIndex, state.Options.MaxAppendBytes)
                 : log.Slice(progress.NextIndex, log.LastIndex, state.Options.MaxAppendBytes);
             SendAppend(id, progress, entries);

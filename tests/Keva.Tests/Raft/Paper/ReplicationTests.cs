@@ -53,6 +53,24 @@ public sealed class ReplicationTests
         Assert.Equal("d", CommandsSentTo(leader, 2));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(64)]
+    public void One_answer_releases_all_entries_that_waited_behind_a_full_window(int window)
+    {
+        var leader = Clusters.LeaderOfThree(ServerUnderTest.Options with { MaxInflightAppends = window });
+        for (var message = 0; message < window; message++)
+        {
+            leader.Propose("sent");
+        }
+
+        leader.Propose("a").Propose("b").Propose("c");
+        leader.Forget().Receive(2, new AppendEntriesAccepted(new Term(1), new LogIndex(2)));
+
+        Assert.Equal("a b c", CommandsSentTo(leader, 2));
+    }
+
     [Fact]
     public void The_window_is_bounded_in_bytes_too()
     {

@@ -42,7 +42,7 @@ internal sealed class NodeConnection : IDisposable
         cluster = new NodeRing(settings.Nodes);
         members = new MemberDiscovery(cluster, connections, TimeProvider.System);
         var asked = new NodeRing(followsMajority ? settings.Nodes : [node.Url]);
-        Requester = new Requester(asked, connections, new IdempotencyKeySource(), settings.Timeout, TimeProvider.System)
+        Requester = new Requester(asked, connections, new(connections.Runtime), settings.Timeout, TimeProvider.System)
         {
             AsksOnce = true,
             MovesOnlyToReadyNodes = asked.Count > 1,
@@ -78,7 +78,7 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="timeout">How long a request may take.</param>
     /// <param name="asksOnce">Whether a request fails as soon as each node has failed once.</param>
     public Requester ForCluster(TimeSpan timeout, bool asksOnce = false) =>
-        new(cluster, connections, new IdempotencyKeySource(), timeout, TimeProvider.System, members) { AsksOnce = asksOnce };
+        new(cluster, connections, new(connections.Runtime), timeout, TimeProvider.System, members) { AsksOnce = asksOnce };
 
     /// <summary>
     /// Returns a client that asks only the node at this address, and sends each request once. It uses the connections of this object.
@@ -86,7 +86,7 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="url">The address of the node.</param>
     /// <param name="timeout">How long a request may take.</param>
     public KevaClient ForNode(Uri url, TimeSpan timeout) =>
-        new(new Requester(new NodeRing([url]), connections, new IdempotencyKeySource(), timeout, TimeProvider.System) { AsksOnce = true });
+        new(new Requester(new NodeRing([url]), connections, new(connections.Runtime), timeout, TimeProvider.System) { AsksOnce = true });
 
     /// <summary>
     /// Prepares a long-running command that must continue if the chosen node fails. If none of the given nodes answers now, this method
@@ -96,7 +96,7 @@ internal sealed class NodeConnection : IDisposable
     public async Task CheckAsync(CancellationToken cancellation)
     {
         // Try all given nodes, because the chosen node may have stopped in the meantime.
-        var given = new Requester(cluster, connections, new IdempotencyKeySource(), timeLimit, TimeProvider.System) { AsksOnce = true };
+        var given = new Requester(cluster, connections, new(connections.Runtime), timeLimit, TimeProvider.System) { AsksOnce = true };
         await given.AskAsync(RequestOf(HttpMethod.Get, HealthPath), cancellation);
         await members.DiscoverAsync(cluster.Current);
     }

@@ -52,12 +52,17 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <exception cref="ArgumentException">The options contain no address of a node, or an invalid value.</exception>
     public KevaClient(KevaClientOptions options)
-        : this(options, TimeProvider.System)
+        : this(options, options.Runtime)
     {
     }
 
     internal KevaClient(KevaClientOptions options, TimeProvider clock)
-        : this(CreateRequester(options, clock, out var connections)) => this.connections = connections;
+        : this(options, new ClientRuntime(clock))
+    {
+    }
+
+    private KevaClient(KevaClientOptions options, ClientRuntime runtime)
+        : this(CreateRequester(options, runtime, out var connections)) => this.connections = connections;
 
     internal KevaClient(Requester requester)
     {
@@ -77,6 +82,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <summary>The methods that administer the cluster: its members, tokens, warnings and backups.</summary>
     public KevaOperations Operations { get; }
+
+    internal ClientRuntime Runtime => requester.Runtime;
 
     /// <summary>The latest search for leaders. Calls never wait for it.</summary>
     internal Task LatestDiscovery => requester.Leaders?.Latest ?? Task.CompletedTask;
@@ -379,14 +386,15 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static Requester CreateRequester(KevaClientOptions options, TimeProvider clock, out NodeConnections connections)
+    private static Requester CreateRequester(KevaClientOptions options, ClientRuntime runtime, out NodeConnections connections)
     {
+        var clock = runtime.Clock;
         var settings = ClientSettings.Resolve(options);
         var logger = (options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<KevaClient>();
-        connections = new NodeConnections(settings, logger, clock);
+        connections = new NodeConnections(settings, logger, runtime);
         var nodes = new NodeRing(settings.Nodes) { Log = new FailoverLog(logger) };
         var members = new MemberDiscovery(nodes, connections, clock);
-        return new Requester(nodes, connections, new IdempotencyKeySource(), settings.Timeout, clock, members)
+        return new Requester(nodes, connections, new IdempotencyKeySource(runtime), settings.Timeout, clock, members)
         {
             Log = new SessionLog(logger),
             Leaders = new LeaderDiscovery(nodes, members, connections, clock),

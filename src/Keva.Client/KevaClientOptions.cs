@@ -70,6 +70,8 @@ public sealed class KevaClientOptions
     /// </summary>
     internal string? Name { get; set; }
 
+    internal ClientRuntime Runtime { get; set; } = ClientRuntime.System;
+
     internal void Reset()
     {
         (Addresses, Token, TokenFile, AuthorityFile) = (null, null, null, null);

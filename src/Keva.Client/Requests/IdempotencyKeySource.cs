@@ -10,14 +10,14 @@ namespace Keva.Client.Requests;
 /// write. The cluster then drops the results of the listed writes. The client never lists a write that it sent twice, because one copy may
 /// still be in flight. The cluster keeps the result of such a write for the full ten minutes.
 /// </summary>
-internal sealed class IdempotencyKeySource
+internal sealed class IdempotencyKeySource(ClientRuntime runtime)
 {
     /// <summary>
     /// Dropping results costs the cluster an additional write, so the client collects this many answered writes before it reports them.
     /// </summary>
     private const int AnsweredBatchSize = 64;
 
-    private readonly string client = Guid.NewGuid().ToString("N");
+    private readonly string client = runtime.NewGuid().ToString("N");
     private readonly ConcurrentQueue<string> answered = new();
     private long last;
     private int answeredCount;

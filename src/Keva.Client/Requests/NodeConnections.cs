@@ -29,10 +29,11 @@ internal sealed class NodeConnections : IDisposable
     private readonly bool isBlocking;
     private readonly Lazy<NodeConnections> blocking;
 
-    public NodeConnections(ClientSettings settings, ILogger? logger = null, TimeProvider? clock = null)
+    public NodeConnections(ClientSettings settings, ILogger? logger = null, ClientRuntime? runtime = null)
     {
         logger ??= NullLogger.Instance;
-        clock ??= TimeProvider.System;
+        Runtime = runtime ?? ClientRuntime.System;
+        var clock = Runtime.Clock;
         Seen = new SeenRevision(logger);
         token = new TokenSource(settings.Token, settings.TokenFile, clock, logger);
         Access = new AccessMonitor(token, clock, logger);
@@ -42,6 +43,7 @@ internal sealed class NodeConnections : IDisposable
 
     private NodeConnections(NodeConnections owner, BlockingHandler handler)
     {
+        Runtime = owner.Runtime;
         Seen = owner.Seen;
         token = owner.token;
         Access = owner.Access;
@@ -49,6 +51,8 @@ internal sealed class NodeConnections : IDisposable
         blocking = new(this);
         isBlocking = true;
     }
+
+    public ClientRuntime Runtime { get; }
 
     public SeenRevision Seen { get; }
 

@@ -48,6 +48,8 @@ internal sealed class Requester(
     // The first attempt gets only a part of the timeout, so that there is time left to ask another node.
     private readonly TimeSpan firstTimeout = timeout / 3 < MaxFirstTimeout ? timeout / 3 : MaxFirstTimeout;
 
+    public ClientRuntime Runtime => connections.Runtime;
+
     public TimeProvider Clock => clock;
 
     public SeenRevision Seen => connections.Seen;
@@ -231,7 +233,7 @@ internal sealed class Requester(
         CancellationToken cancellation)
     {
         var group = GroupOf(request);
-        var numbering = group is { IsMain: false } ? group.IdempotencyKeys : idempotencyKeys;
+        var numbering = group is { IsMain: false } ? group.IdempotencyKeys(Runtime) : idempotencyKeys;
         request = request.NeedsIdempotencyKey ? request with { Idempotency = numbering.Next() } : request;
         var whole = request.Body;
         var end = timeout + request.Wait;
@@ -392,7 +394,7 @@ internal sealed class Requester(
             return Task.Delay(backoff, clock, cancellation);
         }
 
-        cancellation.WaitHandle.WaitOne(backoff);
+        Runtime.Sleep(backoff, cancellation);
         return cancellation.IsCancellationRequested ? Task.FromCanceled(cancellation) : Task.CompletedTask;
     }
 

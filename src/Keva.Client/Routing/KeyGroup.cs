@@ -7,6 +7,7 @@ namespace Keva.Client.Routing;
 internal sealed class KeyGroup(string name)
 {
     private volatile LeaderNode? leader;
+    private IdempotencyKeySource? idempotencyKeys;
 
     public string Name => name;
 
@@ -26,5 +27,6 @@ internal sealed class KeyGroup(string name)
     /// A node deletes stored answers only in the groups that it has written to. So each group numbers its own writes, and reports the
     /// answered writes to its own leader.
     /// </summary>
-    public IdempotencyKeySource IdempotencyKeys { get; } = new();
+    public IdempotencyKeySource IdempotencyKeys(ClientRuntime runtime) =>
+        idempotencyKeys ?? Interlocked.CompareExchange(ref idempotencyKeys, new(runtime), null) ?? idempotencyKeys;
 }

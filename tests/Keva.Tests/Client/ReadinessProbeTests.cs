@@ -74,7 +74,8 @@ public sealed class ReadinessProbeTests
     [InlineData(429, true, false)]
     public void A_command_repeats_a_write_only_if_it_cannot_apply_twice(int status, bool hasKey, bool isRepeated)
     {
-        var request = new NodeRequest("write", HttpMethod.Post, "/") { Idempotency = hasKey ? new IdempotencyKeySource().Next() : null };
+        var key = hasKey ? new IdempotencyKeySource(ClientRuntime.System).Next() : (IdempotencyToken?)null;
+        var request = new NodeRequest("write", HttpMethod.Post, "/") { Idempotency = key };
 
         Assert.Equal(isRepeated, NodeFailure.IsSafeElsewhere(request, new KevaException("any", "refused") { Status = status }));
     }

@@ -13,13 +13,14 @@ internal static class ReadHeaders
         exchange.SetSpaceLeader(outcome.SpaceLeader);
         if (outcome.EndsAt is { } end)
         {
-            exchange.ResponseHeaders[KevaHeaders.TimeToLive] = SecondsUntil(end).ToString(CultureInfo.InvariantCulture);
+            var seconds = SecondsUntil(end, exchange.Services.Clock);
+            exchange.ResponseHeaders[KevaHeaders.TimeToLive] = seconds.ToString(CultureInfo.InvariantCulture);
         }
     }
 
     /// <summary>The seconds from now until this time, by this node's clock.</summary>
-    public static long SecondsUntil(DateTimeOffset end) =>
-        Math.Max(0, (long)Math.Ceiling((end - TimeProvider.System.GetUtcNow()).TotalSeconds));
+    public static long SecondsUntil(DateTimeOffset end, TimeProvider clock) =>
+        Math.Max(0, (long)Math.Ceiling((end - clock.GetUtcNow()).TotalSeconds));
 
     public static void Add(HttpExchange exchange, ListOutcome outcome) => Add(exchange, outcome.StoreRevision, outcome.Served, outcome.Age);
 

@@ -30,7 +30,7 @@ internal sealed class HttpRouter
         this.services = services;
         this.guard = guard;
         var service = services.Keys;
-        storage = new StorageEndpoint(options, new KeyLongPoll(service));
+        storage = new StorageEndpoint(options, new KeyLongPoll(service, services.Clock));
         members = new MemberOrigins(service);
         cors = new MemberCors(members);
         var page = new DashboardPage(members);

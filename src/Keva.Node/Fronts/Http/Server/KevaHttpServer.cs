@@ -63,7 +63,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
         RequestBytes = new ByteQuota(options.Settings.MaxQueuedBytes);
         application = new KevaHttpApplication(
             router,
-            new NodeHeaders(services.Keys, connections),
+            new NodeHeaders(services.Keys, () => connections.AreClosing),
             RequestBytes,
             new BodySender(options.UnreadAnswerBytes ?? options.Settings.MaxQueuedBytes),
             metrics,

@@ -1,4 +1,3 @@
-using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Microsoft.AspNetCore.Http;
@@ -10,7 +9,7 @@ namespace Keva.Node.Fronts.Http.Server;
 /// Adds the names of this node and of the leader to every response. The header values are cached until this node's view of the cluster
 /// changes.
 /// </summary>
-internal sealed class NodeHeaders(IKeyValueService service, UserConnections connections)
+internal sealed class NodeHeaders(IKeyValueService service, Func<bool> areConnectionsClosing)
 {
     private Values? values;
 
@@ -30,7 +29,7 @@ internal sealed class NodeHeaders(IKeyValueService service, UserConnections conn
             headers[KevaHeaders.Leader] = current.Leader;
         }
 
-        if (connections.AreClosing)
+        if (areConnectionsClosing())
         {
             // The server is about to close this connection, so tell the client to open a new one. Otherwise the client's next request would
             // fail, and the client could not know whether that request took effect.

@@ -38,12 +38,12 @@ internal sealed class TokensEndpoint(TokenService tokens)
         itemRoute ??= new HttpRoute(Path + "/{name}", RouteAccess.Admins, ("DELETE", RevokeAsync)),
     ];
 
-    private static TokenModel ToModel(AccessToken token) => new(
+    private static TokenModel ToModel(AccessToken token, TimeProvider clock) => new(
         token.Name,
         [.. token.Rights.Texts],
         token.CreatedAt,
         token.CreatedBy,
-        Ttl: token.ExpiresAt is { } end ? ReadHeaders.SecondsUntil(end) : null);
+        Ttl: token.ExpiresAt is { } end ? ReadHeaders.SecondsUntil(end, clock) : null);
 
     private static async ValueTask<KevaFailure?> AnswerAsync(HttpExchange exchange, KevaFailure? failure)
     {
@@ -85,7 +85,8 @@ internal sealed class TokensEndpoint(TokenService tokens)
         }
 
         var current = await tokens.ListAsync();
-        var models = current.ByHash.Values.OrderBy(token => token.Name, StringComparer.Ordinal).Select(ToModel);
+        var models = current.ByHash.Values.OrderBy(token => token.Name, StringComparer.Ordinal)
+            .Select(token => ToModel(token, exchange.Services.Clock));
         await exchange.SendJsonAsync(new TokensModel([.. models], [.. current.Anonymous?.Rights.Texts ?? []]), ApiJson.Default.TokensModel);
         return null;
     }

@@ -5,7 +5,7 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Node.Fronts.Http.Routes.Keys;
 
 /// <summary>Serves reads that wait until their key changes.</summary>
-internal sealed class KeyLongPoll(IKeyValueStore store)
+internal sealed class KeyLongPoll(IKeyValueStore store, TimeProvider clock)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
@@ -26,8 +26,8 @@ internal sealed class KeyLongPoll(IKeyValueStore store)
             return outcome;
         }
 
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, exchange.Closing);
-        deadline.CancelAfter(wait);
+        using var timer = new CancellationTokenSource(wait, clock);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted, exchange.Closing, timer.Token);
         try
         {
             // A watch ends early if the key moves to another Raft group. The wait then goes on with a new watch.
@@ -39,7 +39,7 @@ internal sealed class KeyLongPoll(IKeyValueStore store)
                     return outcome;
                 }
 
-                await Task.Delay(RetryInterval, deadline.Token);
+                await Task.Delay(RetryInterval, clock, deadline.Token);
             }
         }
         catch (OperationCanceledException) when (!exchange.Aborted.IsCancellationRequested)

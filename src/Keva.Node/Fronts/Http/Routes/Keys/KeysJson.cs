@@ -19,11 +19,11 @@ internal static class KeysJson
         }
 
         ReadHeaders.Add(exchange, outcome);
-        Write(exchange.StartJson(), exchange.Body, range, outcome);
+        Write(exchange.StartJson(), exchange.Body, range, outcome, exchange.Services.Clock);
         await exchange.SendReadJsonAsync();
     }
 
-    private static void Write(Utf8JsonWriter json, JsonBody body, KeyRange range, ListOutcome outcome)
+    private static void Write(Utf8JsonWriter json, JsonBody body, KeyRange range, ListOutcome outcome, TimeProvider clock)
     {
         json.WriteStartObject();
         json.WriteNumber("revision"u8, outcome.StoreRevision);
@@ -35,7 +35,7 @@ internal static class KeysJson
         json.WriteStartArray("keys"u8);
         foreach (var key in outcome.Keys)
         {
-            Write(json, body, key, range.WithValues);
+            Write(json, body, key, range.WithValues, clock);
         }
 
         json.WriteEndArray();
@@ -70,7 +70,7 @@ internal static class KeysJson
         json.WriteEndObject();
     }
 
-    private static void Write(Utf8JsonWriter json, JsonBody body, in ListedKey key, bool withValue)
+    private static void Write(Utf8JsonWriter json, JsonBody body, in ListedKey key, bool withValue, TimeProvider clock)
     {
         json.WriteStartObject();
         body.WriteKey("key"u8, key.Key);
@@ -80,7 +80,7 @@ internal static class KeysJson
         json.WriteNumber("size"u8, key.ValueLength);
         if (key.EndsAt is { } end)
         {
-            json.WriteNumber("ttl"u8, ReadHeaders.SecondsUntil(end));
+            json.WriteNumber("ttl"u8, ReadHeaders.SecondsUntil(end, clock));
         }
 
         if (key.IsOfSession)

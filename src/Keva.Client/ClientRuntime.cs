@@ -1,4 +1,5 @@
 using System.Net;
+using Keva.Client.Queues;
 
 namespace Keva.Client;
 
@@ -7,6 +8,8 @@ namespace Keva.Client;
 /// </summary>
 internal class ClientRuntime(TimeProvider clock)
 {
+    private readonly JobIds jobIds = new();
+
     public static ClientRuntime System { get; } = new(TimeProvider.System);
 
     public TimeProvider Clock => clock;
@@ -22,6 +25,8 @@ internal class ClientRuntime(TimeProvider clock)
     /// the URLs that the application has given.
     /// </summary>
     public virtual bool ResolvesForHandler => false;
+
+    public string NewJobId() => jobIds.Next(clock.GetUtcNow(), Random);
 
     public virtual Guid NewGuid() => Guid.NewGuid();
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Keva.Api;
 using Keva.Client.Json;
 using Keva.Client.Requests;
@@ -45,9 +44,6 @@ public sealed class KevaLock : IKevaLock
     /// keeps its position in the lock's queue, because the queue contains sessions and not requests.
     /// </summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
-
-    private static readonly string ProcessName =
-        string.Create(CultureInfo.InvariantCulture, $"{Environment.MachineName}:{Environment.ProcessId}");
 
     private readonly KevaSession session;
 
@@ -110,7 +106,7 @@ public sealed class KevaLock : IKevaLock
             IsJson = true,
             StaysInQueue = true,
             NeededRight = "write:" + name,
-            LockHolder = RequestText.EscapePart(options.HolderName ?? ProcessName),
+            LockHolder = RequestText.EscapePart(options.HolderName ?? requester.Runtime.ProcessName),
         };
         var wait = options.Wait == Timeout.InfiniteTimeSpan ? null : options.Wait;
         ArgumentOutOfRangeException.ThrowIfLessThan(wait ?? TimeSpan.Zero, TimeSpan.Zero, nameof(options));

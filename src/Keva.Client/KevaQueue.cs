@@ -36,11 +36,13 @@ public sealed class KevaQueue<T>
         this.client = client;
         this.typeInfo = typeInfo;
         keys = new QueueKeys(name);
-        operations = new QueueOperations(client, keys, TimeProvider.System);
+        operations = new QueueOperations(client, keys, Runtime.Clock);
         (client as KevaClient)?.DeclareRight($"write:{keys.Prefix}*");
     }
 
     internal IKevaClient Client => client;
+
+    internal ClientRuntime Runtime => (client as KevaClient)?.Runtime ?? ClientRuntime.System;
 
     internal QueueKeys Keys => keys;
 
@@ -53,7 +55,7 @@ public sealed class KevaQueue<T>
         using var span = JobTelemetry.StartAdding("send", keys.Name);
         try
         {
-            var (id, key) = keys.NewJob(TimeProvider.System.GetUtcNow(), delay, span);
+            var (id, key) = keys.NewJob(Runtime, delay, span);
             await client.SetAsync(key, value, ttl: null, cancellationToken).ConfigureAwait(false);
             return id;
         }
@@ -70,7 +72,7 @@ public sealed class KevaQueue<T>
     {
         var value = Serialize(job);
         using var span = JobTelemetry.StartAdding("create", keys.Name);
-        return KevaCommand.Set(keys.NewJob(TimeProvider.System.GetUtcNow(), delay, span).Key, value);
+        return KevaCommand.Set(keys.NewJob(Runtime, delay, span).Key, value);
     }
 
     /// <summary>Runs jobs until the token is cancelled. The worker outlasts outages of the cluster.</summary>
@@ -84,7 +86,7 @@ public sealed class KevaQueue<T>
         Func<KevaJob<T>, CancellationToken, Task> handler, KevaWorkerOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var context = new WorkerContext(client, keys, options ?? new KevaWorkerOptions(), TimeProvider.System);
+        var context = new WorkerContext(client, keys, options ?? new KevaWorkerOptions(), Runtime);
         return new QueueWorker(context, (claim, cancellation) => handler(JobOf(claim), cancellation)).RunAsync(cancellationToken);
     }
 

@@ -115,7 +115,7 @@ public sealed class KevaSession : IKevaSession
 
         // Do not wait for a renewal that is in progress: it needs a thread-pool thread to finish, and all pool threads may be blocked.
         _ = StopRenewingAsync();
-        EndAsync(requester.OnCallingThread).GetAwaiter().GetResult();
+        requester.Runtime.Wait(EndAsync(requester.OnCallingThread));
     }
 
     internal static async Task<KevaSession> OpenAsync(

@@ -14,7 +14,7 @@ internal static class Blocking
     /// thread, which the caller blocks. If the work ran in that context and awaited application code that must continue on the blocked
     /// thread, the work would deadlock.
     /// </summary>
-    private static T Start<T>(Func<T> work)
+    public static T Start<T>(Func<T> work)
         where T : Task =>
         SynchronizationContext.Current is null ? work() : OnPool(work);
 

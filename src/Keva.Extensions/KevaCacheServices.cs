@@ -45,7 +45,7 @@ public static class KevaCacheServices
                 ? provider.GetRequiredKeyedService<KevaClient>(name)
                 : provider.GetRequiredService<KevaClient>();
             return new KevaCache(
-                client, options, provider.GetService<TimeProvider>() ?? TimeProvider.System, provider.GetService<ILogger<KevaCache>>());
+                client, options, provider.GetService<TimeProvider>() ?? client.Runtime.Clock, provider.GetService<ILogger<KevaCache>>());
         });
         return services.AddSingleton<IDistributedCache>(static provider => provider.GetRequiredService<KevaCache>());
     }

@@ -80,6 +80,6 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
             AuthorityFile = AuthorityFile ?? earlier[2],
             TokenFile = TokenFile ?? earlier[3],
         };
-        return new KevaConfigurationProvider(this, nodes, TimeProvider.System);
+        return new KevaConfigurationProvider(this, nodes, ClientRuntime.System.Clock);
     }
 }

@@ -8,7 +8,7 @@ namespace Keva.FusionCache;
 /// message only for the duration of an entry, by default 30 s. The notice is repeated until the cluster has it.
 /// </summary>
 /// <param name="send">Writes a message to the channel.</param>
-internal sealed class GapNotice(Func<byte[], Task> send)
+internal sealed class GapNotice(Func<byte[], Task> send, TimeProvider clock)
 {
     // FusionCache's messages begin with the version of their format. So release 1.0.0 cannot read the notice, and also expires its entries.
     private const byte Marker = 0xFF;
@@ -35,7 +35,7 @@ internal sealed class GapNotice(Func<byte[], Task> send)
         Activity.Current = null;
         do
         {
-            await Task.Delay(RetryInterval).ConfigureAwait(false);
+            await Task.Delay(RetryInterval, clock).ConfigureAwait(false);
             Interlocked.Exchange(ref isOwed, false);
             try
             {

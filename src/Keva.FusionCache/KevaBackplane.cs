@@ -34,12 +34,12 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
         this.entries = entries;
         this.logger = logger;
         impatient = client.WithTimeout(RequestTimeout);
-        notice = new GapNotice(bytes => WriteAsync(impatient, bytes, CancellationToken.None));
+        notice = new GapNotice(bytes => WriteAsync(impatient, bytes, CancellationToken.None), client.Runtime.Clock);
         sharedCache?.CollectionChanged += (_, _) => notice.Owe();
         client.DeclareRight($"write:{keyPrefix}*");
     }
 
-    public void Subscribe(BackplaneSubscriptionOptions options) => Blocking.Wait(() => StartAsync(impatient.OnCallingThread(), options));
+    public void Subscribe(BackplaneSubscriptionOptions options) => Wait(() => StartAsync(impatient.OnCallingThread(), options));
 
     public ValueTask SubscribeAsync(BackplaneSubscriptionOptions options) => new(StartAsync(impatient, options));
 
@@ -52,10 +52,12 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
     }
 
     public void Publish(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
-        Blocking.Wait(() => SendAsync(impatient.OnCallingThread(), message, token));
+        Wait(() => SendAsync(impatient.OnCallingThread(), message, token));
 
     public ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
         new(SendAsync(impatient, message, token));
+
+    private void Wait(Func<Task> work) => client.Runtime.Wait(Blocking.Start(work));
 
     private Task StartAsync(KevaClient asking, BackplaneSubscriptionOptions options)
     {

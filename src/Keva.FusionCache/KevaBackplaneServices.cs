@@ -4,6 +4,7 @@ using Keva.Client;
 using Keva.FusionCache;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Caching.Memory;
+using Microsoft.Extensions.Internal;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using ZiggyCreatures.Caching.Fusion;
@@ -42,7 +43,8 @@ public static class KevaBackplaneServices
         if (builder is { UseRegisteredMemoryCache: false, MemoryCache: null, MemoryCacheFactory: null })
         {
             // FusionCache would create the same memory, but offers no way to list its keys.
-            builder.MemoryCacheFactory = _ => memory = new MemoryCache(new MemoryCacheOptions());
+            builder.MemoryCacheFactory = provider => memory = new MemoryCache(
+                new MemoryCacheOptions { Clock = new MemoryClock(provider.GetRequiredKeyedService<KevaClient>(clientName).Runtime.Clock) });
         }
 
         return builder.WithBackplane(provider => new KevaBackplane(
@@ -51,5 +53,10 @@ public static class KevaBackplaneServices
             new LocalEntries(() => provider.GetRequiredService<IFusionCacheProvider>().GetCache(builder.CacheName), options, memory),
             provider.GetService<IDistributedCache>() as INotifyCollectionChanged,
             provider.GetService<ILogger<KevaBackplane>>() ?? NullLogger<KevaBackplane>.Instance));
+    }
+
+    private sealed class MemoryClock(TimeProvider clock) : ISystemClock
+    {
+        public DateTimeOffset UtcNow => clock.GetUtcNow();
     }
 }

@@ -76,7 +76,7 @@ internal sealed partial class Subscription(
             {
                 // An unreadable message ends up here, too, and counts as missed.
                 OnInterrupted(exception);
-                await Task.Delay(RetryInterval, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(RetryInterval, client.Runtime.Clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

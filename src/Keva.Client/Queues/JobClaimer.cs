@@ -12,8 +12,6 @@ internal sealed class JobClaimer(WorkerContext context)
 {
     public const string StoreFull = "store_full";
 
-    private static readonly string WorkerName = FormattableString.Invariant($"{Environment.MachineName}:{Environment.ProcessId}");
-
     /// <summary>Returns null if another worker was faster. A claim cannot be cancelled, because that could waste an attempt.</summary>
     public async Task<JobClaim?> TryClaimAsync(ListedJob job)
     {
@@ -109,10 +107,11 @@ internal sealed class JobClaimer(WorkerContext context)
     {
         var claimKey = context.Keys.Claims + job.Id;
         var rewrite = KevaCommand.Set(entry.Key, entry.Value);
+        var mark = KevaCommand.Set(claimKey, context.Runtime.ProcessName, context.Options.ClaimTime);
         return new KevaTransaction
         {
             If = [KevaCondition.RevisionIs(entry.Key, entry.Revision), KevaCondition.IsMissing(claimKey)],
-            Then = heldLock is null ? [rewrite, KevaCommand.Set(claimKey, WorkerName, context.Options.ClaimTime)] : [rewrite],
+            Then = heldLock is null ? [rewrite, mark] : [rewrite],
         };
     }
 

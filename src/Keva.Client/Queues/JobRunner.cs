@@ -178,7 +178,7 @@ internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<Jo
         while (!(await claim.FinishAsync(DeadLetter()).ConfigureAwait(false)).Succeeded)
         {
             // A program that chooses its own ids has used this id before.
-            id = QueueKeys.NewId(context.Clock.GetUtcNow());
+            id = context.Runtime.NewJobId();
         }
 
         context.Log.LogDead(id, Keys.Name);

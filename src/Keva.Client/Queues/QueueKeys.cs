@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using Keva.Api;
 
@@ -17,9 +16,6 @@ internal sealed class QueueKeys
 
     private const int DueDigits = 13;
     private const long MaxDue = 9_999_999_999_999;
-
-    private static readonly Lock Gate = new();
-    private static long lastTicks;
 
     public QueueKeys(string name)
     {
@@ -48,22 +44,11 @@ internal sealed class QueueKeys
 
     public static bool IsName(string name) => QueueCounter.IsName(name);
 
-    /// <summary>An id begins with the Unix time in nanoseconds. The ids of one process rise, even if its clock does not.</summary>
-    public static string NewId(DateTimeOffset now)
-    {
-        var suffix = RandomNumberGenerator.GetHexString(12, lowercase: true);
-        lock (Gate)
-        {
-            lastTicks = Math.Max(lastTicks + 1, (now - DateTimeOffset.UnixEpoch).Ticks);
-            return string.Create(CultureInfo.InvariantCulture, $"{lastTicks:D17}00-{suffix}");
-        }
-    }
-
     /// <param name="adding">The span that adds the job, if there is one.</param>
-    public (string Id, string Key) NewJob(DateTimeOffset now, TimeSpan delay, Activity? adding = null)
+    public (string Id, string Key) NewJob(ClientRuntime runtime, TimeSpan delay, Activity? adding = null)
     {
-        var id = JobTelemetry.Identify(adding, NewId(now));
-        return (id, delay > TimeSpan.Zero ? DelayedKey(id, attempts: 0, now, delay) : Jobs + id);
+        var id = JobTelemetry.Identify(adding, runtime.NewJobId());
+        return (id, delay > TimeSpan.Zero ? DelayedKey(id, attempts: 0, runtime.Clock.GetUtcNow(), delay) : Jobs + id);
     }
 
     public string DelayedKey(string id, int attempts, DateTimeOffset now, TimeSpan delay)

@@ -23,7 +23,7 @@ internal sealed class QueueWorker
         this.context = context;
         var taken = new TakenJobs(context.Clock);
         scanner = new QueueScanner(context, taken);
-        picker = new JobPicker(taken, context.Clock, Random.Shared);
+        picker = new JobPicker(taken, context.Clock, context.Runtime.Random);
         runner = new JobRunner(context, picker, handler);
     }
 

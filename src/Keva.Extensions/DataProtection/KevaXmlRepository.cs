@@ -22,7 +22,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     private readonly KevaClient reader = CreateReader(client, prefix);
     private readonly KevaClient writer = client.OnCallingThread();
     private readonly ClusterCircuitBreaker breaker = new(
-        "data protection's requests", () => client.ListPageAsync(new KevaRange { Prefix = prefix, Limit = 1 }), TimeProvider.System);
+        "data protection's requests", () => client.ListPageAsync(new KevaRange { Prefix = prefix, Limit = 1 }), client.Runtime.Clock);
 
     /// <summary>Throws if an element cannot be read. Skipping the element is not safe, because it may revoke a key.</summary>
     public IReadOnlyCollection<XElement> GetAllElements() => [.. Read().Select(stored => stored.Element)];
@@ -77,7 +77,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
     {
         var isUsable = friendlyName is { Length: > 0 and <= MaxNameLength }
             && friendlyName.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
-        var name = prefix + (isUsable ? friendlyName : Guid.NewGuid().ToString());
+        var name = prefix + (isUsable ? friendlyName : writer.Runtime.NewGuid().ToString());
         var key = name;
         while (await writer.TrySetAsync(key, text, ifRevision: 0).ConfigureAwait(false) is null)
         {
@@ -88,7 +88,7 @@ internal sealed class KevaXmlRepository(KevaClient client, string prefix) : IDel
                 return;
             }
 
-            key = $"{name}-{Guid.NewGuid()}";
+            key = $"{name}-{writer.Runtime.NewGuid()}";
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed partial class Candidate(
                 return;
             }
 
-            await Task.Delay(RetryInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryInterval, client.Runtime.Clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed partial class Candidate(
         try
         {
             await work(lease.Fence, term.Token).ConfigureAwait(false);
-            await Task.Delay(Timeout.InfiniteTimeSpan, term.Token).ConfigureAwait(false);
+            await Task.Delay(Timeout.InfiniteTimeSpan, client.Runtime.Clock, term.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (term.IsCancellationRequested)
         {

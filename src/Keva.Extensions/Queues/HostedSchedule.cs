@@ -17,7 +17,7 @@ internal sealed partial class HostedSchedule<T>(
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(5);
 
-    private readonly TimeProvider clock = services.GetService<TimeProvider>() ?? TimeProvider.System;
+    private readonly TimeProvider clock = services.GetService<TimeProvider>() ?? queue.Runtime.Clock;
     private readonly ILogger logger = services.GetRequiredService<ILogger<KevaQueue<T>>>();
 
     protected override async Task RunAsync(CancellationToken stop)

@@ -29,7 +29,7 @@ internal sealed partial class HostedWorker<T, THandler>(IServiceProvider service
             {
                 // An operator can mend the layout or the rights. An exception would stop the whole application.
                 LogRefused(logger, name, exception.Message);
-                await Task.Delay(TimeSpan.FromSeconds(SecondsAfterRefusal), stop)
+                await Task.Delay(TimeSpan.FromSeconds(SecondsAfterRefusal), queue.Runtime.Clock, stop)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -59,7 +59,7 @@ internal static class QueueCommand
             var wait = ReadTime(parsed, delay) ?? TimeSpan.Zero;
             var given = parsed.GetValue(value)!;
             var job = given == "-" ? await CommandInput.Standard.ReadAllAsync(cancellation) : Encoding.UTF8.GetBytes(given);
-            var (id, key) = keys.NewJob(TimeProvider.System.GetUtcNow(), wait);
+            var (id, key) = keys.NewJob(ClientRuntime.System, wait);
             await connection.WriteAsync(new NodeRequest("write", HttpMethod.Put, KeyRequests.PathOf(key)) { Body = job }, cancellation);
             output.Print(new QueueAddOutput(id), CliJson.Default.QueueAddOutput, id);
             return ExitCode.Ok;

@@ -99,7 +99,7 @@ internal static class QueueWorkCommand
         using var cannotRun = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var signals = new StopSignals(cannotRun.Token);
         using var process = new JobProcess(command, signals.Token);
-        var context = new WorkerContext(keva, keys, options, TimeProvider.System);
+        var context = new WorkerContext(keva, keys, options, ClientRuntime.System);
         var worker = new QueueWorker(context, HandleAsync) { StopsWhenEmpty = untilEmpty };
         await worker.RunAsync(signals.Token);
         if (untilEmpty && !worker.HasFoundQueueEmpty && !cannotRun.IsCancellationRequested)

@@ -1,3 +1,4 @@
 using Keva.Simulator.CommandLine;
+using Keva.Simulator.Workers;
 
-return SimulatorCommand.Run(args);
+return args is [Worker.Option] ? Worker.Serve() : SimulatorCommand.Run(args);

@@ -13,7 +13,7 @@ namespace Keva.Simulator.Actors;
 /// <remarks>
 /// Call everything from one thread. Code with await belongs to the run only if it was started inside the run: by <see cref="Execute"/>, by
 /// <see cref="Schedule"/>, or by an actor. Also, ConfigureAwait(false) must not move it to another thread. Akka's <c>Ask</c> does that. So
-/// do not use it, but send a message whose sender is an actor ref of your own.
+/// do not use it, but send a message whose sender is an actor ref of your own. With a <see cref="Pool"/>, any code may await.
 /// </remarks>
 public sealed class DeterministicDispatcher
 {
@@ -67,6 +67,12 @@ public sealed class DeterministicDispatcher
     /// The most turns without any progress of time. A run that exceeds this would never end, so it fails. The default is 10 million.
     /// </summary>
     public long MaxStepsPerInstant { get; set; } = 10_000_000;
+
+    /// <summary>If this is set, the work that a host gives to the thread pool becomes turns of that host.</summary>
+    internal CapturedThreadPool? Pool { get; set; }
+
+    /// <summary>The machine that has the present turn; null for the simulation itself.</summary>
+    internal DeterministicHost? HostInTurn { get; private set; }
 
     /// <summary>
     /// Adds a simulated machine that can run actor systems (<see cref="DeterministicHost.StartSystem"/>). For a restart after a crash, add
@@ -185,6 +191,7 @@ public sealed class DeterministicDispatcher
         while (true)
         {
             CheckThread();
+            CollectPoolWork(HostInTurn);
             if (ready.Count > 0)
             {
                 TakeTurn();
@@ -202,6 +209,21 @@ public sealed class DeterministicDispatcher
             else
             {
                 return false;
+            }
+        }
+    }
+
+    private void CollectPoolWork(DeterministicHost? host)
+    {
+        while (Pool?.Take() is { } work)
+        {
+            if (host is null)
+            {
+                MakeReady(host: null, DeterministicHost.PoolTurnOf(work));
+            }
+            else
+            {
+                host.Post(work);
             }
         }
     }
@@ -224,7 +246,12 @@ public sealed class DeterministicDispatcher
         }
 
         queue?.BeginTurn();
+
+        // A turn that blocks runs further turns inside its wait.
+        (var outer, HostInTurn) = (HostInTurn, chosen.Host);
         chosen.Turn.Run();
+        HostInTurn = outer;
+        CollectPoolWork(chosen.Host);
         SortFrom(before);
         Finish(chosen.Host, queue);
     }
@@ -260,6 +287,7 @@ public sealed class DeterministicDispatcher
             }
 
             entry.Fire();
+            CollectPoolWork(entry.Owner);
             if (entry.Owner is null)
             {
                 Finish(host: null, queue: null);

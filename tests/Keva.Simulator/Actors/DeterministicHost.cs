@@ -172,6 +172,11 @@ public sealed class DeterministicHost
         return !IsPaused && !IsAborted;
     }
 
+    internal static IRunnable PoolTurnOf(Action work) => new ActionRunnable(() => CapturedThreadPool.RunOnDefaultScheduler(work));
+
+    /// <summary>Adds a turn that runs as on a thread of this machine's pool.</summary>
+    internal void Post(Action work) => Run(PoolTurnOf(work));
+
     /// <summary>Adds a turn. The seed decides when it runs.</summary>
     internal void Run(IRunnable turn)
     {

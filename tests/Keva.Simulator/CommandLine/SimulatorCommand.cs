@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Keva.Simulator.Plans;
 using Keva.Simulator.PlantedBugs;
 using Keva.Simulator.Runs;
+using Keva.Simulator.Workers;
 
 namespace Keva.Simulator.CommandLine;
 
@@ -25,6 +26,8 @@ internal static class SimulatorCommand
         var ranges = new Option<bool>("--ranges") { Description = "Take only seeds with etcd's transactions and leases." };
         var transactions = new Option<bool>("--transactions") { Description = "Take only seeds that test transactions over groups." };
         var backups = new Option<bool>("--backups") { Description = "Take only seeds with scheduled backups and their changes." };
+        var applications = new Option<bool>("--applications") { Description = "Let applications use the real client and its recipes." };
+        var replay = new Option<bool>("--replay") { Description = "With --applications: compare each trace with another process's." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
         var threads = new Option<int>("--threads")
@@ -51,7 +54,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            stalls, rollbacks, transactions, backups, awake,
+            stalls, rollbacks, transactions, backups, applications, replay, awake,
         };
         root.SetAction(result =>
         {
@@ -70,23 +73,25 @@ internal static class SimulatorCommand
             all = result.GetValue(transactions) ? TransactionPlan.SeedsFrom(from) : all;
             all = result.GetValue(backups) ? BackupPlan.SeedsFrom(from) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
+            var kind = new SeedKind(result.GetValue(applications), result.GetValue(replay));
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
-                return BugActivator.Run(names, chosen, result.GetValue(threads));
+                return BugActivator.Run(names, chosen, result.GetValue(threads), kind);
             }
 
             return result.GetValue(seed) is { } one
-                ? RunOne(one, result.GetValue(trace))
-                : RunMany(chosen, result.GetValue(threads), result.GetValue(stopAfter), result.GetValue(situations));
+                ? RunOne(one, kind, result.GetValue(trace))
+                : RunMany(chosen, kind, result.GetValue(threads), result.GetValue(stopAfter), result.GetValue(situations));
         });
         return root.Parse(args).Invoke();
     }
 
-    private static int RunOne(int seed, bool trace)
+    private static int RunOne(int seed, SeedKind kind, bool trace)
     {
         using var output = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 1 << 16);
         var clock = Stopwatch.StartNew();
-        var result = SeedRun.Run(seed, trace ? output.WriteLine : null);
+        Action<string>? print = trace ? output.WriteLine : null;
+        var result = kind.HasApplications ? Worker.Run(new WorkerJob(seed), print) : SeedRun.Run(seed, print);
         var totals = new RunTotals();
         totals.Add(result);
 
@@ -101,11 +106,11 @@ internal static class SimulatorCommand
         return result.IsFailure ? 1 : 0;
     }
 
-    private static int RunMany(int[] seeds, int threads, int stopAfter, bool situations)
+    private static int RunMany(int[] seeds, SeedKind kind, int threads, int stopAfter, bool situations)
     {
         var clock = Stopwatch.StartNew();
         var (done, count) = (0, seeds.Length);
-        var totals = ParallelRuns.Run(seeds, threads, stopAfter, result =>
+        var totals = ParallelRuns.Run(seeds, threads, stopAfter, kind: kind, onResult: result =>
         {
             if (result.IsFailure)
             {
@@ -126,7 +131,7 @@ internal static class SimulatorCommand
             || seeds.All(TransactionPlan.OwnsSeed)
             || seeds.All(BackupPlan.OwnsSeed)
             || seeds.All(OrderPlan.OwnsSeed);
-        var missing = isOneKind ? [] : Report.Missing(totals);
+        var missing = isOneKind || kind.HasApplications ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)
             .Concat(situations || missing.Count > 0 ? Report.Situations(totals) : [])
             .Concat(Report.Summary(totals, clock.Elapsed))

@@ -292,7 +292,7 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
         }
     }
 
-    private void Heal()
+    public void Heal()
     {
         cluster.IsHealed = true;
         cluster.Log("all is healed");

@@ -24,7 +24,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, NetworkPlan pla
     public SimulatedCluster Cluster => cluster;
 
     /// <summary>How unreliable the network is at present.</summary>
-    public NetworkPlan Plan { get; private set; } = plan;
+    public NetworkPlan Plan { get; set; } = plan;
 
     /// <summary>The machines whose links drop large packets. A large message stalls its connection.</summary>
     public HashSet<SimulatedMachine> Narrow { get; } = [];

@@ -16,14 +16,25 @@ internal static class BugActivator
 
     private const string Switch = "Keva.PlantedBug";
 
+    private static readonly Lazy<List<FieldInfo>> Switches = new(FindSwitches);
+
+    /// <summary>Runs a seed on this thread while a bug is active. Null means no bug.</summary>
+    public static SeedResult With(string? bug, Func<SeedResult> run)
+    {
+        var switches = bug is null ? [] : Switches.Value;
+        switches.ForEach(active => active.SetValue(obj: null, bug));
+        var result = run();
+        switches.ForEach(active => active.SetValue(obj: null, value: null));
+        return result;
+    }
+
     /// <param name="names">The names of the bugs. A colon and a seed may follow a name. This seed is then tried first.</param>
     /// <param name="seeds">The seeds to try after that.</param>
     /// <param name="threads">The number of bugs that are tested at the same time.</param>
     /// <returns>The exit code.</returns>
-    public static int Run(IReadOnlyList<string> names, IReadOnlyList<int> seeds, int threads)
+    public static int Run(IReadOnlyList<string> names, IReadOnlyList<int> seeds, int threads, SeedKind kind)
     {
-        var switches = FindSwitches();
-        if (switches.Count == 0)
+        if (Switches.Value.Count == 0)
         {
             Console.Error.WriteLine("There are no bugs in this program; --planted makes a copy that has them.");
             return 2;
@@ -42,9 +53,10 @@ internal static class BugActivator
         var failsAnyway = new ConcurrentDictionary<int, bool>();
         var workers = Enumerable.Range(0, threads).Select(_ => new Thread(() =>
         {
+            using var runner = new SeedRunner(kind);
             foreach (var bug in waiting.GetConsumingEnumerable())
             {
-                if (bug.Seeds.MoveNext() && !IsCaught(bug.Name, bug.Seeds.Current))
+                if (bug.Seeds.MoveNext() && !IsCaught(runner, bug.Name, bug.Seeds.Current))
                 {
                     waiting.Add(bug);
                 }
@@ -58,17 +70,15 @@ internal static class BugActivator
         workers.ForEach(worker => worker.Join());
         return 0;
 
-        bool IsCaught(string name, int seed)
+        bool IsCaught(SeedRunner runner, string name, int seed)
         {
             lock (gate)
             {
                 Console.WriteLine(BeginLine(name));
             }
 
-            switches.ForEach(active => active.SetValue(obj: null, name));
-            var result = SeedRun.Run(seed);
-            switches.ForEach(active => active.SetValue(obj: null, value: null));
-            if (result.IsFailure && failsAnyway.GetOrAdd(seed, static seed => SeedRun.Run(seed).IsFailure))
+            var result = runner.Run(seed, name);
+            if (result.IsFailure && failsAnyway.GetOrAdd(seed, static (seed, runner) => runner.Run(seed).IsFailure, runner))
             {
                 Console.Error.WriteLine($"seed {seed} also fails without the bug {name}, so it catches nothing");
                 result = result with { Rule = null, Failure = null };

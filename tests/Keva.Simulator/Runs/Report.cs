@@ -19,7 +19,8 @@ internal static class Report
             yield return line.Length <= 300 ? line : line[..300] + "...";
         }
 
-        yield return $"replay it:  scripts/simulate --seed {result.Seed}            (every step: add --trace)";
+        var kind = result.HasApplications ? "--applications " : "";
+        yield return $"replay it:  scripts/simulate {kind}--seed {result.Seed}            (every step: add --trace)";
     }
 
     public static IEnumerable<string> Summary(RunTotals totals, TimeSpan elapsed)
@@ -31,10 +32,10 @@ internal static class Report
             CultureInfo.InvariantCulture,
             $"simulated {counts.SimulatedTime.TotalHours:0.0} hours ({counts.SimulatedTime / elapsed:0} times as fast as real time), "
             + $"{counts.Steps:N0} steps, {counts.Messages:N0} messages");
-        yield return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{counts.Operations:N0} operations ({totals.Served:N0} served, {totals.Open:N0} of unknown outcome), "
-            + $"{counts.Elections:N0} elections");
+        var load = counts.Requests > 0
+            ? FormattableString.Invariant($"{counts.Requests:N0} requests of applications")
+            : FormattableString.Invariant($"{counts.Operations:N0} operations ({totals.Served:N0} served, {totals.Open:N0} of unknown outcome)");
+        yield return string.Create(CultureInfo.InvariantCulture, $"{load}, {counts.Elections:N0} elections");
         yield return string.Create(
             CultureInfo.InvariantCulture,
             $"{counts.Crashes:N0} crashes, {counts.Stops:N0} orderly stops, {counts.Partitions:N0} partitions, "

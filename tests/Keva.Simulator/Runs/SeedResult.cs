@@ -21,5 +21,7 @@ internal sealed record SeedResult(
     int Served,
     int Open)
 {
+    public bool HasApplications { get; init; }
+
     public bool IsFailure => Failure is not null;
 }

@@ -1,9 +1,13 @@
+using System.Text.Json.Serialization;
+
 namespace Keva.Simulator.Situations;
 
 /// <summary>How often each situation was reached.</summary>
 internal sealed class SituationCounts
 {
-    private readonly long[] counts = new long[Enum.GetValues<Situation>().Length];
+    // A worker process sends its results as JSON.
+    [JsonInclude]
+    private long[] counts = new long[Enum.GetValues<Situation>().Length];
 
     public long this[Situation situation] => counts[(int)situation];
 

@@ -25,6 +25,9 @@ internal sealed class RunCounts
 
     public long Operations { get; set; }
 
+    /// <summary>The HTTP requests of applications.</summary>
+    public long Requests { get; set; }
+
     public long Steps { get; set; }
 
     /// <summary>The number of runs that could not check a space, because the faults had destroyed most of its replicas.</summary>
@@ -45,6 +48,7 @@ internal sealed class RunCounts
         Datagrams += other.Datagrams;
         Elections += other.Elections;
         Operations += other.Operations;
+        Requests += other.Requests;
         Steps += other.Steps;
         SkippedChecks += other.SkippedChecks;
         SimulatedTime += other.SimulatedTime;

@@ -45,13 +45,14 @@ internal sealed class SimulatedCluster
     /// <param name="seed">The seed, which determines everything.</param>
     /// <param name="trace">Receives a line for each step; null for no trace.</param>
     /// <param name="plan">Null to draw the plan from the seed.</param>
-    public SimulatedCluster(int seed, Action<string>? trace = null, SimulationPlan? plan = null)
+    /// <param name="world">The dispatcher of another cluster, to run beside that cluster. No rule then checks the steps.</param>
+    public SimulatedCluster(int seed, Action<string>? trace = null, SimulationPlan? plan = null, DeterministicDispatcher? world = null)
     {
         Seed = seed;
         Random = new SeededRandom(seed);
         ActorRandom = new SeededRandom(seed ^ int.MinValue);
         FeatureRandom = new SeededRandom(seed ^ 0x5eed);
-        World = new DeterministicDispatcher((ulong)Random.NextId()) { AfterStep = OnStep };
+        World = world ?? new DeterministicDispatcher((ulong)Random.NextId()) { AfterStep = OnStep };
         Plan = plan ?? SimulationPlan.OfSeed(seed, Random);
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
@@ -180,6 +181,12 @@ internal sealed class SimulatedCluster
     /// <summary>The machine that nodes are told to join; null for any member.</summary>
     public SimulatedMachine? JoinTarget { get; set; }
 
+    /// <summary>Whether the nodes run their HTTP application. That needs a captured thread pool.</summary>
+    public bool ServesHttp { get; set; }
+
+    /// <summary>Replaces the plan's budgets for nodes that start from now on; null for the plan's.</summary>
+    public MemoryBudgets? Budgets { get; set; }
+
     /// <summary>Whether the time of faults has ended.</summary>
     public bool IsHealed { get; set; }
 
@@ -302,7 +309,7 @@ internal sealed class SimulatedCluster
     public void OnDatagramCorrupted() => Situations.Count(Situation.DatagramCorrupted);
 
     public MemoryBudgets BudgetsOf(SimulatedMachine machine) =>
-        IsHealed ? CapacityPlan.Healed : Plan.Capacity.BudgetsOf(Machines.TakeWhile(other => other != machine).Count());
+        Budgets ?? (IsHealed ? CapacityPlan.Healed : Plan.Capacity.BudgetsOf(machine.Number - 1));
 
     public void OnRefused(KevaError error) => detector.OnRefused(error);
 

@@ -17,6 +17,9 @@ internal sealed class TraceRing(Action<string>? writer)
     private readonly (TimeSpan Time, object What)[] ring = new (TimeSpan, object)[Capacity];
     private long count;
 
+    /// <summary>Whether a report shows the turns of actors, too.</summary>
+    public bool KeepsSteps { get; set; } = true;
+
     public void Add(in DeterministicStep step)
     {
         if (writer is not null)
@@ -24,7 +27,7 @@ internal sealed class TraceRing(Action<string>? writer)
             writer(step.ToString());
         }
 
-        if (step.Host is not null)
+        if (KeepsSteps && step.Host is not null)
         {
             Keep(step.Time, step);
         }

@@ -1,0 +1,102 @@
+using Keva.Simulator.Actors;
+using Keva.Simulator.Applications.Features;
+using Keva.Simulator.Applications.Wire;
+using Keva.Simulator.Faults;
+using Keva.Simulator.Plans;
+using Keva.Simulator.Runs;
+using Keva.Simulator.Workers;
+using Keva.Simulator.World;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Applications;
+
+/// <summary>Instances of an application use all features under random faults. Then the faults end, and each feature is judged.</summary>
+internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan plan)
+{
+    /// <summary>The time that the manual gives applications after the cluster is back.</summary>
+    public const int RecoverySeconds = 30;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly SeededRandom random = world.Random.Fork();
+    private readonly HealthFeature health = new(world);
+    private readonly LoadRules load = new(world);
+    private readonly List<Feature> features =
+    [
+        new KeyFeature(world), new ErrorFeature(world), new WatchFeature(world), new SessionFeature(world, plan.Lease),
+        new LockFeature(world, plan.Lease), new JobFeature(world), new CacheFeature(world),
+    ];
+
+    private SimulatedMachine? otherCluster;
+
+    private SimulatedCluster Cluster => world.Cluster;
+
+    public static SeedResult Run(WorkerJob job, CapturedThreadPool pool, Action<string>? trace)
+    {
+        var random = new SeededRandom((int)SplitMix64.Mix((ulong)job.Seed));
+        var plan = ApplicationPlan.Draw(random);
+        var script = job.Script?.Load<Action<ApplicationWorld>>();
+        var nodes = script is null ? plan.DrawCluster(random) : SimulationPlan.OfScript(founders: 3, joiners: 0, DefaultSettings.Value);
+        var cluster = new SimulatedCluster(job.Seed, trace, nodes) { World = { Pool = pool }, Trace = { KeepsSteps = false } };
+        script ??= world => new ApplicationRun(world, plan).Run();
+        return SeedRun.Run(cluster, _ => script(new ApplicationWorld(cluster))) with { HasApplications = true };
+    }
+
+    private void Run()
+    {
+        Cluster.Log(plan.ToString());
+        features.AddRange([health, load]);
+        LayOutNetwork();
+        Enumerable.Range(1, plan.Instances).ToList().ForEach(Start);
+        CheckFromNowOn();
+
+        new ApplicationFaults(world, plan, health, Start).Run();
+
+        world.IsQuiet = true;
+        new LivenessChecker(Cluster, random.Fork()).Heal();
+        world.Operator.WaitUntilReady();
+        Cluster.Log("the cluster is back");
+        world.Wait(RecoverySeconds);
+
+        var judge = world.Start(addresses: string.Join(',', Cluster.Machines.Select(AddressBook.ForwardedUrlOf)), number: 0);
+        features.ForEach(feature => feature.Judge(judge));
+        load.StopAllAndJudge();
+        Cluster.Counts.Requests = world.Instances.Sum(instance => instance.Link.Sent);
+    }
+
+    private void LayOutNetwork()
+    {
+        otherCluster = plan.Advertised == AdvertisedAddresses.OtherCluster ? world.StartOtherCluster() : null;
+        world.Addresses.AtAdvertised = machine => plan.Advertised switch
+        {
+            AdvertisedAddresses.Members => AddressBook.NodeOf(machine),
+
+            // The other cluster has the first address from the beginning, and any other address while its node is down.
+            AdvertisedAddresses.OtherCluster => AddressBook.NodeOf(machine is { Number: > 1, IsRunning: true } ? machine : otherCluster!),
+            _ => new Destination(Front: null) { IsSilent = plan.Advertised == AdvertisedAddresses.Silent },
+        };
+    }
+
+    private void Start(int number)
+    {
+        var some = Cluster.Machines.OrderBy(_ => random.Fraction()).Take(random.Between(1, 3));
+        var addresses = plan.Given switch
+        {
+            GivenAddresses.Members => AddressBook.UrlsOf(some),
+            GivenAddresses.ForwardedPorts => string.Join(',', some.Select(AddressBook.ForwardedUrlOf)),
+            GivenAddresses.SharedName => $"http://{AddressBook.SharedName}:3800",
+            GivenAddresses.Balancer => $"http://{AddressBook.Balancer}",
+            _ => $"https://{AddressBook.Balancer}",
+        };
+        var instance = world.Start(services => features.ForEach(feature => feature.Configure(services)), addresses, number);
+        features.ForEach(feature => feature.Start(instance));
+    }
+
+    private void CheckFromNowOn()
+    {
+        var foreignWrites = otherCluster?.Process!.State!.Revision ?? 0;
+        Require(foreignWrites == 0, "a write stays in its cluster", $"the other cluster has got {foreignWrites} writes");
+        features.ForEach(feature => feature.Check());
+        Cluster.After(CheckInterval, CheckFromNowOn);
+    }
+}

@@ -1,0 +1,80 @@
+using System.Text;
+using Keva.Client;
+using Microsoft.Extensions.DependencyInjection;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Applications.Features;
+
+/// <summary>
+/// All instances add jobs to one queue, work on it, and have the same recurring job. A job is the name of a key. Its handler counts that
+/// key up, either in the job's last transaction or in a write of its own.
+/// </summary>
+internal sealed class JobFeature(ApplicationWorld world) : Feature
+{
+    private const string Queue = "orders";
+    private const string Done = "done/";
+    private const string Once = Done + "once/";
+    private const string Recurring = Once + "at/";
+    private const int PeriodSeconds = 5;
+
+    private readonly List<(string Job, TimeSpan Began, TimeSpan Ended)> acknowledged = [];
+    private int added;
+
+    public override void Configure(IServiceCollection services) => services
+        .AddKevaWorker<string, Handler>(Queue, new KevaWorkerOptions
+        {
+            Concurrency = world.Random.Between(1, 3),
+            ClaimTime = TimeSpan.FromSeconds(world.Random.Pick([3, 15])),
+            RetryDelay = TimeSpan.FromMilliseconds(10),
+        })
+        .AddKevaRecurringJob(Queue, "tick", $"*/{PeriodSeconds} * * * * *", due => $"{Recurring}{due.ToUnixTimeSeconds()}");
+
+    public override void Start(Instance instance) => instance.Repeat(2, () => world.IsQuiet ? Task.CompletedTask : AddAsync(instance));
+
+    public override void Judge(Instance judge)
+    {
+        var done = List(judge, Done);
+        var queued = List(judge, $"queue/{Queue}/").Values.ToLookup(key => Encoding.UTF8.GetString(key.Value.Span).Trim('"'));
+        foreach (var (job, began, ended) in acknowledged)
+        {
+            var waiting = queued[job].FirstOrDefault(key => !key.Key.Contains("/dead/", StringComparison.Ordinal));
+            Require(waiting is null, "jobs finish", $"{job} still waits as {waiting?.Key}, in version {waiting?.Version}");
+            Require(
+                done.ContainsKey(job) || queued.Contains(job) || world.Operator.Restore?.MayForget(began, ended) == true,
+                "no acknowledged job is lost",
+                $"{job} has not run");
+        }
+
+        // After a restore, the manual lets a recurring job repeat, and a retry add its job again.
+        var repeated = done.Values.FirstOrDefault(key => key.Key.StartsWith(Once, StringComparison.Ordinal) && key.Version > 1);
+        Require(repeated is null || world.Operator.Restore is not null, "a job has its effect once", $"{repeated?.Key} has it twice");
+
+        var recent = (judge.Clock.GetUtcNow().ToUnixTimeSeconds() - 2) / PeriodSeconds * PeriodSeconds;
+        Require(done.ContainsKey($"{Recurring}{recent}"), "a recurring job recurs", $"the occurrence {recent} has not run");
+    }
+
+    private async Task AddAsync(Instance instance)
+    {
+        var (job, began) = ($"{instance.Random.Pick([Done, Once])}{++added}", world.Now);
+        await instance.Get<KevaQueue<string>>().AddAsync(job, TimeSpan.FromSeconds(instance.Random.Pick([0, 0, 2])), instance.Stopping);
+        acknowledged.Add((job, began, world.Now));
+    }
+
+    private sealed class Handler(Instance instance) : IKevaJobHandler<string>
+    {
+        public async Task HandleAsync(KevaJob<string> job, CancellationToken cancellationToken)
+        {
+            instance.Log($"runs {job.Value} ({job.Id}) in attempt {job.Attempt}");
+            await instance.SleepAsync(instance.Random.Pick([0.01, 0.01, 0.7]), cancellationToken);
+            if (job.Attempt == 1 && instance.Random.Chance(0.1))
+            {
+                throw new InvalidOperationException("The first attempt fails.");
+            }
+
+            var effect = new KevaTransaction { Then = [KevaCommand.Increment(job.Value)] };
+            await (job.Value.StartsWith(Once, StringComparison.Ordinal)
+                ? job.FinishAsync(effect)
+                : instance.Client.TransactAsync(effect, cancellationToken));
+        }
+    }
+}

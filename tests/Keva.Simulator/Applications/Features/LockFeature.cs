@@ -1,0 +1,87 @@
+using Keva.Client;
+using Keva.Extensions;
+using Microsoft.Extensions.DependencyInjection;
+using static Keva.Simulator.Rules.Rule;
+
+namespace Keva.Simulator.Applications.Features;
+
+/// <summary>The instances compete for a lock, and stand for an election.</summary>
+internal sealed class LockFeature(ApplicationWorld world, TimeSpan lease) : Feature
+{
+    private const string Lock = "import";
+    private const string Election = "reports";
+
+    private readonly List<Holder> holders = [];
+
+    public override void Configure(IServiceCollection services) =>
+        services.AddSingleton(this).AddKevaLeader<Leader>(Election, election => election.LeaseTime = lease);
+
+    public override void Start(Instance instance) => instance.Repeat(2, () => world.IsQuiet ? Task.CompletedTask : CompeteAsync(instance));
+
+    /// <summary>A restore forgets all locks. So a holder from before the restore may overlap with a holder from after it.</summary>
+    public override void Check()
+    {
+        var lostRevision = world.Operator.Restore?.LastRevision;
+        foreach (var rivals in holders.Where(holder => holder.Believes).GroupBy(holder => (holder.Name, holder.Fence > lostRevision)))
+        {
+            Require(rivals.Count() == 1, "one instance believes that it holds a lock", $"{string.Join(" and ", rivals)}");
+        }
+    }
+
+    public override void Judge(Instance judge)
+    {
+        var leader = judge.Call(() => judge.Client.GetLockHolderAsync(Election));
+        var leading = holders.FindAll(holder => holder is { Name: Election, Believes: true });
+        Require(
+            leading is [var only] && only.Fence == leader?.Fence,
+            "somebody leads",
+            $"the store has {leader}, and the instances have [{string.Join(", ", leading)}]");
+
+        var holder = judge.Call(() => judge.Client.GetLockHolderAsync(Lock));
+        Require(holder is null || holders.Exists(one => one.Fence == holder.Fence), "a released lock is free", $"the store has {holder}");
+    }
+
+    private async Task CompeteAsync(Instance instance)
+    {
+        var options = new KevaLockOptions { TimeToLive = lease, Wait = TimeSpan.FromSeconds(instance.Random.Pick([0, 1, 7])) };
+        await using var held = await instance.Client.TryAcquireLockAsync(Lock, options, instance.Stopping);
+        if (held is not null)
+        {
+            await HoldAsync(new Holder(instance, Lock, held.Fence, held.LostToken), () => instance.SleepAsync(4, instance.Stopping));
+        }
+    }
+
+    private Task LeadAsync(Instance instance, long fence, CancellationToken lost) => HoldAsync(new(instance, Election, fence, lost), async () =>
+    {
+        await instance.SleepAsync(40, lost);
+        await Task.Delay(world.IsQuiet ? Timeout.InfiniteTimeSpan : TimeSpan.Zero, instance.Clock, lost);
+        throw new InvalidOperationException("The leader resigns.");
+    });
+
+    private async Task HoldAsync(Holder holder, Func<Task> work)
+    {
+        world.Cluster.Log(holder.ToString());
+        holders.Add(holder);
+        world.Cluster.Guard(Check);
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            holders.Remove(holder);
+        }
+    }
+
+    private sealed record Holder(Instance Instance, string Name, long Fence, CancellationToken Lost)
+    {
+        public bool Believes => Instance.IsRunning && !Lost.IsCancellationRequested;
+
+        public override string ToString() => $"{Instance} holds {Name} with the fence {Fence}";
+    }
+
+    private sealed class Leader(LockFeature feature, Instance instance) : IKevaLeader
+    {
+        public Task LeadAsync(long fence, CancellationToken cancellationToken) => feature.LeadAsync(instance, fence, cancellationToken);
+    }
+}

@@ -92,6 +92,7 @@ public sealed class NewClusterTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(Releases.Release1_0)]
+    [Trait(Tier.Name, Tier.Release)]
     public async Task Release_1_0_opens_a_backup_of_records_with_the_fast_hash_that_was_restored_at_version_13()
     {
         using var directory = new TemporaryDirectory();

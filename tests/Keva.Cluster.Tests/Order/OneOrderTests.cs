@@ -23,12 +23,13 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     [FactIfCommit(WithoutCursors)]
     [Trait(Tier.Name, Tier.Search)]
     public Task Watches_miss_and_repeat_nothing_with_a_million_keys_on_nine_nodes_and_with_older_clients() =>
-        SpreadAndBringBackAsync(size: 9, keys: 1_000_000, Releases.Neighbour, Releases.Release0_5, WithoutOneOrder, WithoutCursors);
+        SpreadAndBringBackAsync(
+            size: 9, keys: 1_000_000, Releases.Neighbour, Releases.Release1_0, Releases.Release0_5, WithoutOneOrder, WithoutCursors);
 
     [FactIfCommit(WithoutCursors)]
     [Trait(Tier.Name, Tier.Release)]
     public Task Watches_of_older_clients_miss_and_repeat_nothing() =>
-        SpreadAndBringBackAsync(size: 4, keys: 10_000, Releases.Release0_5, WithoutOneOrder, WithoutCursors);
+        SpreadAndBringBackAsync(size: 4, keys: 10_000, Releases.Release1_0, Releases.Release0_5, WithoutOneOrder, WithoutCursors);
 
     [FactIfCommit(WithoutOneOrder)]
     [Trait(Tier.Name, Tier.Release)]

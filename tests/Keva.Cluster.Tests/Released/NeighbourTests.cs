@@ -28,10 +28,17 @@ public sealed class NeighbourTests(ITestOutputHelper output)
     public Task An_increment_refused_during_an_upgrade_does_not_prevent_a_downgrade() => UpgradeAndGoBackAsync(WithoutCounters);
 
     [FactIfCommit(Releases.Neighbour)]
-    public async Task A_new_node_saves_the_changes_of_older_nodes_and_the_older_release_reads_a_built_backup()
+    public Task A_new_node_saves_the_changes_of_older_nodes_and_the_older_release_reads_a_built_backup() =>
+        SaveChangesBesideAsync(Releases.Neighbour);
+
+    [FactIfCommit(Releases.Release1_0)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task A_new_node_saves_the_changes_of_a_release_without_change_files() => SaveChangesBesideAsync(Releases.Release1_0);
+
+    private async Task SaveChangesBesideAsync(string release)
     {
         using var backups = new TemporaryDirectory();
-        var before = await Releases.ProgramOfAsync(Releases.Neighbour);
+        var before = await Releases.ProgramOfAsync(release);
         await using var cluster = await ClusterUnderTest.StartAsync(output, program: before);
         var (present, earlier, built) = (cluster.Nodes[0], cluster.Nodes[1], Path.Combine(cluster.DirectoryPath, "built.backup"));
         await present.StopAsync();

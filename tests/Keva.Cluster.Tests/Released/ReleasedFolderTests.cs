@@ -10,6 +10,7 @@ public sealed class ReleasedFolderTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [FactIfCommit(Releases.Release1_0)]
+    [Trait(Tier.Name, Tier.Release)]
     public async Task The_folders_of_release_1_0_start_a_node_and_let_the_operator_sign_in_and_add_a_node()
     {
         string[] addresses = [NewAddress(), NewAddress()];

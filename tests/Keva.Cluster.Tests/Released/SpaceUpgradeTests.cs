@@ -8,10 +8,16 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
 {
     private const string FirstWithSpaces = Releases.Release0_3;
     private const string FirstWithOneOrder = Releases.Release0_5;
+    private const string WithoutFastHash = Releases.Release1_0;
 
     [FactIfCommit(Releases.Neighbour)]
     public Task A_rolling_upgrade_of_five_spaces_and_spread_keys_loses_no_write() =>
         UpgradeAsync(Releases.Neighbour, count: 5, spread: "users/");
+
+    [FactIfCommit(WithoutFastHash)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task A_rolling_upgrade_that_changes_the_hash_of_records_loses_no_write() =>
+        UpgradeAsync(WithoutFastHash, count: 2, spread: "users/");
 
     [FactIfCommit(FirstWithOneOrder)]
     [Trait(Tier.Name, Tier.Release)]
@@ -63,7 +69,7 @@ public sealed class SpaceUpgradeTests(ITestOutputHelper output)
 
         await cluster.Nodes[0].WaitForWholeSpacesAsync();
 
-        // After the upgrade, each group has records with both kinds of hash. A node must load them again after a crash.
+        // After an upgrade from 1.0 or earlier, each group has records with both kinds of hash. A node must load them after a crash.
         await RestartAfterCrashAsync(cluster.Nodes[^1], program: null);
         await Eventually.BecomesTrueAsync(
             async () => (await cluster.Nodes[0].OperateAsync("cluster", "upgrade")).ExitCode == 0,

@@ -32,6 +32,8 @@ public sealed class RecurringJobTests(InProcessNode shared) : IClassFixture<InPr
     [InlineData("name", "daily", "UTC", "no cron expression")]
     [InlineData("name", "0 0 30 2 *", "UTC", "never occurs")]
     [InlineData("name", "0 0 * * *", "Europe/Atlantis", "no time zone")]
+    [InlineData("name", "H * * * *", "UTC", "Replace H")]
+    [InlineData("name", "0 0 H/4 * * THU", "UTC", "Replace H")]
     [InlineData("a/b", "0 0 * * *", "UTC", "is invalid")]
     public void An_invalid_schedule_is_refused_at_once(string name, string cron, string zone, string reason) => Assert.Contains(
         reason,

@@ -17,4 +17,11 @@ internal sealed record ErrorModel(
     string? Right,
     string? Holder,
     string? Leader,
-    IReadOnlyDictionary<string, string>? Routes);
+    IReadOnlyDictionary<string, string>? Routes)
+{
+    /// <summary>One of <see cref="ErrorReasons"/>, or null.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>What a removal waits for, without the advice to repeat the request.</summary>
+    public string? Progress { get; init; }
+}

@@ -31,6 +31,12 @@ public sealed class KevaException : Exception
     /// <summary>The right that the token lacks, such as <c>write:queue/mail/*</c>; null for any other error.</summary>
     public string? Right { get; init; }
 
+    /// <inheritdoc cref="Api.ErrorModel.Reason"/>
+    internal string? Reason { get; init; }
+
+    /// <inheritdoc cref="Api.ErrorModel.Progress"/>
+    internal string? Progress { get; init; }
+
     /// <summary>
     /// Whether the same request may succeed later. If so, the client has already retried the request until the timeout was reached,
     /// unless the code is <c>store_full</c>.

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Keva.Api;
 using Keva.Client.Json;
 using Keva.Client.Requests;
 
@@ -219,8 +220,7 @@ public sealed class KevaSession : IKevaSession
                     .ConfigureAwait(false);
                 if (answer.Status == 404 && !ended.IsCancellationRequested)
                 {
-                    // Only the message tells a revoked session from one that has ended.
-                    isRevoked = answer.Body.Span.IndexOf("revoked"u8) >= 0;
+                    isRevoked = Refusal.Read(answer.Status, answer.Body).Reason == ErrorReasons.Revoked;
 
                     // The callbacks of this token may dispose of the session, and disposing waits for this method. So this method must not
                     // wait for the callbacks.

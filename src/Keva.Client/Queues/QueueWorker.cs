@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Keva.Api;
 
 namespace Keva.Client.Queues;
 
@@ -52,7 +53,7 @@ internal sealed class QueueWorker
         {
             // This is the usual end of a worker.
         }
-        catch (KevaException exception) when (exception.Message.Contains("are not together", StringComparison.Ordinal))
+        catch (KevaException exception) when (exception.Reason == ErrorReasons.NotTogether)
         {
             // Only a cluster that was not upgraded refuses. The node's own advice would bring back only a part of the queue.
             var advice = $"The keys of the queue '{context.Keys.Name}' are spread, so no worker can claim a job. The jobs are safe. "

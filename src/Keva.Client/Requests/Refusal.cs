@@ -15,6 +15,12 @@ internal sealed record Refusal(int Status, string Code, string Message)
     /// <summary>The right that the token lacks; null for any other error.</summary>
     public string? Right { get; init; }
 
+    /// <inheritdoc cref="ErrorModel.Reason"/>
+    public string? Reason { get; init; }
+
+    /// <inheritdoc cref="ErrorModel.Progress"/>
+    public string? Progress { get; init; }
+
     public static async Task<Refusal> ReadAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         using var whole = response;
@@ -30,7 +36,12 @@ internal sealed record Refusal(int Status, string Code, string Message)
         {
             if (JsonSerializer.Deserialize(body.Span, ApiJson.Default.ErrorModel) is { Code: { } code, Error: { } message } error)
             {
-                return new Refusal(status, code, message) { Right = error.Right };
+                return new Refusal(status, code, message)
+                {
+                    Right = error.Right,
+                    Reason = error.Reason ?? OlderErrors.ReasonOf(error),
+                    Progress = error.Progress ?? OlderErrors.ProgressOf(error),
+                };
             }
         }
         catch (JsonException)
@@ -41,5 +52,5 @@ internal sealed record Refusal(int Status, string Code, string Message)
         return new Refusal(status, "", string.Create(CultureInfo.InvariantCulture, $"The node answered with status {status}."));
     }
 
-    public KevaException ToException() => new(Code, Message) { Status = Status, Right = Right };
+    public KevaException ToException() => new(Code, Message) { Status = Status, Right = Right, Reason = Reason, Progress = Progress };
 }

@@ -131,6 +131,12 @@ public sealed record KevaFailure(KevaError Error, string Message, long? Limit = 
 
     internal FailureSource Source { get; init; }
 
+    /// <summary>The field <c>reason</c> of an HTTP error. It does not travel between nodes.</summary>
+    internal string? Reason { get; init; }
+
+    /// <summary>The field <c>progress</c> of an HTTP error. It does not travel between nodes.</summary>
+    internal string? Progress { get; init; }
+
     /// <summary>For <see cref="KevaError.StoreFull"/>: how many bytes the fullest node uses.</summary>
     internal long? Used { get; init; }
 

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -37,19 +38,22 @@ internal static class StemRules
             return null;
         }
 
-        var first = transaction.FirstKey;
-        var isFirstSpread = HasSpread(layout, first, isPrefix: false);
-        var isSpread = isFirstSpread || HasSpread(layout, stray.Key, stray.IsPrefix);
-        if (!isSpread && FindStrayKey(Wanted(layout), transaction) is null)
-        {
-            return KevaFailure.WrongGroup;
-        }
+        var isSpread = HasSpread(layout, transaction.FirstKey, isPrefix: false) || HasSpread(layout, stray.Key, stray.IsPrefix);
+        return !isSpread && FindStrayKey(Wanted(layout), transaction) is null
+            ? KevaFailure.WrongGroup
+            : Explain(layout, transaction, stray, isSpread) with { Reason = ErrorReasons.NotTogether };
+    }
 
+    private static KevaFailure Explain(
+        Layout layout, Transaction transaction, (ReadOnlyMemory<byte> Key, bool IsPrefix) stray, bool isSpread)
+    {
         if (transaction.TakesNoRound)
         {
             return TakenForBatch;
         }
 
+        var first = transaction.FirstKey;
+        var isFirstSpread = HasSpread(layout, first, isPrefix: false);
         var excerpt = KeyGroups.Excerpt(stray.Key);
         if (!stray.IsPrefix)
         {

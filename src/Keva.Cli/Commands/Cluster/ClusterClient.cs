@@ -31,7 +31,7 @@ internal sealed class ClusterClient(NodeConnection node)
             }
             catch (KevaException busy) when (busy.Code == "change_under_way" && Stopwatch.GetElapsedTime(began) < MoveTimeout)
             {
-                progress.Print(() => $"waiting: {busy.Message.Split(". ")[0]}");
+                progress.Print(() => $"waiting: {busy.Progress ?? busy.Message}");
             }
         }
         while (await timer.WaitForNextTickAsync(cancellation));

@@ -179,9 +179,9 @@ internal sealed class NodeBalancer(int clients, TimeProvider clock)
         { Code: KevaException.NoAnswer, InnerException: OperationCanceledException } => "it takes requests, but does not answer",
         { Code: KevaException.NoAnswer, InnerException: { } cause } => cause.GetBaseException().Message.TrimEnd('.'),
 
-        // Truncate the node's error message at the first semicolon. The rest is advice for the caller of a single request, and does not fit
-        // into the report.
-        _ => failure.Message.Split("; ")[0].TrimEnd('.'),
+        // The message of such a refusal has advice for the caller of a single request, which does not fit into the report.
+        { IsTransient: true, Status: > 0, Code.Length: > 0 } => $"it answers {failure.Code}",
+        _ => failure.Message.TrimEnd('.'),
     };
 
     private string? LeaderAt(long moment) => leaders.LastOrDefault(leader => leader.Since <= moment).Name;

@@ -188,10 +188,9 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         var changing = spaces.Where(space => space.Possible is null && UnrecordedVoters.MayNeed(space, table, member)).ToArray();
         if (needing.Length == 0 && changing.Length > 0)
         {
-            return MarkOr(view, member, WaitOr(mayWait, new KevaFailure(
-                KevaError.ChangeUnderWay,
-                $"The members of {NamesOf(changing)} are changing, or are not known. Repeat the request. "
-                + "If a space has no majority, repair that space first: see keva cluster status." + CancelHint(member))));
+            return MarkOr(view, member, WaitOr(mayWait, UnderWay(
+                $"The members of {NamesOf(changing)} are changing, or are not known",
+                "Repeat the request. If a space has no majority, repair that space first: see keva cluster status." + CancelHint(member))));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))
@@ -243,11 +242,14 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             ? WaitOr(mayWait, new KevaFailure(
                 KevaError.QuorumAtRisk,
                 $"Without '{member.Name}', {names} would have no majority, and no other node can take the replica. The node stays."))
-            : MarkOr(view, member, WaitOr(mayWait, new KevaFailure(KevaError.ChangeUnderWay, string.Create(
-                CultureInfo.InvariantCulture,
-                $"The replicas of '{member.Name}' are moving to other nodes; {held.Length} left. Repeat the request until none is.")
-                + CancelHint(member))));
+            : MarkOr(view, member, WaitOr(mayWait, UnderWay(
+                string.Create(
+                    CultureInfo.InvariantCulture, $"The replicas of '{member.Name}' are moving to other nodes; {held.Length} left"),
+                "Repeat the request until none is." + CancelHint(member))));
     }
+
+    private static KevaFailure UnderWay(string progress, string advice) =>
+        new(KevaError.ChangeUnderWay, $"{progress}. {advice}") { Progress = progress };
 
     private RemovalStep MarkOr(ClusterView view, MemberView member, RemovalStep step)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Service.Keys;
 using Keva.Node.Service.Sessions;
@@ -27,7 +28,8 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
 
     private static readonly KevaFailure Taken = new(KevaError.Locked, "Another session holds the lock.");
 
-    private static readonly KevaFailure Revoked = new(KevaError.NoSession, "An operator has revoked the session, so it gets no lock.");
+    private static readonly KevaFailure Revoked =
+        new(KevaError.NoSession, "An operator has revoked the session, so it gets no lock.") { Reason = ErrorReasons.Revoked };
 
     private static readonly LockOutcome Stopping = new()
     {

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -11,7 +12,8 @@ namespace Keva.Node.Service.Sessions;
 /// <param name="findAnswer">Reads the idempotency record of a transaction.</param>
 internal sealed class RevokedSessions(IKeyValueStore store, Func<Transaction, Task<ReadOutcome>> findAnswer)
 {
-    public static readonly KevaFailure Refusal = new(KevaError.NoSession, "An operator has revoked the session; nothing was done.");
+    public static readonly KevaFailure Refusal =
+        new(KevaError.NoSession, "An operator has revoked the session; nothing was done.") { Reason = ErrorReasons.Revoked };
 
     public static bool MayRefuse(Transaction transaction) => transaction.Then.Any(Binds) || transaction.Else.Any(Binds);
 

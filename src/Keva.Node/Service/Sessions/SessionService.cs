@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -14,7 +15,8 @@ internal sealed class SessionService(IKeyValueStore store, WriteRouting routing,
 
     private static readonly TimeSpan DefaultTimeToLive = TimeSpan.FromSeconds(15);
     private static readonly KevaFailure NoSuchSession = new(KevaError.NotFound, "There is no such session, or it has ended.");
-    private static readonly KevaFailure Revoked = new(KevaError.NotFound, "An operator has revoked the session.");
+    private static readonly KevaFailure Revoked =
+        new(KevaError.NotFound, "An operator has revoked the session.") { Reason = ErrorReasons.Revoked };
 
     private static readonly KevaFailure OutOfRange = new(
         KevaError.BadRequest,

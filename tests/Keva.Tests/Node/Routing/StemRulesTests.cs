@@ -45,6 +45,16 @@ public sealed class StemRulesTests
         Assert.Equal(isAllowed, StemRules.Validate(Settled, Transaction.Of(TransactionStep.DeletePrefix(Bytes(prefix)))) is null);
 
     [Fact]
+    public void A_refusal_has_a_reason_and_keeps_the_words_that_released_clients_search_for() => Assert.All(
+        [Set("a", "shop/a"), Set("a", "user:1") with { TakesNoRound = true }, Transaction.Of(TransactionStep.DeletePrefix(Bytes("u")))],
+        transaction =>
+        {
+            var refusal = StemRules.Validate(Settled, transaction)!;
+            Assert.Equal("not_together", refusal.Reason);
+            Assert.Contains("are not together", refusal.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void A_refusal_names_the_command_that_helps() =>
         Assert.Contains("keva unspread 'user:'", StemRules.Validate(Settled, Set("user:1", "user:2"))!.Message, StringComparison.Ordinal);
 

@@ -44,6 +44,33 @@ public sealed class LockDirectoryTests(GuardedNode node) : IClassFixture<Guarded
     }
 
     [Fact]
+    public async Task Only_a_revoked_session_gets_the_reason_and_the_word_that_released_clients_search_for()
+    {
+        await using var admin = ClientOf("admin");
+        await using var session = await admin.OpenSessionAsync(TimeSpan.FromHours(1));
+        var (renewal, acquisition) = ($"/v1/sessions/{session.Id}", "/v1/locks/words");
+        var body = $$"""{"session":"{{session.Id}}"}""";
+        (await node.SendAsync("admin", "POST", acquisition, body)).EnsureSuccessStatusCode().Dispose();
+        (await node.SendAsync("admin", "DELETE", $"/v1/locks/words?fence={(await admin.GetLockHolderAsync("words"))!.Fence}")).Dispose();
+
+        foreach (var path in new[] { renewal, acquisition, $"/v1/storage/key/words?session={session.Id}" })
+        {
+            Assert.Equal(("revoked", true), await RefusalOfAsync(path));
+        }
+
+        (await node.SendAsync("admin", "DELETE", renewal)).Dispose();
+        Assert.Equal((null, false), await RefusalOfAsync(renewal));
+
+        async Task<(string? Reason, bool HasWord)> RefusalOfAsync(string path)
+        {
+            using var answer = await node.SendAsync(
+                "admin", path == acquisition ? "POST" : "PUT", path, path == renewal ? null : body);
+            var error = KevaJson.Read(await answer.Content.ReadAsByteArrayAsync(), ApiJson.Default.ErrorModel);
+            return (error.Reason, error.Error.Contains("revoked", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
     public async Task A_holders_name_has_at_most_256_bytes()
     {
         await using var writer = ClientOf("writer");

@@ -89,7 +89,11 @@ public static class ErrorResponse
         }
 
         var error = new ErrorModel(
-            failure.Message, row.Code, failure.Limit, failure.Used, failure.Revision, failure.Right, failure.Holder, leaderUrl, routes);
+            failure.Message, row.Code, failure.Limit, failure.Used, failure.Revision, failure.Right, failure.Holder, leaderUrl, routes)
+        {
+            Reason = failure.Reason,
+            Progress = failure.Progress,
+        };
         return exchange.SendJsonAsync(error, ApiJson.Default.ErrorModel, row.Status);
     }
 }

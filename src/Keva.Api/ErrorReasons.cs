@@ -1,0 +1,11 @@
+namespace Keva.Api;
+
+/// <summary>Tells apart errors that share a code.</summary>
+internal static class ErrorReasons
+{
+    /// <summary>An operator has revoked the session. Clients up to 1.1 search the answer to a renewal for "revoked".</summary>
+    public const string Revoked = "revoked";
+
+    /// <summary>No single Raft group has all keys. Clients up to 1.1 search the message for "are not together".</summary>
+    public const string NotTogether = "not_together";
+}

@@ -54,7 +54,7 @@ internal sealed record Services
 
     public LeaseService Leases => new(Keys, Ranges, Token, Clock, NewId);
 
-    public LockService Locks => new(Keys, Routing, Rules, LockRequests, Clock);
+    public LockService Locks => new(Keys, Routing, Rules, LockRequests, Clock) { Unguarded = UnguardedKeys ?? Keys };
 
     public LockDirectory LockDirectory => new(UnguardedKeys ?? Keys, Routing, Token, AwaitMembers);
 

@@ -31,10 +31,17 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     private static readonly KevaFailure Revoked =
         new(KevaError.NoSession, "An operator has revoked the session, so it gets no lock.") { Reason = ErrorReasons.Revoked };
 
+    // The read's own error would say that nothing was done, but the session is in the queue.
+    private static readonly KevaFailure Unconfirmed = new(
+        KevaError.NotReady, "It is not known whether the session may hold the lock; ask again with the same session, or end it.");
+
     private static readonly LockOutcome Stopping = new()
     {
         Error = new KevaFailure(KevaError.Stopping, "This node is stopping, so it no longer waits for the lock; ask another node."),
     };
+
+    /// <summary>The store without the limits of the caller's token, because no token may read a revocation.</summary>
+    public required IKeyValueStore Unguarded { private get; init; }
 
     public Task<LockOutcome> AcquireAsync(
         ReadOnlyMemory<byte> name, UInt128 session, TimeSpan wait, CancellationToken cancellation = default) =>
@@ -135,9 +142,13 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
 
     // This node has applied the entry that made the session first, and so each earlier revocation. The session stays in the queue until it
     // ends, because it may have held this very lock before the revocation.
-    private async Task<LockOutcome> GrantAsync(KeyValueRecord entry) => await RevokedSessions.IsRevokedAsync(store, entry.Lifetime.Session)
-        ? new LockOutcome { Error = Revoked }
-        : new LockOutcome { Fence = entry.CreateRevision };
+    private async Task<LockOutcome> GrantAsync(KeyValueRecord entry) =>
+        await RevokedSessions.CheckSessionAsync(Unguarded, entry.Lifetime.Session) switch
+        {
+            null => new LockOutcome { Fence = entry.CreateRevision },
+            { Reason: ErrorReasons.Revoked } => new LockOutcome { Error = Revoked },
+            _ => new LockOutcome { Error = Unconfirmed },
+        };
 
     // Waits until the session is first in the queue. This node's copy of the queue is enough, even if it is stale: the first session in a
     // queue stays first until it leaves. Returns false if the wait ends before the session's turn comes, or if the session's entry in the

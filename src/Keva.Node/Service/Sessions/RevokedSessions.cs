@@ -17,19 +17,23 @@ internal sealed class RevokedSessions(IKeyValueStore store, Func<Transaction, Ta
 
     public static bool MayRefuse(Transaction transaction) => transaction.Then.Any(Binds) || transaction.Else.Any(Binds);
 
-    public static async Task<bool> IsRevokedAsync(IKeyValueStore store, UInt128 session) =>
-        (await store.GetAsync(SystemKeys.Revocation(session), ReadConsistency.Stale)).Found;
+    /// <summary>Returns <see cref="Refusal"/>, or the error of the read. Returns null only if the session is not revoked.</summary>
+    public static async Task<KevaFailure?> CheckSessionAsync(IKeyValueStore store, UInt128 session)
+    {
+        var mark = await store.GetAsync(SystemKeys.Revocation(session), ReadConsistency.Stale);
+        return mark.Found ? Refusal : mark.Error;
+    }
 
     /// <summary>Returns null if the transaction may run.</summary>
     public async Task<KevaFailure?> CheckAsync(Transaction transaction)
     {
         foreach (var session in transaction.Then.Concat(transaction.Else).Where(Binds).Select(step => step.Session).Distinct())
         {
-            if (await IsRevokedAsync(store, session))
+            if (await CheckSessionAsync(store, session) is { } failure)
             {
                 // The retry of a write from before the revocation must get its first answer.
                 var answer = transaction.IdempotencyKey.IsEmpty ? default : await findAnswer(transaction);
-                return answer.Found ? null : answer.Error ?? Refusal;
+                return answer.Found ? null : answer.Error ?? failure;
             }
         }
 

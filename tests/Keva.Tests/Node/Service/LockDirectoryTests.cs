@@ -5,6 +5,7 @@ using Keva.Client;
 using Keva.Client.Json;
 using Keva.Node.Service.Locks;
 using Keva.Tests.Node.Service.Access;
+using Keva.Tests.Queues;
 
 namespace Keva.Tests.Node.Service;
 
@@ -68,6 +69,24 @@ public sealed class LockDirectoryTests(GuardedNode node) : IClassFixture<Guarded
             var error = KevaJson.Read(await answer.Content.ReadAsByteArrayAsync(), ApiJson.Default.ErrorModel);
             return (error.Reason, error.Error.Contains("revoked", StringComparison.Ordinal));
         }
+    }
+
+    [Fact]
+    public async Task A_session_with_a_token_does_not_get_the_lock_for_which_it_waited_when_it_was_revoked()
+    {
+        await using var admin = ClientOf("admin");
+        await using var session = await admin.OpenSessionAsync(TimeSpan.FromHours(1));
+        var body = $$"""{"session":"{{session.Id}}","wait":"60s"}""";
+        (await node.SendAsync("admin", "POST", "/v1/locks/held", body)).Dispose();
+        var ahead = await admin.AcquireLockAsync("wanted");
+        var waiting = node.SendAsync("admin", "POST", "/v1/locks/wanted", body);
+        await InProcessNode.UntilAsync(async () => (await ListAsync("admin", "prefix=wanted")).Locks[0].Waiting == 1);
+
+        (await node.SendAsync("admin", "DELETE", $"/v1/locks/held?fence={(await admin.GetLockHolderAsync("held"))!.Fence}")).Dispose();
+        await ahead.DisposeAsync();
+
+        using var answer = await waiting;
+        Assert.Equal("revoked", KevaJson.Read(await answer.Content.ReadAsByteArrayAsync(), ApiJson.Default.ErrorModel).Reason);
     }
 
     [Fact]

@@ -11,6 +11,7 @@ namespace Keva.Api;
 /// <param name="Spaces">Null for a space, for a cluster without spaces, and if the node has an older release.</param>
 /// <param name="CertificateUnusable">True if the answering node has an unusable certificate; otherwise null.</param>
 /// <param name="ToDoKinds">For each item of <paramref name="ToDo"/>: step, warning or remark. Null for a space.</param>
+/// <param name="Advice"><paramref name="ToDo"/> as single sentences. Null for a space, and if the node has an older release.</param>
 internal sealed record HealthModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? JudgedBy,
     int Voters,
@@ -25,7 +26,11 @@ internal sealed record HealthModel(
     IReadOnlyList<string> ToDo,
     SpaceSummary? Spaces = null,
     bool? CertificateUnusable = null,
-    IReadOnlyList<string>? ToDoKinds = null);
+    IReadOnlyList<string>? ToDoKinds = null,
+    IReadOnlyList<AdviceModel>? Advice = null);
+
+/// <summary>One sentence of advice, and the command that follows it, if any.</summary>
+internal sealed record AdviceModel(string Kind, string Text, string? Command);
 
 /// <summary>The answer to <c>GET /health/live</c> and <c>GET /health/ready</c>.</summary>
 internal sealed record ProbeModel(string Status);

@@ -15,7 +15,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
     private const int MinToSurviveOne = 3;
 
-    private static readonly Advice StopNoNode = Advice.Warning("until then, stop no node");
+    private static readonly Advice StopNoNode = Advice.Warning(Clause.UntilThen("stop no node"));
 
     private readonly ClusterHealth health = overall.Main;
     private readonly SpaceSummary spaces = overall.Spaces;
@@ -71,8 +71,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
             }
 
             return health.HasLeader
-                ? [.. QuarantineRemedies(), .. StepsOf(CertificateRemedies(), Remedies()), .. SpaceAdvice.RepairsOf(spaces),
-                    .. StepsOf(MinorRemedies()), DescribeSafeStops()]
+                ? [.. QuarantineRemedies(), .. StepsOf(CertificateRemedies()), .. SilenceRemedies(),
+                    .. StepsOf(DiskRemedies(), FitnessRemedies()), .. SpaceAdvice.RepairsOf(spaces),
+                    .. MinorRemedies().Select(clause => Advice.Step(clause)), DescribeSafeStops()]
                 : [.. QuarantineRemedies(), .. StepsOf(CertificateRemedies(), DiskRemedies()), .. LeaderRemedies()];
         }
     }
@@ -106,7 +107,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
             .Order(StringComparer.Ordinal),
     ];
 
-    private static IEnumerable<Advice> StepsOf(params IEnumerable<string>[] texts) => texts.SelectMany(some => some).Select(Advice.Step);
+    private static IEnumerable<Advice> StepsOf(params IEnumerable<string>[] texts) =>
+        texts.SelectMany(some => some).Select(text => Advice.Step(text));
 
     private Advice DescribeSafeStops() => health switch
     {
@@ -115,37 +117,43 @@ internal sealed class HealthAdvice(OverallHealth overall)
         { Spare: 0 } when !Problems.Any() => Advice.Remark(
             $"any failure stops writes: add nodes until there are {MinToSurviveOne} voters "
             + $"(keva start --join {health.Members[0].Address})"),
-        _ when (overall.Spare <= 0 || overall.Detours.Count > 0) && RequiredNodes is { Length: > 0 } needed => Advice.Warning(
-            $"{(Problems.Any() ? "until then" : "while replicas move")}, do not stop {List(needed, "or")}"
-            + (health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1 ? "; stop the others only one at a time" : "")),
+        _ when (overall.Spare <= 0 || overall.Detours.Count > 0) && RequiredNodes is { Length: > 0 } needed => WarnOfStopping(needed),
         _ => Advice.Warning($"of the others, no more than {Count(Math.Max(1, overall.Spare))} at a time may be stopped"),
     };
 
-    private IEnumerable<string> Remedies()
+    private Advice WarnOfStopping(string[] needed)
+    {
+        var words = $"do not stop {List(needed, "or")}";
+        var warning = Problems.Any() ? Clause.UntilThen(words) : $"while replicas move, {words}";
+        return health.Spare > 0 && overall.MayStop.Count(IsRunning) > 1
+            ? Advice.Warning(warning, "stop the others only one at a time")
+            : Advice.Warning(warning);
+    }
+
+    private IEnumerable<Advice> SilenceRemedies()
     {
         if (Names(member => member is { Standing: MemberStanding.Silent, Answered: true }) is { Length: > 0 } cutOff)
         {
-            yield return $"{List(cutOff)} {Verb(cutOff, "runs", "run")}, but the leader gets no answer: "
-                + "look at the network between the nodes, on keva_port";
+            yield return Advice.Step(Clause.NameFirst(
+                $"{List(cutOff)} {Verb(cutOff, "runs", "run")}, but the leader gets no answer: "
+                + "look at the network between the nodes, on keva_port"));
         }
 
         if (MissingNames() is { Length: > 0 } gone)
         {
             // This node cannot tell whether a member is silent because its process has stopped or because the network has failed. So the
             // advice covers both cases.
-            yield return $"start {List(gone)} again with {Verb(gone, "its directory", "their directories")}, "
-                + "and kill a process that hangs first; "
-                + $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead"
-                + (spaces.WithoutQuorum > spaces.Lost ? "" : $"; if a disk is lost for good, {Replacement}");
-        }
-
-        foreach (var remedy in DiskRemedies().Concat(FitnessRemedies()))
-        {
-            yield return remedy;
+            Clause[] clauses =
+            [
+                $"start {List(gone)} again with {Verb(gone, "its directory", "their directories")}, and kill a process that hangs first",
+                $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead",
+            ];
+            yield return Advice.Step(
+                spaces.WithoutQuorum > spaces.Lost ? clauses : [.. clauses, $"if a disk is lost for good, {Replacement}"]);
         }
     }
 
-    private IEnumerable<string> MinorRemedies()
+    private IEnumerable<Clause> MinorRemedies()
     {
         if (Names(member => member.Fitness.Fault is null
             && member is { Standing: MemberStanding.LagsBehind } or { Standing: MemberStanding.Unknown, Answered: not false })
@@ -171,7 +179,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
 
         foreach (var member in spaces.Leaving)
         {
-            yield return $"{member} is leaving, and gets no replicas: finish with keva cluster remove {member}, or add --cancel to keep it";
+            yield return Clause.NameFirst(
+                $"{member} is leaving, and gets no replicas: finish with keva cluster remove {member}, or add --cancel to keep it");
         }
 
         if (spaces.Missing.Count == 0 && spaces.Count > spaces.Whole + spaces.Lost + spaces.Restoring)
@@ -224,9 +233,9 @@ internal sealed class HealthAdvice(OverallHealth overall)
         var silent = Names(member => member.Answered == false || (member.Answered is null && member.Standing == MemberStanding.Silent));
         if (running.Length >= health.Quorum)
         {
-            yield return Advice.Step(
+            yield return Advice.Step(Clause.NameFirst(
                 $"{List(running)} run, but cannot agree on a leader: "
-                + "unless one leads within seconds, look at the network between the nodes, on keva_port");
+                + "unless one leads within seconds, look at the network between the nodes, on keva_port"));
             yield return StopNoNode;
             yield break;
         }
@@ -234,21 +243,23 @@ internal sealed class HealthAdvice(OverallHealth overall)
         if (running.Length > 0)
         {
             yield return Advice.Step(
-                $"start {List(silent)} again, with the directories they had; "
-                + "reads with ?consistency=stale work meanwhile (keva kv get --stale)");
-            yield return Advice.Step("only if they are lost for good: keva cluster repair");
+                $"start {List(silent)} again, with the directories they had",
+                "reads with ?consistency=stale work meanwhile (keva kv get --stale)");
+            yield return Advice.Step(new Clause("only if they are lost for good", "keva cluster repair"));
             yield break;
         }
 
         if (Quarantined.Length == 0)
         {
             // Without a leader, this node knows only which nodes it does not hear from. It cannot tell whether those nodes are down.
-            yield return Advice.Step(silent.Length == 0
-                ? "wait for an election, which takes a second or two"
-                : $"see whether {List(silent)} {Verb(silent, "runs", "run")}; if so, look at the network between the nodes, on keva_port");
+            yield return silent.Length == 0
+                ? Advice.Step("wait for an election, which takes a second or two")
+                : Advice.Step(
+                    $"see whether {List(silent)} {Verb(silent, "runs", "run")}",
+                    "if so, look at the network between the nodes, on keva_port");
         }
 
-        yield return Advice.Step("keva cluster status asks all nodes, and says more");
+        yield return Advice.Step(Clause.NameFirst("keva cluster status asks all nodes, and says more"));
     }
 
     private string[] Voters(MemberStanding standing) => Names(member => member.Standing == standing);

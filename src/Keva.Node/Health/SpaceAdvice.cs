@@ -80,19 +80,19 @@ internal static class SpaceAdvice
         {
             yield return Advice.Warning(
                 $"keep the data of {NameList.Join(spaces.Missing)}: a {spaces.Noun} without a quorum may have its last writes only there");
-            yield return Advice.Step("only if the data is lost for good: keva cluster repair");
+            yield return Advice.Step(new Clause("only if the data is lost for good", "keva cluster repair"));
         }
 
         if (spaces.Lost > 0)
         {
             yield return Advice.Step(
-                "some groups are lost. Name all surviving directories and your newest backup, and run: keva cluster repair");
+                new Clause("some groups are lost. Name all surviving directories and your newest backup, and run", "keva cluster repair"));
         }
 
         if (spaces.Restoring > 0)
         {
-            yield return Advice.Step(
-                $"if no rebuild or restore is under way, restore the {spaces.Noun}s that wait: keva restore FILE --space PREFIX");
+            yield return Advice.Step(new Clause(
+                $"if no rebuild or restore is under way, restore the {spaces.Noun}s that wait", "keva restore FILE --space PREFIX"));
         }
     }
 }

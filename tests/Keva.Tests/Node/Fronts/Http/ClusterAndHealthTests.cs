@@ -1,5 +1,7 @@
 using System.Text.Json;
+using Keva.Api;
 using Keva.Node.Access;
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 
@@ -31,9 +33,22 @@ public sealed class ClusterAndHealthTests
             {"id":"0000000000000001","name":"host1","keva_address":"127.0.0.1:3700","http_address":"127.0.0.1:3800","role":"voter","status":"up","match_index":17,"applied_index":16,"state_hash":"0123456789abcdef","version":"1.0.0","akka":null,"tls":null,"standing":"serves","used_bytes":null,"max_bytes":null},
             {"id":"0000000000000002","name":"host2","keva_address":"127.0.0.1:3701","http_address":"127.0.0.1:3801","role":"leader","status":"up","match_index":17,"applied_index":16,"state_hash":"0123456789abcdef","version":"1.0.0","akka":null,"tls":null,"standing":"serves","used_bytes":null,"max_bytes":null},
             {"id":"0000000000000003","name":"host3","keva_address":"127.0.0.1:3702","http_address":"127.0.0.1:3802","role":"learner","status":"joining","match_index":null,"applied_index":null,"state_hash":null,"version":null,"akka":null,"tls":null,"standing":"unknown","used_bytes":null,"max_bytes":null}],
-            "health":{"judged_by":"host2","voters":2,"serving":2,"needed":2,"survives":0,"has_quorum":true,"may_stop":["host3"],"broken_links":[],"sentence":"2 of 2 voters serve, 2 are needed: survives no more failure","problems":[],"to_do":["any failure stops writes: add nodes until there are 3 voters (keva start --join 127.0.0.1:3700)"],"to_do_kinds":["remark"]},"node_id":"0000000000000001"}
+            "health":{"judged_by":"host2","voters":2,"serving":2,"needed":2,"survives":0,"has_quorum":true,"may_stop":["host3"],"broken_links":[],"sentence":"2 of 2 voters serve, 2 are needed: survives no more failure","problems":[],"to_do":["any failure stops writes: add nodes until there are 3 voters (keva start --join 127.0.0.1:3700)"],"to_do_kinds":["remark"],"advice":[{"kind":"remark","text":"Any failure stops writes: add nodes until there are 3 voters (keva start --join 127.0.0.1:3700)."}]},"node_id":"0000000000000001"}
             """.ReplaceLineEndings(""),
             response.Text);
+    }
+
+    [Fact]
+    public void Advice_comes_as_sentences_that_keep_names_and_commands_as_they_are()
+    {
+        var spaces = new SpaceSummary { Count = 1, WithoutQuorum = 1, Lost = 1, Needed = ["host1"], Leaving = ["db. one; two"] };
+
+        var advice = HealthModels.ToModel(Views.Leading("host1").WithHealth().EvaluateAll() with { Spaces = spaces }).Advice!;
+
+        Assert.Equal(["step", "step", "warning", "warning"], advice.Select(one => one.Kind));
+        Assert.Equal(["keva cluster repair", null, null, null], advice.Select(one => one.Command));
+        Assert.StartsWith("db. one; two is leaving", advice[1].Text, StringComparison.Ordinal);
+        Assert.Equal("For now, do not stop host1.", advice[2].Text);
     }
 
     [Fact]

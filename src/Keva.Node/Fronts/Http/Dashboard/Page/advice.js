@@ -1,25 +1,16 @@
 // Arranges the nodes' advice (HealthAdvice.cs) for a reader in a hurry: first what would do harm, then one step per line.
 
-/** @returns summary, warnings and steps, all as sentences */
-export function adviceOf({ sentence, to_do: toDo, to_do_kinds: kinds = [] }) {
-  // Nodes up to 1.0.0 name no kinds. Their advice becomes steps, so none gets lost.
-  const clausesOf = (kind) => toDo.filter((_, index) => (kinds[index] ?? 'step') === kind).flatMap((item) => item.split(/[;.] /));
+/** @returns summary and warnings as sentences, and steps, each with a text and perhaps a command */
+export function adviceOf({ sentence, advice, to_do: toDo, to_do_kinds: kinds = [] }) {
+  // Nodes up to 1.1 send only whole items, and nodes up to 1.0 name no kinds.
+  const items = advice ?? toDo.map((text, index) => ({ kind: kinds[index] ?? 'step', text }));
+  const ofKind = (kind) => items.filter((item) => item.kind === kind);
+  const sentencesOf = (kind) => ofKind(kind).map(({ text }) => (advice ? text : asSentence(text)));
   return {
-    summary: [sentence, ...clausesOf('remark')].map(asSentence).join(' '),
-    warnings: clausesOf('warning').map((clause) => asSentence(clause.replace(/^until then/, 'for now'))),
-    steps: clausesOf('step').map(asSentence),
+    summary: [asSentence(sentence), ...sentencesOf('remark')].join(' '),
+    warnings: sentencesOf('warning'),
+    steps: ofKind('step'),
   };
 }
 
-// Commands and the names of nodes keep their spelling, and no full stop clings to a command that the reader may copy.
-function asSentence(clause) {
-  const beginsWithName = /^(keva |\S+ (and|runs?|is leaving)\b|\S+, )/.test(clause);
-  const text = beginsWithName ? clause : clause.charAt(0).toUpperCase() + clause.slice(1);
-  return splitCommand(text).command === '' ? `${text}.` : text;
-}
-
-/** Separates the command with which a step ends. The command is empty if the step has none. */
-export function splitCommand(step) {
-  const [words, command = ''] = step.split(/(?<=: )(?=keva [^:]*$)/);
-  return { words, command };
-}
+const asSentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

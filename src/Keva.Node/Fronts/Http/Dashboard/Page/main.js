@@ -1,7 +1,6 @@
 // Assembles the page and passes incoming pictures to the parts that display them.
 
 import { hasToken, openAccess, refusal } from './access.js';
-import { splitCommand } from './advice.js';
 import { lastBackupOf, savedChangesOf } from './backups.js';
 import { Chart } from './chart.js';
 import { clusterOf } from './cluster.js';
@@ -150,9 +149,9 @@ function showVerdict({ level, headline, summary, warnings = [], steps = [], prob
   setText(byId('headline'), headline);
   setText(byId('warning'), warnings.join(' '));
   setText(byId('summary'), summary);
-  keepChildren(byId('steps'), [...new Set(steps)], (step) => step, () => element('li', {}, element('span'), element('code')), (item, step) => {
-    const { words, command } = splitCommand(step);
-    setText(item.firstElementChild, words);
+  const distinct = new Map(steps.map((step) => [step.text, step]));
+  keepChildren(byId('steps'), [...distinct.values()], ({ text }) => text, () => element('li', {}, element('span'), element('code')), (item, { text, command = '' }) => {
+    setText(item.firstElementChild, command === '' ? text : `${text} `);
     setText(item.lastElementChild, command);
   });
   byId('problems').hidden = problems.length === 0;

@@ -42,7 +42,7 @@ function wordsFor(cluster, leaderlessMs, problems) {
       headline: 'The members have different data',
       summary: '',
       warnings: ['Keep all data directories as they are.'],
-      steps: ['Stop writing.', 'Find out which member is wrong: keva cluster status'],
+      steps: [{ text: 'Stop writing.' }, { text: 'Find out which member is wrong:', command: 'keva cluster status' }],
     };
   }
 

@@ -18,6 +18,7 @@ internal static class HealthModels
             Problems = [.. advice.Problems],
             ToDo = [.. items.Select(item => item.Text)],
             ToDoKinds = [.. items.Select(item => item.Kind)],
+            Advice = [.. items.SelectMany(item => item.Clauses, (item, one) => new AdviceModel(item.Kind, one.Sentence, one.Command))],
             Spaces = overall.Spaces.Count > 0 ? overall.Spaces : null,
             CertificateUnusable = overall.Main.UnusableCertificates is [] ? null : true,
         };

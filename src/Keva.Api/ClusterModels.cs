@@ -7,6 +7,7 @@ namespace Keva.Api;
 /// <param name="UpgradeWaitsFor">The members that hold back a higher command version; null if the node has an older release.</param>
 /// <param name="Health">Null if the node has an older release.</param>
 /// <param name="NodeId">The id in the answering node's working directory; null if the node has an older release.</param>
+/// <param name="FullVoters">The voters of any group that have reached their limit on data; null if the node has an older release.</param>
 internal sealed record ClusterModel(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Cluster,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.Never)] string? Leader,
@@ -21,7 +22,8 @@ internal sealed record ClusterModel(
     IReadOnlyList<string>? UpgradeWaitsFor,
     IReadOnlyList<ClusterMemberModel> Members,
     HealthModel? Health,
-    string? NodeId = null)
+    string? NodeId = null,
+    IReadOnlyList<string>? FullVoters = null)
 {
     public ClusterMemberModel? Find(string? name) => Members.FirstOrDefault(member => member.Name == name);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Keva.Client.Access;
 using Keva.Client.Json;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
@@ -122,21 +123,23 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <inheritdoc cref="Requester.ReadNodeTimeAsync"/>
     internal ValueTask<DateTimeOffset?> ReadNodeTimeAsync(CancellationToken cancellation) => requester.ReadNodeTimeAsync(cancellation);
 
-    /// <summary>Checks that the cluster serves, and accepts the token. Returns the rights that recent requests have lacked.</summary>
+    /// <summary>Checks that the cluster serves, and accepts the token. Returns why some requests fail all the same.</summary>
     /// <exception cref="KevaException">No node can serve requests, or the cluster refuses the token.</exception>
-    internal async Task<IReadOnlyList<string>> CheckAccessAsync(CancellationToken cancellation)
+    internal async Task<IReadOnlyList<string>> FindProblemsAsync(CancellationToken cancellation)
     {
         await PingAsync(cancellation).ConfigureAwait(false);
+        string? full = null;
         try
         {
-            await requester.ReadClusterIdAsync(cancellation).ConfigureAwait(false);
+            full = FullStore.Describe(await requester.ReadClusterAsync(cancellation).ConfigureAwait(false));
         }
         catch (KevaException exception) when (exception.Right is not null)
         {
             // The token is valid, but has no right for any key. The monitor has noted that.
         }
 
-        return requester.Access.MissingRights;
+        var rights = requester.Access.MissingRights.Select(static right => $"The token has no right '{right}'.");
+        return (full ?? requester.Access.MissingRoom) is { } problem ? [problem, .. rights] : [.. rights];
     }
 
     /// <summary>

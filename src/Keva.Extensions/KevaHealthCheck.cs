@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Keva.Extensions;
 
-/// <summary>Checks that a node can serve requests, that it accepts the token, and that the application has lacked no right.</summary>
+/// <summary>Checks that a node serves and accepts the token, that the store has room, and that the application lacks no right.</summary>
 /// <param name="configuration">The application's settings, which have a client of their own; null if they do not matter.</param>
 internal sealed class KevaHealthCheck(KevaClient client, IConfigurationRoot? configuration) : IHealthCheck
 {
@@ -13,10 +13,9 @@ internal sealed class KevaHealthCheck(KevaClient client, IConfigurationRoot? con
     {
         try
         {
-            var rights = await client.CheckAccessAsync(cancellationToken).ConfigureAwait(false);
             string[] problems =
             [
-                .. rights.Select(static right => $"The token has no right '{right}'."),
+                .. await client.FindProblemsAsync(cancellationToken).ConfigureAwait(false),
                 .. configuration?.Providers.OfType<KevaConfigurationProvider>().Select(static one => one.Refusal).OfType<string>() ?? [],
             ];
             return problems.Length == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join(' ', problems));

@@ -4,14 +4,17 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Client.Access;
 
 /// <summary>
-/// Logs when the cluster refuses the client's token, and remembers which rights the token lacks. Any thread may use this class.
+/// Logs when the cluster refuses the client's token, and remembers refusals for the health check. Any thread may use this class.
 /// </summary>
 internal sealed partial class AccessMonitor(TokenSource token, TimeProvider clock, ILogger logger)
 {
     /// <summary>How long a right counts as missing after its last refusal, unless the token changes.</summary>
     public static readonly TimeSpan MissingTime = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan FullTime = TimeSpan.FromSeconds(10);
+
     private const int Unauthorized = 401;
+    private const int InsufficientStorage = 507;
     private const int MaxDeclared = 1024;
     private const int MaxMissing = 16;
     private const string Read = "read:";
@@ -21,6 +24,19 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
     private readonly HashSet<string> declared = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (long RefusedAt, string? Header)> missing = new(StringComparer.Ordinal);
     private bool isRefused;
+    private (long RefusedAt, string Message)? full;
+
+    /// <summary>The error of a recent write that found no room, or null. A large write fails before the store counts as full.</summary>
+    public string? MissingRoom
+    {
+        get
+        {
+            lock (gate)
+            {
+                return full is var (refusedAt, message) && clock.GetElapsedTime(refusedAt) < FullTime ? message : null;
+            }
+        }
+    }
 
     /// <summary>The rights that recent requests with the present token have lacked.</summary>
     public IReadOnlyList<string> MissingRights
@@ -66,6 +82,14 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
     /// <param name="needed">The right that the caller needs in the end; null if the request itself shows that.</param>
     public Refusal OnRefusal(Refusal refusal, string? needed)
     {
+        if (refusal.Status == InsufficientStorage)
+        {
+            lock (gate)
+            {
+                full = (clock.GetTimestamp(), refusal.Message);
+            }
+        }
+
         if (refusal.Right is not { } named)
         {
             if (refusal.Status == Unauthorized && !Interlocked.Exchange(ref isRefused, true))

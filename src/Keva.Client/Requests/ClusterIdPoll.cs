@@ -26,7 +26,7 @@ internal sealed class ClusterIdPoll
         await Task.Delay(Interval, requester.Clock).ConfigureAwait(false);
         try
         {
-            return await requester.ReadClusterIdAsync(requester.Ended).ConfigureAwait(false);
+            return (await requester.ReadClusterAsync(requester.Ended).ConfigureAwait(false)).ClusterId;
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException or ObjectDisposedException)
         {

@@ -163,14 +163,14 @@ internal sealed class Requester(
         return await RetryAsync(ReadinessProbes.Request, expected: 0, ReadNodeAsync, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Asks for the cluster's id. Any token for keys may do that, and the request does not appear in telemetry.</summary>
+    /// <summary>Asks for the cluster's state. Any token for keys may do that, and the request does not appear in telemetry.</summary>
     /// <exception cref="KevaException">The request was refused, or not answered in time.</exception>
-    public async Task<string?> ReadClusterIdAsync(CancellationToken cancellation)
+    public async Task<ClusterModel> ReadClusterAsync(CancellationToken cancellation)
     {
         var answer = await RetryAsync(
                 MemberDiscovery.Request, expected: 0, static (_, response, end) => NodeConnections.ReadAsync(response, end), cancellation)
             .ConfigureAwait(false);
-        return KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel).ClusterId;
+        return KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel);
     }
 
     /// <summary>Returns the time of a node's clock, rounded down to seconds; null if the answer has no header <c>Date</c>.</summary>

@@ -47,7 +47,7 @@ internal sealed class HttpRouter
             .. new SessionsEndpoint().Routes,
             .. new LocksEndpoint(options, logger).Routes,
             new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),
-            new("/v1/cluster", RouteAccess.Clients, ("GET", new ClusterEndpoint(service).HandleAsync)),
+            new("/v1/cluster", RouteAccess.Clients, ("GET", new ClusterEndpoint(service, options).HandleAsync)),
             new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),
             new("/health/ready", RouteAccess.Anyone, ("GET", health.HandleReadyAsync)),
             new OpenApiEndpoint().Route,

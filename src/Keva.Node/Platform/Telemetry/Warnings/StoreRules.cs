@@ -1,4 +1,5 @@
 using System.Globalization;
+using Keva.Api;
 using Keva.Node.Base.Text;
 using Keva.Node.Gateway;
 using Keva.Node.Platform.Memory;
@@ -34,9 +35,8 @@ internal sealed class FullStoreRule : IWarningRule
 
     public string Code => "store_full";
 
-    /// <summary>The use never reaches the limit exactly. The store counts as full if a large value no longer fits.</summary>
     public static bool IsFull(NodeMeasurements measurements) =>
-        measurements.Capacity is { } capacity && capacity.FreeBytes < Math.Min(measurements.LargestWrite, capacity.MaxBytes / 100);
+        measurements.Capacity is { } capacity && StoreLimit.IsReached(capacity.UsedBytes, capacity.MaxBytes, measurements.LargestWrite);
 
     public static string Describe(NodeCapacity capacity) => string.Create(
         CultureInfo.InvariantCulture,

@@ -2,12 +2,13 @@ using Keva.Api;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Health;
 using Keva.Node.Security.Tls;
 
 namespace Keva.Node.Fronts.Http.Routes.Cluster;
 
 /// <summary><c>GET /v1/cluster</c>: returns the cluster as this node sees it. Works without a leader, too.</summary>
-internal sealed class ClusterEndpoint(IKeyValueService service)
+internal sealed class ClusterEndpoint(IKeyValueService service, KevaHttpOptions options)
 {
     public ValueTask HandleAsync(HttpExchange exchange)
     {
@@ -17,7 +18,8 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         }
 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
-        return exchange.SendJsonAsync(ToModel(service.View), ApiJson.Default.ClusterModel);
+        var view = service.View;
+        return exchange.SendJsonAsync(ToModel(view, view.EvaluateSpaces()), ApiJson.Default.ClusterModel);
     }
 
     public static ClusterMemberModel ToModel(MemberView member) => new(
@@ -42,7 +44,7 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         Quarantine = member.Quarantine?.Name,
     };
 
-    private static ClusterModel ToModel(ClusterView view) => new(
+    private ClusterModel ToModel(ClusterView view, IReadOnlyList<SpaceHealth> spaces) => new(
         Cluster: view.ClusterName,
         Leader: view.LeaderMember?.Name,
         Term: view.Term.Value,
@@ -55,6 +57,7 @@ internal sealed class ClusterEndpoint(IKeyValueService service)
         CommandVersion: view.CommandVersion,
         UpgradeWaitsFor: [.. view.CommandsHeldBackBy],
         Members: [.. view.Members.Select(ToModel)],
-        Health: HealthModels.ToModel(view.EvaluateAll()),
-        NodeId: view.Self.ToString());
+        Health: HealthModels.ToModel(view.EvaluateAll(spaces)),
+        NodeId: view.Self.ToString(),
+        FullVoters: FullVoters.Of(view, spaces, (long)options.MaxKeyBytes + options.MaxValueBytes));
 }

@@ -128,4 +128,7 @@ public enum KevaError
 
     /// <summary>Returned when a write must follow a revision that the cluster has not reached. Nothing was done.</summary>
     UnknownRevision,
+
+    /// <summary>Returned when a request is meant for another cluster. Nothing was done.</summary>
+    WrongCluster,
 }

@@ -67,6 +67,7 @@ public static class ErrorMap
         KevaError.AnswerTooLarge => (StatusCodes.Status413PayloadTooLarge, null),
         KevaError.UnsupportedMediaType => (StatusCodes.Status415UnsupportedMediaType, null),
         KevaError.NotLeader => (StatusCodes.Status421MisdirectedRequest, null),
+        KevaError.WrongCluster => (StatusCodes.Status421MisdirectedRequest, null),
         KevaError.Busy => (StatusCodes.Status429TooManyRequests, 1),
         KevaError.Internal => (StatusCodes.Status500InternalServerError, null),
         KevaError.UpgradeNeeded => (StatusCodes.Status501NotImplemented, 1),

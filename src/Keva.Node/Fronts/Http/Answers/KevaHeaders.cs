@@ -12,6 +12,12 @@ public static class KevaHeaders
     /// <summary>The name of the leader, as far as the answering node knows. Missing if the node knows no leader.</summary>
     public const string Leader = "Keva-Leader";
 
+    /// <summary>The id of the answering node's cluster. Missing while the node belongs to no cluster.</summary>
+    internal const string Cluster = "Keva-Cluster";
+
+    /// <summary>In a request: the id of the cluster that the client means. Any other cluster refuses the request.</summary>
+    internal const string ExpectedCluster = "Keva-Expected-Cluster";
+
     /// <summary>The store-wide revision that the answer reflects.</summary>
     public const string Revision = "Keva-Revision";
 

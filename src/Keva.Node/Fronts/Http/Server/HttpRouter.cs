@@ -17,6 +17,7 @@ internal sealed class HttpRouter
 {
     private readonly Services services;
     private readonly AccessGuard? guard;
+    private readonly ClusterGuard cluster;
     private readonly StorageEndpoint storage;
     private readonly MemberOrigins members;
     private readonly MemberCors cors;
@@ -31,6 +32,7 @@ internal sealed class HttpRouter
         this.guard = guard;
         var service = services.Keys;
         storage = new StorageEndpoint(options, new KeyLongPoll(service, services.Clock));
+        cluster = new ClusterGuard(service);
         members = new MemberOrigins(service);
         cors = new MemberCors(members);
         var page = new DashboardPage(members);
@@ -71,7 +73,22 @@ internal sealed class HttpRouter
     /// </summary>
     public IEnumerable<(string Path, string Allow)> ServedRoutes => WithKeys(routes.Dictionary.Values);
 
-    public ValueTask DispatchAsync(HttpExchange exchange)
+    public ValueTask DispatchAsync(HttpExchange exchange) =>
+        cluster.AcceptsAtOnce(exchange) ? RouteAsync(exchange) : CheckClusterAndRouteAsync(exchange);
+
+    private async ValueTask CheckClusterAndRouteAsync(HttpExchange exchange)
+    {
+        if (await cluster.CheckFormerIdsAsync(exchange) is { } refusal)
+        {
+            BodyReader.LeaveUnread(exchange);
+            await exchange.SendErrorAsync(refusal);
+            return;
+        }
+
+        await RouteAsync(exchange);
+    }
+
+    private ValueTask RouteAsync(HttpExchange exchange)
     {
         var path = exchange.Target.Path;
         var isKey = path.StartsWith(StorageEndpoint.PathPrefix, StringComparison.Ordinal);

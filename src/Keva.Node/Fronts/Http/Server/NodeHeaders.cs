@@ -6,7 +6,7 @@ using Microsoft.Extensions.Primitives;
 namespace Keva.Node.Fronts.Http.Server;
 
 /// <summary>
-/// Adds the names of this node and of the leader to every response. The header values are cached until this node's view of the cluster
+/// Names this node, its cluster and the leader in every response. The header values are cached until this node's view of the cluster
 /// changes.
 /// </summary>
 internal sealed class NodeHeaders(IKeyValueService service, Func<bool> areConnectionsClosing)
@@ -24,6 +24,11 @@ internal sealed class NodeHeaders(IKeyValueService service, Func<bool> areConnec
         }
 
         headers[KevaHeaders.Node] = current.Node;
+        if (view.ClusterId is { } cluster)
+        {
+            headers[KevaHeaders.Cluster] = cluster;
+        }
+
         if (current.Leader.Count > 0)
         {
             headers[KevaHeaders.Leader] = current.Leader;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
+using Keva.Client;
 using Keva.Client.Requests;
 using Keva.Node.Configuration;
 
@@ -30,6 +31,9 @@ internal sealed record NodeAddress(Uri Url, string Source)
     /// </summary>
     public TrustedAuthorities? Trusted { get; init; }
 
+    /// <summary>The cluster that must answer at a member's address; null for an address that the user has given.</summary>
+    public string? ClusterId { get; init; }
+
     /// <summary>
     /// Whether to accept any certificate from the node. Use this only for a node on this machine, and only for requests that contain no
     /// secrets.
@@ -58,24 +62,32 @@ internal sealed record NodeAddress(Uri Url, string Source)
 
     /// <summary>
     /// Builds the address of another member from the host and port that this node has reported for that member. Returns null if the host
-    /// and port do not form a valid address.
+    /// and port do not form a valid address, or if the token would have to leave HTTPS.
     /// </summary>
     /// <param name="httpAddress">The member's host and port.</param>
     /// <param name="tls">
     /// Whether the member accepts TLS, plain HTTP or both; null if this node does not know, or runs an older release that does not report
     /// the TLS mode.
     /// </param>
-    public NodeAddress? ForMember(string httpAddress, string? tls)
-    {
-        var scheme = tls switch
-        {
-            "off" => Uri.UriSchemeHttp,
-            "required" => Uri.UriSchemeHttps,
-            _ => Url.Scheme,
-        };
-        return Uri.TryCreate($"{scheme}://{httpAddress}", UriKind.Absolute, out var url)
-            ? new NodeAddress(url, Member) { Trusted = Trusted, Token = Token }
+    /// <param name="clusterId">The member's cluster. A node of another cluster then refuses all requests. Null accepts any.</param>
+    public NodeAddress? ForMember(string httpAddress, string? tls, string? clusterId = null) =>
+        MemberDiscovery.UrlOf(httpAddress, tls, needsHttps: Url.Scheme == Uri.UriSchemeHttps) is { } url
+            ? new NodeAddress(url, Member) { Trusted = Trusted, Token = Token, ClusterId = clusterId }
             : null;
+
+    /// <summary>Says why <see cref="ForMember"/> has returned null.</summary>
+    public string ProblemWithMember(string httpAddress, string? tls) => Url.Scheme == Uri.UriSchemeHttps && tls == "off"
+        ? $"{httpAddress} has no TLS, and keva never leaves HTTPS; to ask the members, give an address with http://"
+        : $"'{httpAddress}' is no address";
+
+    /// <summary>Nodes up to 1.1.0 refuse no request for another cluster, so check the id in their answer, too.</summary>
+    /// <exception cref="KevaException">Another cluster has this member's address.</exception>
+    public void CheckCluster(string? answeredId)
+    {
+        if (ClusterId is not null && answeredId != ClusterId)
+        {
+            throw new KevaException(KevaException.NoAnswer, $"The node at {Url} belongs to another cluster.");
+        }
     }
 
     /// <param name="given">The value of the <c>--address</c> option.</param>

@@ -13,10 +13,8 @@ internal sealed class NodeConnection : IDisposable
 {
     private const string HealthPath = "/health/live";
 
-    private readonly SocketsHttpHandler sockets;
     private readonly NodeConnections connections;
-    private readonly NodeRing cluster;
-    private readonly MemberDiscovery members;
+    private readonly KnownNodes cluster;
     private readonly TimeSpan timeLimit;
 
     /// <param name="node">The address of the node.</param>
@@ -29,24 +27,14 @@ internal sealed class NodeConnection : IDisposable
         var settings = new ClientSettings([node.Url, .. node.Others], node.Token, node.Trusted?.Certificates, timeLimit, Handler: null)
         {
             AuthoritySource = TrustedAuthorities.DescribeSource(node.Trusted),
+            Proxy = EnvironmentProxy.Instance,
+            AcceptsAnyCertificate = node.AcceptsAnyCertificate,
         };
-        sockets = settings.CreateHandler();
-        sockets.UseProxy = true;
-        sockets.Proxy = EnvironmentProxy.Instance;
-        if (node.AcceptsAnyCertificate)
-        {
-            sockets.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-        }
-
-        connections = new NodeConnections(settings with { Handler = sockets });
-        cluster = new NodeRing(settings.Nodes);
-        members = new MemberDiscovery(cluster, connections, TimeProvider.System);
-        var asked = new NodeRing(followsMajority ? settings.Nodes : [node.Url]);
-        Requester = new Requester(asked, connections, new(connections.Runtime), settings.Timeout, TimeProvider.System)
-        {
-            AsksOnce = true,
-            MovesOnlyToReadyNodes = asked.Count > 1,
-        };
+        connections = new NodeConnections(settings);
+        cluster = new KnownNodes(settings.Nodes, connections, discovers: true, resolves: true, node.ClusterId);
+        var asked = new KnownNodes(
+            followsMajority ? settings.Nodes : [node.Url], connections, resolves: followsMajority, clusterId: node.ClusterId);
+        Requester = new Requester(asked, connections, timeLimit) { AsksOnce = true, MovesOnlyToReadyNodes = followsMajority };
         Keys = new KevaClient(Requester);
     }
 
@@ -61,11 +49,12 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Sends a write of keys. If the write can move to another node, it gets an idempotency key.</summary>
     public async Task<NodeAnswer> WriteAsync(NodeRequest request, CancellationToken cancellation)
     {
+        var canMove = Requester.Nodes.Ring.All.Count > 1;
         try
         {
-            return await Requester.AskAsync(request with { NeedsIdempotencyKey = Requester.MovesOnlyToReadyNodes }, cancellation);
+            return await Requester.AskAsync(request with { NeedsIdempotencyKey = canMove }, cancellation);
         }
-        catch (KevaException refusal) when (Requester.MovesOnlyToReadyNodes && refusal.Code is "store_full" or "busy")
+        catch (KevaException refusal) when (canMove && refusal.Code is "store_full" or "busy")
         {
             // Nothing was written, and perhaps only the idempotency record lacks room.
             return await Requester.AskAsync(request, cancellation);
@@ -78,7 +67,7 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="timeout">How long a request may take.</param>
     /// <param name="asksOnce">Whether a request fails as soon as each node has failed once.</param>
     public Requester ForCluster(TimeSpan timeout, bool asksOnce = false) =>
-        new(cluster, connections, new(connections.Runtime), timeout, TimeProvider.System, members) { AsksOnce = asksOnce };
+        new(cluster, connections, timeout) { AsksOnce = asksOnce };
 
     /// <summary>
     /// Returns a client that asks only the node at this address, and sends each request once. It uses the connections of this object.
@@ -86,7 +75,7 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="url">The address of the node.</param>
     /// <param name="timeout">How long a request may take.</param>
     public KevaClient ForNode(Uri url, TimeSpan timeout) =>
-        new(new Requester(new NodeRing([url]), connections, new(connections.Runtime), timeout, TimeProvider.System) { AsksOnce = true });
+        new(ForCluster(timeout, asksOnce: true).ForNodes([url], cluster.Ring.Given.Contains(url) ? null : cluster.Ring.Cluster.Id));
 
     /// <summary>
     /// Prepares a long-running command that must continue if the chosen node fails. If none of the given nodes answers now, this method
@@ -96,9 +85,8 @@ internal sealed class NodeConnection : IDisposable
     public async Task CheckAsync(CancellationToken cancellation)
     {
         // Try all given nodes, because the chosen node may have stopped in the meantime.
-        var given = new Requester(cluster, connections, new(connections.Runtime), timeLimit, TimeProvider.System) { AsksOnce = true };
-        await given.AskAsync(RequestOf(HttpMethod.Get, HealthPath), cancellation);
-        await members.DiscoverAsync(cluster.Current);
+        await ForCluster(timeLimit, asksOnce: true).AskAsync(RequestOf(HttpMethod.Get, HealthPath), cancellation);
+        await cluster.Members!.DiscoverAsync(cluster.Ring.Current);
     }
 
     public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> answer, CancellationToken cancellation) =>
@@ -119,11 +107,7 @@ internal sealed class NodeConnection : IDisposable
     public Task<HttpResponseMessage> OpenAsync(HttpMethod method, string path, CancellationToken cancellation, byte[]? body = null) =>
         Requester.OpenAsync(RequestOf(method, path, body), cancellation).AsTask();
 
-    public void Dispose()
-    {
-        connections.Dispose();
-        sockets.Dispose();
-    }
+    public void Dispose() => connections.Dispose();
 
     private static NodeRequest RequestOf(HttpMethod method, string path, byte[]? body = null) =>
         new(path, method, path) { Body = body, IsJson = true };

@@ -18,7 +18,7 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
 {
     private const string Section = "Keva";
 
-    private static readonly string[] Settings = ["Addresses", "Token", "TokenFile", "AuthorityFile", "Timeout"];
+    private static readonly string[] Settings = ["Addresses", "Token", "TokenFile", "AuthorityFile", "Timeout", "DiscoverMembers"];
 
     /// <summary>The settings in the client's section that the client does not know. Subsections may belong to other clients.</summary>
     public static IEnumerable<string> UnknownSettings(IConfiguration configuration, string? name) => configuration
@@ -26,6 +26,14 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
         .GetChildren()
         .Where(setting => !string.IsNullOrEmpty(setting.Value) && !Settings.Contains(setting.Key, StringComparer.OrdinalIgnoreCase))
         .Select(setting => setting.Path);
+
+    /// <summary>Returns null if the setting is missing or empty.</summary>
+    public static bool? ReadSwitch(string name, string? text) => text switch
+    {
+        null or "" => null,
+        _ when bool.TryParse(text, out var isOn) => isOn,
+        _ => throw new OptionsValidationException(name, typeof(KevaClientOptions), [$"{name} is true or false, not '{text}'."]),
+    };
 
     public void Configure(KevaClientOptions options) => Configure(Options.DefaultName, options);
 
@@ -58,6 +66,9 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
         {
             options.Timeout = ReadDuration(section + ":Timeout", timeout);
         }
+
+        var discovers = section + ":DiscoverMembers";
+        options.DiscoverMembers = ReadSwitch(discovers, configuration[discovers]) ?? options.DiscoverMembers;
     }
 
     public ValidateOptionsResult Validate(string? name, KevaClientOptions options)

@@ -10,7 +10,7 @@ internal class ClientRuntime(TimeProvider clock)
 {
     private readonly JobIds jobIds = new();
 
-    public static ClientRuntime System { get; } = new(TimeProvider.System);
+    public static ClientRuntime System { get; } = new SystemRuntime();
 
     public TimeProvider Clock => clock;
 
@@ -34,9 +34,23 @@ internal class ClientRuntime(TimeProvider clock)
     public virtual Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) =>
         Dns.GetHostAddressesAsync(host, cancellation);
 
+    /// <summary>Like <see cref="ResolveAsync"/>, for a blocking call.</summary>
+    public virtual IPAddress[] Resolve(string host)
+    {
+        var lookup = ResolveAsync(host, CancellationToken.None);
+        Wait(lookup);
+        return lookup.GetAwaiter().GetResult();
+    }
+
     /// <summary>Blocks the calling thread until the task has ended, and throws the task's exception.</summary>
     public virtual void Wait(Task task) => task.GetAwaiter().GetResult();
 
     /// <summary>Blocks the calling thread for this time, or until the cancellation. It needs no thread of the pool.</summary>
     public virtual void Sleep(TimeSpan time, CancellationToken cancellation) => cancellation.WaitHandle.WaitOne(time);
+
+    private sealed class SystemRuntime() : ClientRuntime(TimeProvider.System)
+    {
+        // An asynchronous lookup needs a thread of the pool.
+        public override IPAddress[] Resolve(string host) => Dns.GetHostAddresses(host);
+    }
 }

@@ -279,6 +279,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
             Key = transaction.IsReadOnly ? null : transaction.FirstKey,
             Body = body,
             IsJson = true,
+            IsRead = transaction.IsReadOnly,
             NeedsIdempotencyKey = !transaction.IsReadOnly,
         };
         var answer = await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
@@ -391,16 +392,11 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     private static Requester CreateRequester(KevaClientOptions options, ClientRuntime runtime, out NodeConnections connections)
     {
-        var clock = runtime.Clock;
         var settings = ClientSettings.Resolve(options);
         var logger = (options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<KevaClient>();
         connections = new NodeConnections(settings, logger, runtime);
-        var nodes = new NodeRing(settings.Nodes) { Log = new FailoverLog(logger) };
-        var members = new MemberDiscovery(nodes, connections, clock);
-        return new Requester(nodes, connections, new IdempotencyKeySource(runtime), settings.Timeout, clock, members)
-        {
-            Log = new SessionLog(logger),
-            Leaders = new LeaderDiscovery(nodes, members, connections, clock),
-        };
+        var nodes = new KnownNodes(settings.Nodes, connections, options.DiscoverMembers, resolves: true) { Log = new FailoverLog(logger) };
+        var leaders = nodes.Members is { } members ? new LeaderDiscovery(nodes.Ring, members, connections, runtime.Clock) : null;
+        return new Requester(nodes, connections, settings.Timeout, leaders) { Log = new SessionLog(logger) };
     }
 }

@@ -30,6 +30,12 @@ public sealed class KevaClientOptions
     /// </summary>
     public string? Addresses { get; set; }
 
+    /// <summary>
+    /// Whether the client may also use the addresses that the members advertise, if <see cref="Addresses"/> fail and to reach leaders. The
+    /// default is true. Turn it off if all requests must pass a proxy.
+    /// </summary>
+    public bool DiscoverMembers { get; set; } = true;
+
     /// <summary>The token, if the cluster requires one. Null or empty means <c>KEVA_TOKEN</c>, except in a keyed client.</summary>
     public string? Token { get; set; }
 
@@ -75,6 +81,6 @@ public sealed class KevaClientOptions
     internal void Reset()
     {
         (Addresses, Token, TokenFile, AuthorityFile) = (null, null, null, null);
-        (Timeout, LoggerFactory, Handler) = (DefaultTimeout, null, null);
+        (Timeout, LoggerFactory, Handler, DiscoverMembers) = (DefaultTimeout, null, null, true);
     }
 }

@@ -44,5 +44,5 @@ public sealed class KevaException : Exception
     public bool IsTransient => Code is NoAnswer or "change_under_way" || Status is 421 or 429 or 500 or 503 or 504 or 507;
 
     /// <summary>Whether a request that changes something may have reached a node, and no answer came.</summary>
-    internal bool MayHaveTakenEffect { get; set; }
+    internal bool MayHaveTakenEffect { get; init; }
 }

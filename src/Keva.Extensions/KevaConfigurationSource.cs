@@ -71,14 +71,17 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         var earlier = EarlierSources.Read(
-            builder, this, ["ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile", "Keva:TokenFile", .. AddressSettings]);
-        var listed = string.Join(',', earlier[4..].Where(address => !string.IsNullOrEmpty(address)));
+            builder,
+            this,
+            ["ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile", "Keva:TokenFile", "Keva:DiscoverMembers", .. AddressSettings]);
+        var listed = string.Join(',', earlier[5..].Where(address => !string.IsNullOrEmpty(address)));
         var nodes = new KevaClientOptions
         {
             Addresses = Addresses ?? new[] { earlier[0], listed }.FirstOrDefault(addresses => addresses is { Length: > 0 }),
             Token = Token ?? earlier[1],
             AuthorityFile = AuthorityFile ?? earlier[2],
             TokenFile = TokenFile ?? earlier[3],
+            DiscoverMembers = ClientOptionsSetup.ReadSwitch("Keva:DiscoverMembers", earlier[4]) ?? true,
         };
         return new KevaConfigurationProvider(this, nodes, ClientRuntime.System.Clock);
     }

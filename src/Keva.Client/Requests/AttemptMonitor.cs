@@ -1,27 +1,53 @@
 namespace Keva.Client.Requests;
 
-/// <summary>Probes the node of an attempt that takes long, until the attempt ends or the client leaves that node.</summary>
+/// <summary>
+/// Looks for a way around the node of a silent attempt. It probes that node, until the client leaves it. But behind a balancer, a probe
+/// may reach any node. So there the monitor also sends copies of a harmless request, and the first answer counts.
+/// </summary>
 internal sealed class AttemptMonitor : IDisposable
 {
+    // Copies add load to a cluster that may be only slow. A renewal gets more and earlier copies, because a late one costs a lock.
+    private const int MaxCopies = 2;
+    private const int MaxCopiesOfRenewal = 16;
+
     private readonly Lock gate = new();
+    private readonly Attempt attempt;
     private readonly ReadinessProbes probes;
-    private readonly Uri node;
-    private readonly CancellationTokenSource? attempt;
+    private readonly NodeConnections connections;
+    private readonly CancellationTokenSource cancellation;
+    private readonly TimeSpan interval;
     private readonly ITimer timer;
+    private CancellationTokenSource? copies;
+    private int copiesLeft;
+    private int ticks;
     private bool isDisposed;
 
-    /// <param name="attempt">Cancelled when the client leaves the node; null to let the attempt run on.</param>
-    public AttemptMonitor(ReadinessProbes probes, Uri node, CancellationTokenSource? attempt, TimeProvider clock)
+    private AttemptMonitor(Attempt attempt, ReadinessProbes probes, NodeConnections connections, CancellationTokenSource cancellation)
     {
-        this.probes = probes;
-        this.node = node;
-        this.attempt = attempt;
+        (this.attempt, this.probes, this.connections, this.cancellation) = (attempt, probes, connections, cancellation);
+        copiesLeft = MaxCopiesOf(attempt);
+        var patience = copiesLeft == MaxCopiesOfRenewal ? ReadinessProbes.Interval : Call.MaxFirstTimeLimit;
+        interval = copiesLeft == 0 ? ReadinessProbes.Interval : (attempt.TimeLimit < patience ? attempt.TimeLimit : patience) / 3;
         lock (gate)
         {
-            timer = clock.CreateTimer(
-                static monitor => _ = ((AttemptMonitor)monitor!).CheckAsync(), this, ReadinessProbes.Interval, Timeout.InfiniteTimeSpan);
+            timer = connections.Runtime.Clock.CreateTimer(
+                static monitor => ((AttemptMonitor)monitor!).OnSilence(), this, interval, Timeout.InfiniteTimeSpan);
         }
     }
+
+    /// <summary>The buffered answer to a copy. The monitor has then cancelled the attempt.</summary>
+    public HttpResponseMessage? Answer { get; private set; }
+
+    /// <summary>Returns null if there is no way around the node.</summary>
+    /// <param name="cancellation">Cancels the attempt.</param>
+    public static AttemptMonitor? Start(
+        Attempt attempt, KnownNodes nodes, NodeConnections connections, CancellationTokenSource cancellation) =>
+        MaxCopiesOf(attempt) > 0 || (nodes.Ring.All.Count > 1 && attempt.TimeLimit > ReadinessProbes.Interval)
+            ? new AttemptMonitor(attempt, nodes.Probes, connections, cancellation)
+            : null;
+
+    /// <summary>Call this when the answer begins. Copies would only slow down a long body.</summary>
+    public void StopCopying() => Volatile.Write(ref copiesLeft, 0);
 
     /// <summary>After this call, the monitor cancels nothing, so another attempt can reuse the token source.</summary>
     public void Dispose()
@@ -31,11 +57,23 @@ internal sealed class AttemptMonitor : IDisposable
             isDisposed = true;
             timer.Dispose();
         }
+
+        copies?.Cancel();
+        copies?.Dispose();
     }
 
-    private async Task CheckAsync()
+    private static int MaxCopiesOf(Attempt attempt) => attempt switch
     {
-        var hasLeft = await probes.TryLeaveAsync(node).ConfigureAwait(false);
+        { Node.MayBeBalancer: false } => 0,
+        { Request.Operation: "session.renew" } => MaxCopiesOfRenewal,
+        { Request: { IsQuickRead: true } or { IsAboutSession: true } } => MaxCopies,
+        _ => 0,
+    };
+
+    private void OnSilence()
+    {
+        CancellationToken? copy;
+        bool isProbeDue;
         lock (gate)
         {
             if (isDisposed)
@@ -43,13 +81,65 @@ internal sealed class AttemptMonitor : IDisposable
                 return;
             }
 
-            if (hasLeft)
+            copy = copiesLeft-- > 0 && attempt.Node.TryBeginCopy() ? (copies ??= new()).Token : null;
+            isProbeDue = ++ticks * interval >= ReadinessProbes.Interval && attempt.TimeLimit > ReadinessProbes.Interval;
+            timer.Change(copiesLeft > 0 ? interval : ReadinessProbes.Interval, Timeout.InfiniteTimeSpan);
+        }
+
+        if (copy is { } end)
+        {
+            _ = SendCopyAsync(end);
+        }
+
+        if (isProbeDue)
+        {
+            _ = ProbeAsync();
+        }
+    }
+
+    private async Task ProbeAsync()
+    {
+        if (await probes.TryLeaveAsync(attempt.Node).ConfigureAwait(false) && attempt.Request.IsRepeatable)
+        {
+            EndAttempt(answer: null);
+        }
+    }
+
+    private async Task SendCopyAsync(CancellationToken end)
+    {
+        HttpResponseMessage? response = null;
+        try
+        {
+            response = await connections.SendAsync(attempt.Node, attempt.Request, attempt.TimeLimit, end).ConfigureAwait(false);
+            if (attempt.IsServedBy(response))
             {
-                _ = attempt?.CancelAsync();
+                await response.Content.LoadIntoBufferAsync(end).ConfigureAwait(false);
+                EndAttempt(response);
             }
-            else
+        }
+        catch (Exception exception) when (NodeFailure.IsOrdinary(exception))
+        {
+            // The attempt itself goes on.
+        }
+        finally
+        {
+            attempt.Node.EndCopy();
+        }
+
+        if (response != Answer)
+        {
+            response?.Dispose();
+        }
+    }
+
+    private void EndAttempt(HttpResponseMessage? answer)
+    {
+        lock (gate)
+        {
+            if (!isDisposed)
             {
-                timer.Change(ReadinessProbes.Interval, Timeout.InfiniteTimeSpan);
+                Answer ??= answer;
+                _ = cancellation.CancelAsync();
             }
         }
     }

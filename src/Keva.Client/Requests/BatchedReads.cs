@@ -118,6 +118,7 @@ internal sealed class BatchedReads
             Group = group,
             Body = BodyFor(reads),
             IsJson = true,
+            IsRead = true,
             BatchSize = reads.Count,
             Began = reads[0].Began,
         };

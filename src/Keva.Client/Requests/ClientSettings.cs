@@ -27,6 +27,12 @@ internal sealed record ClientSettings(
 
     public TimeSpan ConnectionLifetime { get; init; } = MaxConnectionAge;
 
+    /// <summary>Null for applications, because a proxy in their environment is meant for traffic to other networks.</summary>
+    public IWebProxy? Proxy { get; init; }
+
+    /// <summary>Only for a probe of this machine's node, which carries no token.</summary>
+    public bool AcceptsAnyCertificate { get; init; }
+
     /// <summary>The file from which <see cref="Token"/> was read; null if the token was given as text.</summary>
     public string? TokenFile { get; init; }
 
@@ -54,16 +60,14 @@ internal sealed record ClientSettings(
             : settings;
     }
 
-    /// <summary>
-    /// Creates the HTTP handler for the client's own connections. The handler ignores any proxy that is set in the environment, because
-    /// such a proxy is meant for traffic to other networks.
-    /// </summary>
+    /// <summary>Creates the HTTP handler for the client's own connections.</summary>
     public SocketsHttpHandler CreateHandler() => new()
     {
         ConnectCallback = ConnectAsync,
         ConnectTimeout = TcpAndTlsTimeout,
         PooledConnectionLifetime = ConnectionLifetime,
-        UseProxy = false,
+        UseProxy = Proxy is not null,
+        Proxy = Proxy,
         UseCookies = false,
         AllowAutoRedirect = false,
         SslOptions = CreateTlsOptions(),
@@ -76,14 +80,15 @@ internal sealed record ClientSettings(
     {
         CertificateChainPolicy = Authorities is null ? null : AuthorityTrust.PolicyFor(Authorities),
         RemoteCertificateValidationCallback = (connection, certificate, chain, errors) =>
-            UntrustedCertificateException.Verify(connection, certificate, chain, errors, AuthoritySource),
+            AcceptsAnyCertificate || UntrustedCertificateException.Verify(connection, certificate, chain, errors, AuthoritySource),
     };
 
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
+        var node = NodeMessage.BeforeConnect(context.InitialRequestMessage);
         var addresses = await Dns.GetHostAddressesAsync(context.DnsEndPoint.Host.Trim('[', ']'), cancellation).ConfigureAwait(false);
         var socket = await Dialer.ConnectAsync(addresses, context.DnsEndPoint.Port, TcpTimeout, cancellation).ConfigureAwait(false);
-        return new NetworkStream(socket, ownsSocket: true);
+        return new NodeStream(socket) { Node = node };
     }
 
     private static string DefaultAddressesOf(KevaClientOptions options, Func<string, string?> variable) => options.Name is { } name

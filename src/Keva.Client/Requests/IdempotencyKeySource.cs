@@ -7,7 +7,7 @@ namespace Keva.Client.Requests;
 /// Numbers the client's writes, so that the cluster applies each write only once, no matter how many times the client sends it. To
 /// recognise a repeated write, the cluster stores the results of writes for ten minutes, but it can hold only a limited number of
 /// results. So from time to time, the client lists the earlier writes whose answers it has received, and sends that list along with a new
-/// write. The cluster then drops the results of the listed writes. The client never lists a write that it sent twice, because one copy may
+/// write. The cluster then drops the results of the listed writes. The client never lists a write with an unanswered attempt, which may
 /// still be in flight. The cluster keeps the result of such a write for the full ten minutes.
 /// </summary>
 internal sealed class IdempotencyKeySource(ClientRuntime runtime)
@@ -29,7 +29,7 @@ internal sealed class IdempotencyKeySource(ClientRuntime runtime)
     }
 
     /// <summary>
-    /// Notes that the cluster may drop the result of this write. Call this only if the write was sent once and its result has arrived.
+    /// Notes that the cluster may drop the result of this write. Call this only if every attempt at the write was answered.
     /// </summary>
     public void MarkAnswered(IdempotencyToken write)
     {

@@ -1,66 +1,111 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Keva.Api;
-using Keva.Client.Json;
 
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Finds the other members of the cluster. It asks a node for the members after the client's first request, and after each failover. If the
-/// search gets no answer, the next answered request starts another search.
+/// Finds the other members of the cluster, and checks which of them the client can reach. It asks for the members after the client's first
+/// request, and whenever another node may be answering. If the search gets no answer, the next answered request starts another search.
 /// </summary>
-internal sealed class MemberDiscovery(NodeRing nodes, NodeConnections connections, TimeProvider clock)
+internal sealed class MemberDiscovery(NodeRing ring, NodeConnections connections)
 {
-    public static readonly NodeRequest Request = new("cluster", HttpMethod.Get, "/v1/cluster");
-
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(500);
 
+    private readonly ConditionalWeakTable<NodeEndpoint, SharedWork<ClusterModel?>> checks = [];
+    private volatile Search? latest;
     private int isInProgress;
-    private int hasEnded;
 
-    /// <summary>The id of the cluster whose members were found last; null if it is unknown.</summary>
-    public string? ClusterId { get; private set; }
+    private TimeProvider Clock => connections.Runtime.Clock;
 
-    /// <summary>
-    /// Call this when a node has answered a request. <paramref name="wasFirst"/> is true if the first attempt of the request succeeded, and
-    /// false after a failover.
-    /// </summary>
-    public void OnAnswer(Uri node, bool wasFirst)
+    /// <summary>Returns null if the address is invalid, or would take a client from HTTPS to plain HTTP.</summary>
+    /// <param name="httpAddress">The host and port that a member advertises.</param>
+    /// <param name="tls">Whether the member accepts TLS, plain HTTP or both; null if that is unknown.</param>
+    /// <param name="needsHttps">Whether the client was given HTTPS.</param>
+    public static Uri? UrlOf(string? httpAddress, string? tls, bool needsHttps)
     {
-        if ((!wasFirst || Volatile.Read(ref hasEnded) == 0) && Interlocked.Exchange(ref isInProgress, 1) == 0)
+        var scheme = needsHttps || tls == "required" ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
+        return !(needsHttps && tls == "off") && Uri.TryCreate($"{scheme}://{httpAddress}", UriKind.Absolute, out var url) ? url : null;
+    }
+
+    /// <summary>Call this when a node has served a request.</summary>
+    public void OnAnswer(NodeEndpoint node)
+    {
+        if (latest is not { } search
+            || search.Node != node
+            || search.ClusterId != ring.Cluster.Id
+            || (search.Breaks != node.Breaks && Clock.GetElapsedTime(search.Ended) >= MinInterval))
         {
-            _ = DiscoverAsync(node);
+            Start(node);
         }
     }
 
+    /// <summary>All given addresses may be in the minority. Such a node serves nothing, but knows the other members.</summary>
+    public void OnSignOfLife(NodeEndpoint node)
+    {
+        if (latest is not { } search || search.ClusterId != ring.Cluster.Id)
+        {
+            Start(node);
+        }
+    }
+
+    /// <summary>Checks the members that calls skip. That happens in the background, so an unreachable member costs no call time.</summary>
+    public void CheckSkippedMembers()
+    {
+        foreach (var node in ring.All.Where(node => node is { IsGiven: false, Reachability: not Reachability.Answers }))
+        {
+            _ = checks.GetOrAdd(node, member => new(Clock, () => CheckAsync(member))).RunAsync(MinInterval);
+        }
+    }
+
+    /// <summary>Returns null unless a node of the right cluster describes itself at this address.</summary>
+    public Task<ClusterModel?> CheckAsync(NodeEndpoint node) =>
+        connections.TryAskAsync(node, NodeRequest.Cluster, Timeout, static answer => answer.AsCluster());
+
     /// <summary>Asks this node for the members of the cluster. If the node does not answer, nothing changes.</summary>
-    public async Task DiscoverAsync(Uri node)
+    public async Task DiscoverAsync(NodeEndpoint node)
     {
         // The search is no part of the call that has started it.
         Activity.Current = null;
+        var (before, breaks) = (ring.Cluster.Id, node.Breaks);
+        var (hasAnswered, cluster) = await connections
+            .TryAskAsync(node, NodeRequest.Cluster, Timeout, static answer => (answer.Status < 500, answer.AsCluster()))
+            .ConfigureAwait(false);
+        if (node.IsGiven)
+        {
+            // Nodes up to 1.1.0 name their cluster only here.
+            ring.Cluster.Learn(before, cluster?.ClusterId);
+        }
+
+        // A node without members is still loading its data.
+        var id = ring.Cluster.Id;
+        if (!hasAnswered || cluster is { Members: [] } || (id != before && id != cluster?.ClusterId))
+        {
+            return;
+        }
+
+        if (cluster is { Members: { } members, ClusterId: not null })
+        {
+            ring.SetMembers(members.Select(member => UrlOf(member.HttpAddress, member.Tls, ring.WasGivenHttps)).OfType<Uri>());
+        }
+
+        latest = new Search(node, breaks, id, Clock.GetTimestamp());
+    }
+
+    private void Start(NodeEndpoint node)
+    {
+        if (Interlocked.Exchange(ref isInProgress, 1) == 0)
+        {
+            _ = DiscoverAloneAsync(node);
+        }
+    }
+
+    private async Task DiscoverAloneAsync(NodeEndpoint node)
+    {
         try
         {
-            using var deadline = new CancellationTokenSource(Timeout, clock);
-            var response = await connections.SendAsync(node, Request, Timeout, deadline.Token).ConfigureAwait(false);
-            var answer = await NodeConnections.ReadAsync(response, deadline.Token).ConfigureAwait(false);
-            Volatile.Write(ref hasEnded, 1);
-            var cluster = answer.Status == 200 ? KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel) : null;
-            var members = cluster?.Members;
-            if (members is [])
-            {
-                // The node is still loading its data. Keep the known members, and search again after the next answered request.
-                Volatile.Write(ref hasEnded, 0);
-            }
-            else if (members is not null)
-            {
-                nodes.AddMembers(members.Select(member => UrlOf(node, member)).OfType<Uri>());
-                ClusterId = cluster?.ClusterId;
-            }
-        }
-        catch (Exception exception)
-            when (exception is HttpRequestException or IOException or OperationCanceledException
-                or KevaException or ObjectDisposedException)
-        {
-            // Until the next search, the client uses the nodes that it knows.
+            await DiscoverAsync(node).ConfigureAwait(false);
         }
         finally
         {
@@ -68,14 +113,5 @@ internal sealed class MemberDiscovery(NodeRing nodes, NodeConnections connection
         }
     }
 
-    private static Uri? UrlOf(Uri node, ClusterMemberModel member)
-    {
-        var scheme = member.Tls switch
-        {
-            "off" => Uri.UriSchemeHttp,
-            "required" => Uri.UriSchemeHttps,
-            _ => node.Scheme,
-        };
-        return Uri.TryCreate($"{scheme}://{member.HttpAddress}", UriKind.Absolute, out var url) ? url : null;
-    }
+    private sealed record Search(NodeEndpoint Node, int Breaks, string? ClusterId, long Ended);
 }

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Keva.Client.Access;
@@ -12,17 +10,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Keva.Client.Requests;
 
 /// <summary>
-/// Sends a request to a node, without failing over. Accepts an answer only if it has the HTTP header that identifies a Keva node.
+/// Sends a request to a node, without failing over. Accepts an answer only from a Keva node of the expected cluster.
 /// </summary>
 internal sealed class NodeConnections : IDisposable
 {
     private const string NodeHeader = "Keva-Node";
 
-    private static readonly MediaTypeHeaderValue Json = new("application/json");
-
-    // A key may be "..", so the URL must not be normalised.
-    private static readonly UriCreationOptions VerbatimUri = new() { DangerousDisablePathAndQueryCanonicalization = true };
-
+    private readonly ClientSettings settings;
     private readonly HttpMessageInvoker invoker;
     private readonly CancellationTokenSource ended = new();
     private readonly TokenSource token;
@@ -31,6 +25,7 @@ internal sealed class NodeConnections : IDisposable
 
     public NodeConnections(ClientSettings settings, ILogger? logger = null, ClientRuntime? runtime = null)
     {
+        this.settings = settings;
         logger ??= NullLogger.Instance;
         Runtime = runtime ?? ClientRuntime.System;
         var clock = Runtime.Clock;
@@ -38,11 +33,12 @@ internal sealed class NodeConnections : IDisposable
         token = new TokenSource(settings.Token, settings.TokenFile, clock, logger);
         Access = new AccessMonitor(token, clock, logger);
         invoker = new HttpMessageInvoker(settings.Handler ?? settings.CreateHandler(), disposeHandler: settings.Handler is null);
-        blocking = new(() => settings.Handler is null ? new NodeConnections(this, new BlockingHandler(settings)) : this);
+        blocking = new(() => settings is { Handler: null, Proxy: null } ? new NodeConnections(this, new BlockingHandler(settings)) : this);
     }
 
     private NodeConnections(NodeConnections owner, BlockingHandler handler)
     {
+        settings = owner.settings;
         Runtime = owner.Runtime;
         Seen = owner.Seen;
         token = owner.token;
@@ -86,54 +82,70 @@ internal sealed class NodeConnections : IDisposable
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="HttpRequestException">No Keva node answers at this address. <see cref="NodeFailure"/> says why.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<HttpResponseMessage> SendAsync(Uri node, NodeRequest request, TimeSpan timeout, CancellationToken cancellation)
+    public async ValueTask<HttpResponseMessage> SendAsync(
+        NodeEndpoint node, NodeRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
-        ObjectDisposedException.ThrowIf(ended.IsCancellationRequested, typeof(KevaClient));
-        var authorization = token.Header;
-        using var message = ToMessage(node, request, authorization);
-        var after = Seen.AddTo(message);
-        if (isBlocking)
+        for (var isFirst = true; ; isFirst = false)
         {
-            message.Options.Set(BlockingHandler.TimeLimit, timeout);
-        }
+            ObjectDisposedException.ThrowIf(ended.IsCancellationRequested, typeof(KevaClient));
+            if (node.Cluster.NeedsProof(node))
+            {
+                var began = Runtime.Clock.GetTimestamp();
+                await ProveAsync(node, timeout, cancellation).ConfigureAwait(false);
+                timeout -= Runtime.Clock.GetElapsedTime(began);
+            }
 
-        HttpResponseMessage response;
-        try
-        {
-            response = await invoker.SendAsync(message, cancellation).ConfigureAwait(false);
-        }
-        catch (SocketException exception)
-        {
-            // SocketsHttpHandler does not wrap this exception if the server resets a connection right after accepting it. That happens when
-            // a client connects to a node whose process is just being killed.
-            throw new HttpRequestException(exception.Message, exception);
-        }
+            var (authorization, expected) = (token.Header, node.Cluster.IsDefinedBy(node) ? null : node.Cluster.Id);
+            using var message = new NodeMessage(node, request, authorization, expected) { ReliesOnProof = node.Proof is not null };
+            var after = Seen.AddTo(message);
+            HttpResponseMessage response;
+            try
+            {
+                response = await ExchangeAsync(message, expected, timeout, cancellation).ConfigureAwait(false);
+            }
+            catch (HttpRequestException exception) when (isFirst && exception.GetBaseException() is OutdatedProofException)
+            {
+                continue;
+            }
 
-        if (response.StatusCode == HttpStatusCode.Unauthorized && token.HasReplaced(authorization))
-        {
-            response.Dispose();
-            return await SendAsync(node, request, timeout, cancellation).ConfigureAwait(false);
-        }
-
-        if (response.Headers.NonValidated.Contains(NodeHeader))
-        {
-            return await Seen.AcceptAsync(response, after, cancellation).ConfigureAwait(false)
-                ? response
-                : await SendAsync(node, request, timeout, cancellation).ConfigureAwait(false);
-        }
-
-        using (response)
-        {
-            // A node's web server refuses an overlong URL before Keva's own code sees it, so that answer lacks the header that identifies a
-            // Keva node.
-            throw response.StatusCode == HttpStatusCode.RequestUriTooLong
-                ? new KevaException("key_too_large", $"The key is longer than {node} accepts.") { Status = (int)response.StatusCode }
-                : new HttpRequestException(
-                    HttpRequestError.InvalidResponse,
-                    response.IsSuccessStatusCode ? "" : $"{(int)response.StatusCode} {response.ReasonPhrase}",
-                    statusCode: response.StatusCode);
+            node.Reachability = Reachability.Answers;
+            if (response.StatusCode == HttpStatusCode.Unauthorized && token.HasReplaced(authorization))
+            {
+                response.Dispose();
+            }
+            else if (await Seen.AcceptAsync(response, after, cancellation).ConfigureAwait(false))
+            {
+                return response;
+            }
         }
     }
+
+    /// <summary>Sends a request of the client's background work. Returns the default value if the node gives no readable answer.</summary>
+    public async Task<T?> TryAskAsync<T>(
+        NodeEndpoint node, NodeRequest request, TimeSpan timeout, Func<NodeAnswer, T> read, CancellationToken cancellation = default)
+    {
+        using var deadline = new CancellationTokenSource(timeout, Runtime.Clock);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
+        try
+        {
+            var response = await SendAsync(node, request, timeout, end.Token).ConfigureAwait(false);
+            return read(await ReadAsync(response, end.Token).ConfigureAwait(false));
+        }
+        catch (Exception exception) when (NodeFailure.IsOrdinary(exception))
+        {
+            if (!cancellation.IsCancellationRequested)
+            {
+                node.OnBreak();
+                node.Reachability = Reachability.Silent;
+            }
+
+            return default;
+        }
+    }
+
+    /// <summary>Whether the client chooses the IP address for this URL. Otherwise a proxy or the application's handler does.</summary>
+    public bool ConnectsDirectlyTo(Uri url) =>
+        settings.Handler is null ? settings.Proxy?.GetProxy(url) is null : Runtime.ResolvesForHandler;
 
     /// <summary>Reads the rest of the answer.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -161,59 +173,88 @@ internal sealed class NodeConnections : IDisposable
     private static long RevisionOf(ReadOnlySpan<char> tag) =>
         long.TryParse(tag.Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : 0;
 
-    private static string Quoted(long revision) => string.Create(CultureInfo.InvariantCulture, $"\"{revision}\"");
+    private static string? ClusterOf(HttpResponseMessage response) =>
+        response.Headers.NonValidated.TryGetValues(ExpectedCluster.AnswerHeader, out var id) ? id.ToString() : null;
 
-    private static HttpRequestMessage ToMessage(Uri node, NodeRequest request, string? authorization)
+    private static HttpRequestException OtherCluster() => new(HttpRequestError.ConnectionError, "another cluster has this address");
+
+    // A node's web server refuses an overlong URL before Keva's own code sees it, so that answer lacks the node's header, too.
+    private static Exception NoNode(NodeEndpoint node, HttpResponseMessage response) =>
+        response.StatusCode == HttpStatusCode.RequestUriTooLong
+            ? new KevaException("key_too_large", $"The key is longer than {node} accepts.") { Status = (int)response.StatusCode }
+            : new HttpRequestException(
+                HttpRequestError.InvalidResponse,
+                response.IsSuccessStatusCode ? "" : $"{(int)response.StatusCode} {response.ReasonPhrase}",
+                statusCode: response.StatusCode);
+
+    /// <summary>Asks a discovered address for its cluster. If that fails, the exception says that the caller's request is unsent.</summary>
+    private async Task ProveAsync(NodeEndpoint node, TimeSpan timeout, CancellationToken cancellation)
     {
-        var message = new HttpRequestMessage(request.Method, new Uri(node.OriginalString + request.Path, VerbatimUri));
-        var headers = message.Headers;
-        if (authorization is not null)
+        var id = node.Cluster.Id;
+        try
         {
-            headers.TryAddWithoutValidation("Authorization", authorization);
+            using var message = new NodeMessage(node, NodeRequest.Cluster, token.Header, id);
+            var response = await ExchangeAsync(message, id, timeout, cancellation).ConfigureAwait(false);
+            var proof = new ClusterProof(id, node.Breaks, Runtime.Clock.GetTimestamp(), IsGuarded: ClusterOf(response) is not null);
+            var answer = await ReadAsync(response, cancellation).ConfigureAwait(false);
+            node.Proof = proof.IsGuarded || answer.AsCluster()?.ClusterId == id
+                ? proof
+                : throw new IOException("the node there does not show that it belongs to this cluster");
+        }
+        catch (OperationCanceledException exception)
+        {
+            throw new OperationCanceledException(exception.Message, new TimeoutException(exception.Message, exception));
+        }
+        catch (Exception exception) when (exception is IOException or KevaException
+            or HttpRequestException { HttpRequestError: not HttpRequestError.SecureConnectionError })
+        {
+            throw new HttpRequestException(HttpRequestError.ConnectionError, exception.Message, exception);
+        }
+    }
+
+    /// <summary>Sends the message once. Nothing else in the client sees the answer of another server or another cluster.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<HttpResponseMessage> ExchangeAsync(
+        NodeMessage message, string? expected, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var node = message.Node;
+        var (before, mustNameCluster) = (node.Cluster.Id, message.ReliesOnProof && node.Proof is { IsGuarded: true });
+        if (isBlocking)
+        {
+            message.Options.Set(BlockingHandler.TimeLimit, timeout);
         }
 
-        DistributedContextPropagator.Current.Inject(
-            Activity.Current,
-            headers,
-            static (carrier, name, value) => ((HttpRequestHeaders)carrier!).TryAddWithoutValidation(name, value));
-        if (request.IfRevision is { } wanted)
+        HttpResponseMessage response;
+        try
         {
-            headers.TryAddWithoutValidation("If-Match", Quoted(wanted));
+            response = await invoker.SendAsync(message, cancellation).ConfigureAwait(false);
+        }
+        catch (SocketException exception)
+        {
+            // SocketsHttpHandler does not wrap this exception if the server resets a connection right after accepting it. That happens when
+            // a client connects to a node whose process is just being killed.
+            throw new HttpRequestException(exception.Message, exception);
         }
 
-        if (request.KnownRevision is { } known)
+        var named = ClusterOf(response);
+        var problem = response switch
         {
-            headers.TryAddWithoutValidation("If-None-Match", Quoted(known));
+            _ when !response.Headers.NonValidated.Contains(NodeHeader) => NoNode(node, response),
+            _ when ExpectedCluster.IsRefused(expected, named, (int)response.StatusCode) => OtherCluster(),
+            _ when mustNameCluster && named is null => new HttpRequestException("another process has taken over this address"),
+            _ => null,
+        };
+        if (problem is not null)
+        {
+            response.Dispose();
+            throw problem;
         }
 
-        if (request.FollowsAllGroups)
+        if (node.IsGiven)
         {
-            headers.TryAddWithoutValidation("Keva-Groups", "all");
+            node.Cluster.Learn(before, named);
         }
 
-        if (request.BatchSize > 0)
-        {
-            headers.TryAddWithoutValidation("Keva-Batch", "true");
-        }
-
-        if (request.StaysInQueue)
-        {
-            headers.TryAddWithoutValidation("Keva-Lock-Place", "keep");
-            headers.TryAddWithoutValidation("Keva-Lock-Holder", request.LockHolder);
-        }
-
-        if (request.Idempotency is { } number)
-        {
-            headers.TryAddWithoutValidation("Idempotency-Key", number.Key);
-            if (number.Answered is { } answered)
-            {
-                headers.TryAddWithoutValidation("Idempotency-Answered", answered);
-            }
-        }
-
-        message.Content = request.Body is { } body
-            ? new ReadOnlyMemoryContent(body) { Headers = { ContentType = request.IsJson ? Json : null } }
-            : request.Upload?.Invoke();
-        return message;
+        return response;
     }
 }

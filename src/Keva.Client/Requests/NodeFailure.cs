@@ -4,62 +4,68 @@ using System.Net.Sockets;
 
 namespace Keva.Client.Requests;
 
-/// <summary>Says why a node has not answered a request.</summary>
-internal static class NodeFailure
+/// <summary>Why one attempt has failed, and what the node may have done with the request.</summary>
+/// <param name="Duration">How long the attempt took.</param>
+internal sealed record NodeFailure(KevaException Error, TimeSpan Duration)
 {
+    private const int Internal = 500;
     private const int Unavailable = 503;
     private const int OutcomeUnknown = 504;
 
-    /// <param name="node">The node.</param>
-    /// <param name="exception">The exception that ended the attempt.</param>
-    /// <param name="timeout">How long the node had for its answer.</param>
-    public static KevaException ToException(Uri node, Exception exception, TimeSpan timeout) =>
-        new(KevaException.NoAnswer, Describe(node, exception, timeout), exception);
-
-    /// <summary>Whether the request may have changed something, although no answer came.</summary>
-    public static bool MayHaveTakenEffect(NodeRequest request, KevaException failure) =>
-        request.Method != HttpMethod.Get && failure.Code == KevaException.NoAnswer && !IsUnsent(failure.InnerException);
-
-    /// <summary>Whether another node may do better, and cannot execute the request a second time.</summary>
-    public static bool IsSafeElsewhere(NodeRequest request, KevaException failure) => request.Upload is null
-        && (failure.Status == Unavailable || IsUnsent(failure.InnerException)
-            || (request.IsRepeatable && failure.Status is 0 or OutcomeUnknown));
-
-    /// <summary>Returns the failure that is most informative, when several attempts have failed.</summary>
-    /// <param name="earlier">The failure of an earlier attempt; null if there was none.</param>
-    /// <param name="latest">The failure of the latest attempt.</param>
-    /// <param name="isWrite">Whether the request changes something.</param>
-    public static KevaException MoreInformative(KevaException? earlier, KevaException latest, bool isWrite) =>
-        earlier is not null && WeightOf(earlier, isWrite) > WeightOf(latest, isWrite) ? earlier : latest;
-
-    /// <summary>
-    /// A refusal is more informative than no answer. But a failure that leaves the outcome of a write unknown ranks highest: the caller
-    /// must learn that the write may have happened, even if other nodes refused it.
-    /// </summary>
-    private static int WeightOf(KevaException failure, bool isWrite) => failure switch
+    /// <summary>Whether it is certain that the request never reached a node of the cluster.</summary>
+    public bool IsUnsent => Error.InnerException switch
     {
-        _ when IsUnsent(failure.InnerException) => 1,
-        { Status: 0 or OutcomeUnknown } when isWrite => 3,
-        { Status: > 0 } => 2,
-        { InnerException: OperationCanceledException } => 0,
-        _ => 1,
-    };
-
-    /// <summary>Whether it is certain that the request never reached a node.</summary>
-    private static bool IsUnsent(Exception? cause) => cause switch
-    {
-        // A reverse proxy also answers like this if the node has taken the request, and has then died or hung.
-        HttpRequestException { StatusCode: HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout } => false,
+        // A proxy may answer with any of these statuses, even 503, if the node has taken the request, and has then died or hung.
+        HttpRequestException { StatusCode: >= HttpStatusCode.InternalServerError } => false,
         HttpRequestException { HttpRequestError: var error } => error is HttpRequestError.ConnectionError
             or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError or HttpRequestError.InvalidResponse,
-        _ => cause is OperationCanceledException { InnerException: TimeoutException },
+        var cause => cause is OperationCanceledException { InnerException: TimeoutException },
     };
 
-    private static string Describe(Uri node, Exception exception, TimeSpan timeout) => exception switch
+    /// <summary>Whether a node may have executed the request, or may still execute it.</summary>
+    public bool MayHaveActed => Error.Status is 0 or Internal or OutcomeUnknown && !IsUnsent;
+
+    /// <summary>Whether the node has refused the request, or the client has refused the node's certificate.</summary>
+    public bool IsRefusal => (Error.Status > 0 && !MayHaveActed) || Error.InnerException?.InnerException is UntrustedCertificateException;
+
+    public bool IsTimeout => Error.InnerException is OperationCanceledException && !IsUnsent;
+
+    public bool IsUnavailable => Error.Status == Unavailable;
+
+    /// <summary>How much the failure tells the caller.</summary>
+    private int Weight => this switch
+    {
+        { Error.Status: > 0 } => 3,
+        { IsRefusal: true } => 2,
+        { IsTimeout: false } => 1,
+        _ => 0,
+    };
+
+    /// <summary>Describes an attempt that has ended with an exception instead of an answer.</summary>
+    public static NodeFailure Of(NodeEndpoint node, Exception exception, TimeSpan duration) =>
+        new(new KevaException(KevaException.NoAnswer, Describe(node, exception, duration), exception), duration);
+
+    /// <summary>Whether a request in the background must expect this exception.</summary>
+    public static bool IsOrdinary(Exception exception) =>
+        exception is HttpRequestException or IOException or OperationCanceledException or KevaException or ObjectDisposedException;
+
+    /// <summary>Whether another node may do better, and cannot execute the request a second time.</summary>
+    public bool IsSafeElsewhere(NodeRequest request) =>
+        request.Upload is null && (IsUnavailable || IsUnsent || (request.IsRepeatable && Error.Status is 0 or OutcomeUnknown));
+
+    /// <summary>Returns the more informative failure. Of two timeouts, that is the longer one.</summary>
+    public NodeFailure OrBetter(NodeFailure? earlier) =>
+        earlier is not null && (earlier.Weight > Weight || (IsTimeout && earlier.Duration > Duration)) ? earlier : this;
+
+    private static string Describe(NodeEndpoint node, Exception exception, TimeSpan timeout) => exception switch
     {
         OperationCanceledException { InnerException: TimeoutException } => $"No node answers at {node} (it takes no connection).",
+        OperationCanceledException when timeout.TotalSeconds < 0.1 =>
+            string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {timeout.TotalMilliseconds:0} ms."),
         OperationCanceledException =>
             string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {timeout.TotalSeconds:0.#} s."),
+        HttpRequestException { StatusCode: >= HttpStatusCode.BadGateway } =>
+            $"No node answers behind the proxy at {node} ({exception.Message.TrimEnd()}).",
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse, Message: "" } =>
             $"The server at {node} is not a Keva node.",
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } =>

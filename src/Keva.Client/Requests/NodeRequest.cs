@@ -8,6 +8,8 @@ namespace Keva.Client.Requests;
 /// <param name="Path">The path and query, escaped and beginning with a slash.</param>
 internal sealed record NodeRequest(string Operation, HttpMethod Method, string Path)
 {
+    public static readonly NodeRequest Cluster = new("cluster", HttpMethod.Get, "/v1/cluster");
+
     public ReadOnlyMemory<byte>? Body { get; init; }
 
     /// <summary>The key, or the first of several keys, if the leader of the key's group should get the request.</summary>
@@ -73,9 +75,25 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// </summary>
     public IdempotencyToken? Idempotency { get; init; }
 
+    /// <summary>Whether the previous attempt has reached a node that cannot serve.</summary>
+    public bool FollowsUnavailable { get; init; }
+
+    /// <summary>Whether the request only reads. A transaction can do that, too.</summary>
+    public bool IsRead { get; init; } = Method == HttpMethod.Get;
+
+    public bool IsProbe => Path.StartsWith("/health/", StringComparison.Ordinal);
+
+    /// <summary>Whether this is a read that a healthy node answers at once, and at little cost.</summary>
+    public bool IsQuickRead =>
+        IsRead && Wait == TimeSpan.Zero && (BatchSize > 0 || IsProbe || Path.StartsWith("/v1/storage/key/", StringComparison.Ordinal));
+
+    public bool IsAboutSession => Operation is "session.begin" or "session.renew" or "session.end";
+
+    /// <summary>Whether the caller must learn of an unknown outcome. A session or lock that nobody knows of just expires.</summary>
+    public bool IsWrite => !(IsRead || IsAboutSession || StaysInQueue);
+
     /// <summary>Whether it does no harm if two nodes execute this request.</summary>
-    public bool IsRepeatable => Method == HttpMethod.Get || Idempotency is not null || BatchSize > 0 || StaysInQueue
-        || Operation is "session.begin" or "session.renew" or "session.end";
+    public bool IsRepeatable => !IsWrite || Idempotency is not null || BatchSize > 0;
 
     /// <summary>
     /// Leaves cancelled writes out, because their callers may have written newer values since. Returns null if nothing is left to send.

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Runtime.CompilerServices;
 
 namespace Keva.Client.Requests;
 
@@ -20,31 +20,29 @@ internal sealed class ReadinessProbes(NodeRing nodes, NodeConnections connection
     // A little below the interval, so that a request that keeps waiting gets a new result each time.
     private static readonly TimeSpan ResultLifetime = TimeSpan.FromMilliseconds(900);
 
-    private readonly Lock gate = new();
-    private readonly Dictionary<Uri, (long Began, Lazy<Task<bool>> HasLeft)> rounds = [];
+    private readonly ConditionalWeakTable<NodeEndpoint, SharedWork<bool>> rounds = [];
 
     /// <summary>If this node cannot serve and another node can, moves the client there and returns true.</summary>
-    public Task<bool> TryLeaveAsync(Uri node)
+    public Task<bool> TryLeaveAsync(NodeEndpoint node) =>
+        rounds.GetOrAdd(node, probed => new(clock, () => RunRoundAsync(probed))).RunAsync(ResultLifetime);
+
+    /// <summary>Returns the first of these nodes to say that it is ready; null if none does.</summary>
+    public async Task<NodeEndpoint?> FindReadyAsync(IEnumerable<NodeEndpoint> candidates, CancellationToken end = default)
     {
-        (long Began, Lazy<Task<bool>> HasLeft) round;
-        lock (gate)
+        await foreach (var probe in Task.WhenEach(candidates.Select(node => ProbeAsync(node, end))).ConfigureAwait(false))
         {
-            if (!rounds.TryGetValue(node, out round)
-                || (round.HasLeft is { IsValueCreated: true, Value.IsCompleted: true }
-                    && clock.GetElapsedTime(round.Began) >= ResultLifetime))
+            if (await probe.ConfigureAwait(false) is { } ready)
             {
-                rounds[node] = round = (clock.GetTimestamp(), new Lazy<Task<bool>>(() => RunRoundAsync(node)));
+                return ready;
             }
         }
 
-        return round.HasLeft.Value;
+        return null;
     }
 
-    private async Task<bool> RunRoundAsync(Uri node)
+    private async Task<bool> RunRoundAsync(NodeEndpoint node)
     {
-        // The probes are no part of the call that has started them.
-        Activity.Current = null;
-        if (nodes.Count == 1)
+        if (nodes.All is [var only] && only == node)
         {
             return false;
         }
@@ -53,14 +51,14 @@ internal sealed class ReadinessProbes(NodeRing nodes, NodeConnections connection
         var better = await FindBetterAsync(node, end.Token).ConfigureAwait(false);
         if (better is not null)
         {
-            nodes.FailOver(node, better);
+            nodes.Move(node, better);
         }
 
         await end.CancelAsync().ConfigureAwait(false);
         return better is not null;
     }
 
-    private async Task<Uri?> FindBetterAsync(Uri node, CancellationToken end)
+    private async Task<NodeEndpoint?> FindBetterAsync(NodeEndpoint node, CancellationToken end)
     {
         var own = ProbeAsync(node, end);
         if (await IsReadyWithinAsync(own, HeadStart, end).ConfigureAwait(false))
@@ -69,40 +67,26 @@ internal sealed class ReadinessProbes(NodeRing nodes, NodeConnections connection
         }
 
         var began = clock.GetTimestamp();
-        var others = nodes.All.Where(other => other != node).Select(other => ProbeAsync(other, end));
-        await foreach (var probe in Task.WhenEach(others).ConfigureAwait(false))
-        {
-            if (await probe.ConfigureAwait(false) is { } ready)
-            {
-                // The slower the best other node, the more time this node gets.
-                var stays = await IsReadyWithinAsync(own, clock.GetElapsedTime(began), end).ConfigureAwait(false);
-                return stays || end.IsCancellationRequested ? null : ready;
-            }
-        }
+        var ready = await FindReadyAsync(nodes.All.Where(other => other != node), end).ConfigureAwait(false);
 
-        return null;
+        // The slower the best other node, the more time this node gets.
+        var stays = ready is null || await IsReadyWithinAsync(own, clock.GetElapsedTime(began), end).ConfigureAwait(false);
+        return stays || end.IsCancellationRequested ? null : ready;
     }
 
-    private async Task<bool> IsReadyWithinAsync(Task<Uri?> probe, TimeSpan time, CancellationToken end) =>
-        await Task.WhenAny(probe, Task.Delay(time, clock, end)).ConfigureAwait(false) == probe
+    private async Task<bool> IsReadyWithinAsync(Task<NodeEndpoint?> probe, TimeSpan time, CancellationToken end) =>
+        (probe.IsCompleted || await Task.WhenAny(probe, Task.Delay(time, clock, end)).ConfigureAwait(false) == probe)
         && await probe.ConfigureAwait(false) is not null;
 
     /// <summary>Returns the node if it is ready.</summary>
-    private async Task<Uri?> ProbeAsync(Uri node, CancellationToken end)
+    private async Task<NodeEndpoint?> ProbeAsync(NodeEndpoint node, CancellationToken end)
     {
-        try
+        var status = await connections.TryAskAsync(node, Request, RoundTimeout, static answer => answer.Status, end).ConfigureAwait(false);
+        if (status > 0)
         {
-            using var response = await connections.SendAsync(node, Request, RoundTimeout, end).ConfigureAwait(false);
+            members?.OnSignOfLife(node);
+        }
 
-            // All given addresses may be in the minority. Such a node still knows the other members.
-            members?.OnAnswer(node, wasFirst: true);
-            return response.IsSuccessStatusCode ? node : null;
-        }
-        catch (Exception exception)
-            when (exception is HttpRequestException or IOException or OperationCanceledException
-                or KevaException or ObjectDisposedException)
-        {
-            return null;
-        }
+        return status == 200 ? node : null;
     }
 }

@@ -11,6 +11,7 @@ namespace Keva.Client.Routing;
 /// </summary>
 internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, NodeConnections connections, TimeProvider clock)
 {
+    private static readonly NodeRequest Request = new("layout", HttpMethod.Get, "/v1/spread");
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     // Answers can contradict a fresh layout for a long time: while keys move, or if a leader is out of reach. So the pause between two
@@ -33,7 +34,7 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
     /// <param name="node">The node that has answered.</param>
     /// <param name="group">The group in which the client expected the key; null if the client has no layout.</param>
     /// <param name="response">The answer.</param>
-    public void OnAnswer(Uri node, KeyGroup? group, HttpResponseMessage response)
+    public void OnAnswer(NodeEndpoint node, KeyGroup? group, HttpResponseMessage response)
     {
         var headers = response.Headers.NonValidated;
         var isRouted = headers.Contains("Keva-Routed");
@@ -49,7 +50,7 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
     }
 
     /// <summary>Starts a search at this node, unless a search is in progress or has just ended.</summary>
-    public void Start(Uri node)
+    public void Start(NodeEndpoint node)
     {
         var earliest = Volatile.Read(ref notBefore);
         if (clock.GetTimestamp() >= earliest && Interlocked.CompareExchange(ref notBefore, long.MaxValue, earliest) == earliest)
@@ -62,7 +63,7 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
     private static bool IsNameOf(LeaderNode leader, string header) =>
         header == leader.Name || Uri.UnescapeDataString(header) == leader.Name;
 
-    private async Task DiscoverAsync(Uri node)
+    private async Task DiscoverAsync(NodeEndpoint node)
     {
         // The search is no part of the call that has started it.
         Activity.Current = null;
@@ -80,9 +81,9 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
     }
 
     /// <summary>Returns whether the layout or a leader has changed.</summary>
-    private async Task<bool> ReadLayoutAsync(Uri node)
+    private async Task<bool> ReadLayoutAsync(NodeEndpoint node)
     {
-        var message = await AskAsync(node, "/v1/spread", static answer => answer.Status switch
+        var message = await connections.TryAskAsync(node, Request, Timeout, static answer => answer.Status switch
         {
             200 => KevaJson.Read(answer.Body.Span, ApiJson.Default.SpreadModel),
 
@@ -129,10 +130,10 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
     }
 
     /// <summary>Returns whether the client can now reach another leader.</summary>
-    private async Task<bool> ProbeLeadersAsync(Uri node)
+    private async Task<bool> ProbeLeadersAsync(NodeEndpoint node)
     {
         var unproven = leaders.Values.Where(leader => leader is { Address: null, Advertised: not null }).ToArray();
-        if (members.ClusterId is null ? unproven.Length > 0 : Array.Exists(unproven, leader => KnownAddressOf(leader) is null))
+        if (Array.Exists(unproven, leader => KnownAddressOf(leader) is null))
         {
             // A leader may have joined the cluster after the last search for members.
             await members.DiscoverAsync(node).ConfigureAwait(false);
@@ -152,38 +153,15 @@ internal sealed class LeaderDiscovery(NodeRing nodes, MemberDiscovery members, N
             return false;
         }
 
-        var cluster = await AskAsync(
-            address,
-            "/v1/cluster",
-            static answer => answer.Status == 200 ? KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterModel) : null)
-            .ConfigureAwait(false);
-        var isProven = cluster is { ClusterId: { } id } && id == members.ClusterId && cluster.Node == leader.Name;
+        var isProven = (await members.CheckAsync(address).ConfigureAwait(false))?.Node == leader.Name;
         leader.Address = isProven ? address : null;
         return isProven;
     }
 
     /// <summary>The token goes only to addresses that a failover would use, too. A client that was given HTTPS stays with HTTPS.</summary>
-    private Uri? KnownAddressOf(LeaderNode leader) => Uri.TryCreate(leader.Advertised, UriKind.Absolute, out var url)
-        ? nodes.All.FirstOrDefault(known =>
-            known.Host == url.Host && known.Port == url.Port && (known.Scheme == Uri.UriSchemeHttps || !nodes.WasGivenHttps))
+    private NodeEndpoint? KnownAddressOf(LeaderNode leader) => Uri.TryCreate(leader.Advertised, UriKind.Absolute, out var url)
+        ? nodes.All.FirstOrDefault(known => (known.Url.Host == url.Host || known.Target.Host == url.Host)
+            && known.Url.Port == url.Port
+            && (known.Url.Scheme == Uri.UriSchemeHttps || !nodes.WasGivenHttps))
         : null;
-
-    /// <summary>Returns null if the node gives no readable answer.</summary>
-    private async Task<T?> AskAsync<T>(Uri node, string path, Func<NodeAnswer, T?> read)
-        where T : class
-    {
-        try
-        {
-            using var deadline = new CancellationTokenSource(Timeout, clock);
-            var response = await connections.SendAsync(node, new NodeRequest("layout", HttpMethod.Get, path), Timeout, deadline.Token)
-                .ConfigureAwait(false);
-            return read(await NodeConnections.ReadAsync(response, deadline.Token).ConfigureAwait(false));
-        }
-        catch (Exception exception)
-            when (exception is HttpRequestException or IOException or OperationCanceledException
-                or KevaException or ObjectDisposedException)
-        {
-            return null;
-        }
-    }
 }

@@ -88,13 +88,15 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
 
     /// <summary>
     /// Ends a quiet stream if its node cannot serve requests and another node can. An open connection does not prove that the node can
-    /// serve requests: a node that hangs keeps its connections open, and so does a node of release 0.5 that is cut off.
+    /// serve requests: a node that hangs keeps its connections open, and so does a node of release 0.5 that is cut off. A stream also
+    /// follows the client back to a given address.
     /// </summary>
-    private async Task MonitorAsync(Uri node, IdleTimeoutStream stream, CancellationTokenSource end)
+    private async Task MonitorAsync(NodeEndpoint node, IdleTimeoutStream stream, CancellationTokenSource end)
     {
         // The watch may outlive the operation that started it, so keep these checks out of that operation's trace.
         Activity.Current = null;
         var isOver = end.Token;
+        var (nodes, clusterId) = (requester.Nodes, requester.KnownClusterId);
         while (true)
         {
             await Task.Delay(ReadinessProbes.Interval, requester.Clock, isOver).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -105,7 +107,10 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
 
             try
             {
-                if (stream.IdleTime >= ReadinessProbes.Interval && await requester.Probes.TryLeaveAsync(node).ConfigureAwait(false))
+                clusterId ??= requester.KnownClusterId;
+                _ = nodes.RefreshNamesAsync(hasFailed: false, isBlocking: false);
+                if (nodes.HasLeft(node, clusterId)
+                    || (stream.IdleTime >= ReadinessProbes.Interval && await nodes.Probes.TryLeaveAsync(node).ConfigureAwait(false)))
                 {
                     await end.CancelAsync().ConfigureAwait(false);
                 }

@@ -45,6 +45,7 @@ public sealed class ClientServicesTests
     [InlineData("ConnectionStrings:keva", "localhost", "'localhost' is not the address of a node")]
     [InlineData("Keva:Timeout", "5", "Five seconds are 00:00:05")]
     [InlineData("Keva:Timeout", "00:00:00", "options.Timeout")]
+    [InlineData("Keva:DiscoverMembers", "no", "true or false")]
     [InlineData("Keva:Token", "two words", "A token must be a single word")]
     [InlineData("Keva:AuthorityFile", "/none/ca.pem", "/none/ca.pem")]
     public async Task The_host_fails_to_start_and_explains_why_if_a_client_setting_is_invalid(string name, string value, string sentence)

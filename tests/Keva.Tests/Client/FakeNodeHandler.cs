@@ -32,6 +32,6 @@ internal sealed class FakeNodeHandler(Func<HttpRequestMessage, CancellationToken
 
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
         request.RequestUri!.AbsolutePath == "/v1/cluster"
-            ? Task.FromResult(Json($$"""{"cluster":"c","node":"host1","term":1,"members":{{Members}}}"""))
+            ? Task.FromResult(Json($$"""{"cluster":"c","cluster_id":"ours","node":"host1","term":1,"members":{{Members}}}"""))
             : answer(request, cancellationToken);
 }

@@ -58,12 +58,20 @@ internal sealed class FakeSpreadCluster : HttpMessageHandler
     {
         var seen = await RecordedRequest.ReadAsync(request, cancellationToken);
         Requests.Enqueue(seen);
-        return (Before is null ? null : await Before(seen, cancellationToken)) ?? seen.Path switch
+        var other = Before is null ? null : await Before(seen, cancellationToken);
+        var answer = other ?? seen.Path switch
         {
             "/v1/cluster" => Cluster(seen.Host),
             "/v1/spread" => Layout(),
+            "/health/ready" => FakeNodeHandler.Json("{}"),
             _ => Answer(seen),
         };
+        if (other is null || seen.Keys.Length > 0)
+        {
+            answer.Headers.Add("Keva-Cluster", "ours");
+        }
+
+        return answer;
     }
 
     private HttpResponseMessage Layout()

@@ -198,10 +198,11 @@ public sealed class NodeFailureTests
     public async Task After_a_refusal_and_a_broken_connection_a_read_throws_the_refusal_but_a_write_throws_NoAnswer()
     {
         var time = new ManualTime();
+        var attempts = 0;
         using var nodes = new FakeNodeHandler((request, _) =>
         {
             // Each call has time for exactly two attempts.
-            time.Skip(Short / 2);
+            time.Skip(++attempts % 2 == 0 ? Short : TimeSpan.Zero);
             return request.RequestUri!.Host == "host2"
                 ? throw new HttpRequestException("the connection broke")
                 : Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));

@@ -77,25 +77,27 @@ public sealed class ReadinessProbeTests
         var key = hasKey ? new IdempotencyKeySource(ClientRuntime.System).Next() : (IdempotencyToken?)null;
         var request = new NodeRequest("write", HttpMethod.Post, "/") { Idempotency = key };
 
-        Assert.Equal(isRepeated, NodeFailure.IsSafeElsewhere(request, new KevaException("any", "refused") { Status = status }));
+        Assert.Equal(isRepeated, new NodeFailure(new("any", "refused") { Status = status }, TimeSpan.Zero).IsSafeElsewhere(request));
     }
 
     [Theory]
+    [InlineData(HttpStatusCode.InternalServerError, false)]
+    [InlineData(HttpStatusCode.ServiceUnavailable, false)]
     [InlineData(HttpStatusCode.BadGateway, false)]
     [InlineData(HttpStatusCode.GatewayTimeout, false)]
     [InlineData(HttpStatusCode.NotFound, true)]
     public async Task A_command_does_not_repeat_a_change_that_a_proxy_may_have_passed_on(HttpStatusCode status, bool isRepeated)
     {
-        var node = new Uri("http://host1:3800");
+        var node = new NodeEndpoint(new Uri("http://host1:3800"), new ExpectedCluster(time), isGiven: true);
         var request = new NodeRequest("event", HttpMethod.Post, "/");
         using var proxy = new FakeNodeHandler((_, _) => Task.FromResult(new HttpResponseMessage(status)));
         using var connections = new NodeConnections(
-            ClientSettings.Resolve(new KevaClientOptions { Addresses = node.OriginalString, Handler = proxy }));
+            ClientSettings.Resolve(new KevaClientOptions { Addresses = node.Url.OriginalString, Handler = proxy }));
 
         var cause = await Assert.ThrowsAsync<HttpRequestException>(
             () => connections.SendAsync(node, request, CallTimeout, CancellationToken.None).AsTask());
 
-        Assert.Equal(isRepeated, NodeFailure.IsSafeElsewhere(request, NodeFailure.ToException(node, cause, CallTimeout)));
+        Assert.Equal(isRepeated, NodeFailure.Of(node, cause, CallTimeout).IsSafeElsewhere(request));
     }
 
     private FakeNodeHandler TwoBadNodes(bool areSilent) => new(async (request, cancellation) =>

@@ -56,6 +56,7 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
             try
             {
                 var report = await ClusterStatusReport.CollectAsync(connection, cancellation);
+                address.CheckCluster(report.Seen.ClusterId);
                 UpdateKnownNodes(address, report.Seen);
                 return (report, "");
             }
@@ -68,17 +69,14 @@ internal sealed class ClusterStatusWatch(NodeAddress first, CommandOutput output
         return (null, problem);
     }
 
-    /// <summary>
-    /// Moves the node that has answered to the front of the list, so that it gets the next request. Also adds to the list all members that
-    /// this node knows.
-    /// </summary>
+    /// <summary>Adds the members that this node knows. The given addresses stay in front, because they define the cluster.</summary>
     private void UpdateKnownNodes(NodeAddress answered, ClusterModel seen)
     {
         var others = seen.Members
             .Where(member => member.Name != seen.Node)
-            .Select(member => answered.ForMember(member.HttpAddress, member.Tls))
+            .Select(member => answered.ForMember(member.HttpAddress, member.Tls, seen.ClusterId))
             .OfType<NodeAddress>();
-        NodeAddress[] all = [answered, .. known, .. others];
+        NodeAddress[] all = [.. known.Where(address => address.ClusterId is null || address.ClusterId == seen.ClusterId), .. others];
         known.Clear();
         known.AddRange(all.DistinctBy(address => address.Url));
     }

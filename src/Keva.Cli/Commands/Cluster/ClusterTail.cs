@@ -76,6 +76,7 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
     {
         using var connection = new NodeConnection(address, ConnectTimeout);
         var view = await new ClusterClient(connection).GetAsync(cancellation);
+        address.CheckCluster(view.ClusterId);
         var itsClock = await ClockOffset.MeasureAsync(connection, cancellation);
         var from = view.Node != followed && lastSeen is > 0 and var moment ? itsClock.TimeOf(moment, clock) : lastSeen;
         var query = from is { } id ? FormattableString.Invariant($"?since={id}") : "";
@@ -98,9 +99,11 @@ internal sealed class ClusterTail(NodeConnection first, ClusterTailPrinter print
 
     private void UpdateKnownNodes(NodeAddress answered, ClusterModel view)
     {
+        known.RemoveAll(address => address.ClusterId is { } id && id != view.ClusterId);
         foreach (var member in view.Members.Where(member => member.Name != view.Node))
         {
-            if (answered.ForMember(member.HttpAddress, member.Tls) is { } address && known.All(other => other.Url != address.Url))
+            if (answered.ForMember(member.HttpAddress, member.Tls, view.ClusterId) is { } address
+                && known.All(other => other.Url != address.Url))
             {
                 known.Add(address);
             }

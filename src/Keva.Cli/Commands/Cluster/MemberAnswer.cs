@@ -38,7 +38,7 @@ internal static class MemberSurvey
 
             if (address is null)
             {
-                return NoAnswer($"'{member.HttpAddress}' is no address");
+                return NoAnswer(asked.Node.ProblemWithMember(member.HttpAddress, member.Tls));
             }
 
             using var connection = new NodeConnection(address, Timeout);

@@ -52,7 +52,7 @@ internal sealed class RunningSurvivors(NodeAddress given)
     private async Task AddFormerMembersAsync(List<SurvivingNode> found, HashSet<Uri> asked, CancellationToken cancellation)
     {
         var former = found.SelectMany(node => node.Replicas.FormerMembers ?? [])
-            .Select(member => (member.Id, Address: given.ForMember(member.HttpAddress, member.Tls)))
+            .Select(member => (member.Id, Address: AddressOf(member.HttpAddress, member.Tls)))
             .Where(member => member.Address is not null && asked.Add(member.Address.Url))
             .ToArray();
         var answers = await Task.WhenAll(former.Select(member => AskAsync(member.Address!, cancellation)));
@@ -114,5 +114,10 @@ internal sealed class RunningSurvivors(NodeAddress given)
         exception.InnerException is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError };
 
     private IEnumerable<NodeAddress> MembersOf(SurvivingNode node) =>
-        node.Replicas.Members.Select(member => given.ForMember(member.HttpAddress, member.Tls)).OfType<NodeAddress>();
+        node.Replicas.Members.Select(member => AddressOf(member.HttpAddress, member.Tls)).OfType<NodeAddress>();
+
+    /// <summary>A member that the command must not ask would look lost, and the repair would discard its replicas.</summary>
+    private NodeAddress? AddressOf(string httpAddress, string? tls) => given.Url.Scheme == Uri.UriSchemeHttps && tls == "off"
+        ? throw new IOException(given.ProblemWithMember(httpAddress, tls))
+        : given.ForMember(httpAddress, tls);
 }

@@ -84,7 +84,11 @@ internal sealed class BlockingConnection(TimedConnection connection, Stream stre
         {
             var host = node.HostNameType == UriHostNameType.IPv6 ? $"[{node.IdnHost}]" : node.IdnHost;
             head.WriteLine($"{request.Method.Method} {node.PathAndQuery} HTTP/1.1");
-            head.WriteLine(node.IsDefaultPort ? $"Host: {host}" : string.Create(CultureInfo.InvariantCulture, $"Host: {host}:{node.Port}"));
+            if (!request.Headers.NonValidated.Contains("Host"))
+            {
+                head.WriteLine(node.IsDefaultPort ? $"Host: {host}" : FormattableString.Invariant($"Host: {host}:{node.Port}"));
+            }
+
             WriteHeaders(head, request.Headers);
             if (request.Content is { } content)
             {

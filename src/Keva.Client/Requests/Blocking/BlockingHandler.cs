@@ -34,15 +34,14 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
 
     protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        var node = request.RequestUri!;
         var timeout = request.Options.TryGetValue(TimeLimit, out var time) ? time : TimeSpan.MaxValue;
         var deadline = Environment.TickCount64 + (long)Math.Min(timeout.TotalMilliseconds, int.MaxValue);
-        while (idle.TryTake(node.GetLeftPart(UriPartial.Authority)) is { } connection)
+        while (idle.TryTake(PoolOf(request)) is { } connection)
         {
             // The node may have closed this idle connection just now. If the connection ends before any of the answer arrives, try the next
-            // connection. Resending does no harm: either the node has not seen the request, or the request is idempotent.
+            // connection. But the node may have executed a write, and the caller must learn of that. Every write has content.
             if (connection.IsUsable(settings.ConnectionLifetime)
-                && Exchange(connection, request, deadline, mayFail: true, cancellationToken) is { } response)
+                && Exchange(connection, request, deadline, mayFail: request.Content is null, cancellationToken) is { } response)
             {
                 return response;
             }
@@ -50,7 +49,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
             connection.Dispose();
         }
 
-        return Exchange(Open(node, deadline, cancellationToken), request, deadline, mayFail: false, cancellationToken)!;
+        return Exchange(Open(request, deadline, cancellationToken), request, deadline, mayFail: false, cancellationToken)!;
     }
 
     protected override void Dispose(bool disposing)
@@ -72,7 +71,7 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
             var response = connection.Exchange(request, deadline);
             if (!cancellation.IsCancellationRequested && connection.IsKeptAlive)
             {
-                idle.Return(request.RequestUri!.GetLeftPart(UriPartial.Authority), connection);
+                idle.Return(PoolOf(request), connection);
             }
             else
             {
@@ -96,8 +95,14 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
         }
     }
 
-    private BlockingConnection Open(Uri node, long deadline, CancellationToken cancellation)
+    /// <summary>Two names may share an address, but a connection's certificate was checked for only one name.</summary>
+    private static string PoolOf(HttpRequestMessage request) =>
+        request.RequestUri!.GetLeftPart(UriPartial.Authority) + (request as NodeMessage)?.Node.HostHeader;
+
+    private BlockingConnection Open(HttpRequestMessage request, long deadline, CancellationToken cancellation)
     {
+        var (node, endpoint) = (request.RequestUri!, NodeMessage.BeforeConnect(request));
+        var name = (endpoint?.Url ?? node).IdnHost;
         TimedConnection? connection = null;
         try
         {
@@ -106,9 +111,9 @@ internal sealed class BlockingHandler(ClientSettings settings) : HttpMessageHand
                 node.Port,
                 Math.Min(deadline, Environment.TickCount64 + (long)ClientSettings.TcpTimeout.TotalMilliseconds),
                 cancellation);
-            connection.Deadline = deadline;
+            (connection.Deadline, connection.Node) = (deadline, endpoint);
             return new BlockingConnection(
-                connection, node.Scheme == Uri.UriSchemeHttps ? StartTls(connection, node.IdnHost, cancellation) : connection);
+                connection, node.Scheme == Uri.UriSchemeHttps ? StartTls(connection, name, cancellation) : connection);
         }
         catch (Exception exception) when (TimedConnection.IsTimeout(exception))
         {

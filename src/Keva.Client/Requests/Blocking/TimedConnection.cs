@@ -7,13 +7,13 @@ namespace Keva.Client.Requests.Blocking;
 /// A connection with a deadline for connecting, reading and writing. It needs no timer: timers run on the thread pool, whose threads may
 /// all be waiting for connections like this one.
 /// </summary>
-internal sealed class TimedConnection : NetworkStream
+internal sealed class TimedConnection : NodeStream
 {
     /// <summary>How often a connecting thread checks whether the caller has cancelled.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private TimedConnection(Socket socket, long deadline)
-        : base(socket, ownsSocket: true) => Deadline = deadline;
+        : base(socket) => Deadline = deadline;
 
     /// <summary>The deadline after which reads and writes fail, as a value of <see cref="Environment.TickCount64"/>.</summary>
     public long Deadline { get; set; }

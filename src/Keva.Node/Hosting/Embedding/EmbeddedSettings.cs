@@ -9,7 +9,7 @@ internal static class EmbeddedSettings
 {
     private const string Section = "Keva";
 
-    private static readonly string[] ClientSettings = ["Addresses", "Token", "TokenFile", "AuthorityFile", "Timeout"];
+    private static readonly string[] ClientSettings = ["Addresses", "Token", "TokenFile", "AuthorityFile", "Timeout", "DiscoverMembers"];
 
     /// <exception cref="KevaConfigurationException">The options are invalid.</exception>
     public static NodeSettings Load(StartOptions options)

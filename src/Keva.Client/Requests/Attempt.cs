@@ -1,0 +1,14 @@
+using Keva.Client.Routing;
+
+namespace Keva.Client.Requests;
+
+/// <summary>One request to one address.</summary>
+/// <param name="Group">The group in which the client expects the request's keys.</param>
+/// <param name="Expected">An error status that the caller takes as an answer; 0 for none.</param>
+internal readonly record struct Attempt(NodeEndpoint Node, NodeRequest Request, KeyGroup? Group, TimeSpan TimeLimit, int Expected)
+{
+    public bool IsServedBy(HttpResponseMessage response) => (int)response.StatusCode is var status && (status < 400 || status == Expected);
+}
+
+/// <summary>Turns a node's answer into the result of a call. It runs within the attempt's time limit.</summary>
+internal delegate ValueTask<T> AnswerReader<T>(NodeEndpoint node, HttpResponseMessage response, CancellationToken cancellation);

@@ -1,0 +1,91 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using Keva.Client.Routing;
+
+namespace Keva.Client.Requests;
+
+/// <summary>Runs one attempt within its time limit. It throws only if the caller cancels, or if the request cannot be sent.</summary>
+internal sealed class AttemptRunner(KnownNodes nodes, NodeConnections connections, LeaderDiscovery? leaders)
+{
+    private static readonly Action<object?> Cancel = static timer => ((CancellationTokenSource)timer!).Cancel();
+
+    private readonly TimeProvider clock = connections.Runtime.Clock;
+    private readonly AttemptTimerPool timers = new(connections.Runtime.Clock);
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<(T? Answer, NodeFailure? Failure)> RunAsync<T>(
+        Attempt attempt, bool isBlocking, AnswerReader<T> read, CancellationToken cancellation)
+    {
+        var (node, request, _, timeLimit, _) = attempt;
+        var began = clock.GetTimestamp();
+        var timer = timers.Rent(timeLimit);
+        var link = cancellation.UnsafeRegister(Cancel, timer);
+
+        // When the client is disposed of, only long-polling requests need to be cancelled. Other requests end soon anyway.
+        var end = request.Wait > TimeSpan.Zero ? connections.Ended.UnsafeRegister(Cancel, timer) : default;
+        var monitor = AttemptMonitor.Start(attempt, nodes, connections, timer);
+        try
+        {
+            var response = await (isBlocking ? connections.Blocking : connections).SendAsync(node, request, timeLimit, timer.Token)
+                .ConfigureAwait(false);
+            monitor?.StopCopying();
+            if (attempt.IsServedBy(response))
+            {
+                return (await AcceptAsync(attempt, response, read, timer.Token).ConfigureAwait(false), null);
+            }
+
+            var refusal = await ReadRefusalAsync(attempt, response, timer.Token).ConfigureAwait(false);
+            return (default, new NodeFailure(refusal, clock.GetElapsedTime(began)));
+        }
+        catch (OperationCanceledException exception) when (cancellation.IsCancellationRequested)
+        {
+            // The exception must contain the caller's cancellation token.
+            throw new OperationCanceledException(exception.Message, exception, cancellation);
+        }
+        catch (Exception exception) when (exception is HttpRequestException or IOException or OperationCanceledException)
+        {
+            if (monitor?.Answer is { } copy)
+            {
+                return (await AcceptAsync(attempt, copy, read, cancellation).ConfigureAwait(false), null);
+            }
+
+            node.OnBreak();
+            var waited = clock.GetElapsedTime(began);
+            return (default, NodeFailure.Of(node, exception, waited < timeLimit ? waited : timeLimit));
+        }
+        finally
+        {
+            monitor?.Dispose();
+            await link.DisposeAsync().ConfigureAwait(false);
+            await end.DisposeAsync().ConfigureAwait(false);
+            timers.Return(timer);
+        }
+    }
+
+    private ValueTask<T> AcceptAsync<T>(Attempt attempt, HttpResponseMessage response, AnswerReader<T> read, CancellationToken cancellation)
+    {
+        if (attempt.Request.Key is not null)
+        {
+            leaders?.OnAnswer(attempt.Node, attempt.Group, response);
+        }
+
+        if (!attempt.Request.IsProbe)
+        {
+            connections.Access.OnAccepted();
+        }
+
+        return read(attempt.Node, response, cancellation);
+    }
+
+    private async Task<KevaException> ReadRefusalAsync(Attempt attempt, HttpResponseMessage response, CancellationToken cancellation)
+    {
+        if (attempt.Request.IsBatchOfWrites && response.StatusCode == HttpStatusCode.BadRequest)
+        {
+            // The keys may be in several groups by now.
+            leaders?.Start(attempt.Node);
+        }
+
+        var refusal = await Refusal.ReadAsync(response, cancellation).ConfigureAwait(false);
+        return connections.Access.OnRefusal(refusal, attempt.Request.NeededRight).ToException();
+    }
+}

@@ -1,0 +1,103 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Http.Headers;
+
+namespace Keva.Client.Requests;
+
+/// <summary>A request in HTTP's terms. The client's own handlers also learn from it which endpoint a connection belongs to.</summary>
+internal sealed class NodeMessage : HttpRequestMessage
+{
+    private static readonly MediaTypeHeaderValue Json = new("application/json");
+
+    // A key may be "..", so the URL must not be normalised.
+    private static readonly UriCreationOptions VerbatimUri = new() { DangerousDisablePathAndQueryCanonicalization = true };
+
+    public NodeMessage(NodeEndpoint node, NodeRequest request, string? authorization, string? expectedCluster)
+        : base(request.Method, new Uri(node.Target.OriginalString + request.Path, VerbatimUri))
+    {
+        Node = node;
+        AddIfPresent("Host", node.HostHeader);
+        AddIfPresent("Authorization", authorization);
+        AddIfPresent(ExpectedCluster.RequestHeader, expectedCluster);
+
+        // A balancer of TCP connections chooses another node only for a new connection.
+        AddIfPresent("Connection", request.FollowsUnavailable && node.MayBeBalancer ? "close" : null);
+        AddHeadersOf(request, Headers);
+        Content = request switch
+        {
+            { Body: { } body } => new ReadOnlyMemoryContent(body) { Headers = { ContentType = request.IsJson ? Json : null } },
+            { Upload: { } upload } => upload(),
+
+            // If a connection breaks, SocketsHttpHandler silently repeats a request without content. That would hide an unknown outcome.
+            { IsWrite: true } => new ReadOnlyMemoryContent(default),
+            _ => null,
+        };
+    }
+
+    public NodeEndpoint Node { get; }
+
+    /// <summary>Whether the request may go only to the process that has given the endpoint's <see cref="ClusterProof"/>.</summary>
+    public bool ReliesOnProof { get; init; }
+
+    /// <summary>A handler calls this before it opens a connection. It must report the connection's end to the returned endpoint.</summary>
+    /// <exception cref="OutdatedProofException">A connection has ended since the proof.</exception>
+    public static NodeEndpoint? BeforeConnect(HttpRequestMessage request) =>
+        request is NodeMessage { ReliesOnProof: true, Node.HasUnbrokenProof: false }
+            ? throw new OutdatedProofException()
+            : (request as NodeMessage)?.Node;
+
+    private static string Quoted(long revision) => string.Create(CultureInfo.InvariantCulture, $"\"{revision}\"");
+
+    private static void AddHeadersOf(NodeRequest request, HttpRequestHeaders headers)
+    {
+        DistributedContextPropagator.Current.Inject(
+            Activity.Current,
+            headers,
+            static (carrier, name, value) => ((HttpRequestHeaders)carrier!).TryAddWithoutValidation(name, value));
+        if (request.IfRevision is { } wanted)
+        {
+            headers.TryAddWithoutValidation("If-Match", Quoted(wanted));
+        }
+
+        if (request.KnownRevision is { } known)
+        {
+            headers.TryAddWithoutValidation("If-None-Match", Quoted(known));
+        }
+
+        if (request.FollowsAllGroups)
+        {
+            headers.TryAddWithoutValidation("Keva-Groups", "all");
+        }
+
+        if (request.BatchSize > 0)
+        {
+            headers.TryAddWithoutValidation("Keva-Batch", "true");
+        }
+
+        if (request.StaysInQueue)
+        {
+            headers.TryAddWithoutValidation("Keva-Lock-Place", "keep");
+            headers.TryAddWithoutValidation("Keva-Lock-Holder", request.LockHolder);
+        }
+
+        if (request.Idempotency is { } number)
+        {
+            headers.TryAddWithoutValidation("Idempotency-Key", number.Key);
+            if (number.Answered is { } answered)
+            {
+                headers.TryAddWithoutValidation("Idempotency-Answered", answered);
+            }
+        }
+    }
+
+    private void AddIfPresent(string name, string? value)
+    {
+        if (value is not null)
+        {
+            Headers.TryAddWithoutValidation(name, value);
+        }
+    }
+}
+
+/// <summary>A request was not sent, because another process may have taken over the node's address.</summary>
+internal sealed class OutdatedProofException() : HttpRequestException(HttpRequestError.ConnectionError, "the connection has ended");

@@ -47,7 +47,7 @@ public sealed class KevaClientOptions
 
     /// <summary>
     /// A PEM file with the certificate authorities that issue the nodes' certificates. Null means the file in <c>KEVA_CA</c>, or else the
-    /// authorities that this machine trusts.
+    /// authorities that this machine trusts. If the file changes, new connections use its new content.
     /// </summary>
     public string? AuthorityFile { get; set; }
 

@@ -1,14 +1,14 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography.X509Certificates;
+using Keva.Client.Access;
 using Keva.Node.Platform.Security;
 
 namespace Keva.Cli;
 
 /// <summary>The certificate authorities that the program trusts to issue the nodes' certificates.</summary>
 /// <param name="File">The path of the file with the authorities.</param>
-/// <param name="Certificates">The certificates of the authorities.</param>
-internal sealed record TrustedAuthorities(string File, X509Certificate2Collection Certificates)
+/// <param name="Certificates">The certificates of the authorities, which follow the changes of the file.</param>
+internal sealed record TrustedAuthorities(string File, AuthorityFile Certificates)
 {
     public const string Variable = "KEVA_CA";
     private const string OptionName = "--ca";
@@ -56,7 +56,7 @@ internal sealed record TrustedAuthorities(string File, X509Certificate2Collectio
 
         try
         {
-            trusted = new TrustedAuthorities(file, PemFile.Read(source, file).LoadCertificates());
+            trusted = new TrustedAuthorities(file, new AuthorityFile(file, PemFile.Read(source, file).LoadCertificates()));
             return true;
         }
         catch (IOException exception)

@@ -1,23 +1,20 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 using Keva.Client.Access;
+using Microsoft.Extensions.Logging;
 
 namespace Keva.Client.Requests;
 
 /// <summary>The client's options, with missing values taken from environment variables.</summary>
 internal sealed record ClientSettings(
-    Uri[] Nodes, string? Token, X509Certificate2Collection? Authorities, TimeSpan Timeout, HttpMessageHandler? Handler)
+    Uri[] Nodes, string? Token, AuthorityFile? Authorities, TimeSpan Timeout, HttpMessageHandler? Handler)
 {
     /// <summary>How long a TCP connection to one address may take. Even a busy machine accepts one at once.</summary>
     public static readonly TimeSpan TcpTimeout = TimeSpan.FromSeconds(2);
 
     // A TLS handshake needs processor time on both sides, so it takes longer on a busy machine.
     private static readonly TimeSpan TcpAndTlsTimeout = TimeSpan.FromSeconds(15);
-
-    // The size limit for the file of certificate authorities. Nodes have the same limit.
-    private const int MaxAuthorityBytes = 1024 * 1024;
 
     /// <summary>
     /// The age at which a connection stops taking new requests. Connections are replaced because several nodes may be behind one address,
@@ -55,8 +52,9 @@ internal sealed record ClientSettings(
         var nodes = NodeAddresses.Read(options.Addresses ?? DefaultAddressesOf(options, variable));
         var (token, tokenFile) = FindToken(options, variable);
         var settings = new ClientSettings(nodes, token, Authorities: null, options.Timeout, options.Handler) { TokenFile = tokenFile };
+        var logger = options.LoggerFactory?.CreateLogger<KevaClient>();
         return options.Handler is null && (NullIfEmpty(options.AuthorityFile) ?? variable(KevaClientOptions.AuthorityVariable)) is { } file
-            ? settings with { Authorities = ReadAuthorities(file), AuthoritySource = "in " + file }
+            ? settings with { Authorities = AuthorityFile.Open(file, logger), AuthoritySource = "in " + file }
             : settings;
     }
 
@@ -78,9 +76,10 @@ internal sealed record ClientSettings(
 
     public SslClientAuthenticationOptions CreateTlsOptions() => new()
     {
-        CertificateChainPolicy = Authorities is null ? null : AuthorityTrust.PolicyFor(Authorities),
-        RemoteCertificateValidationCallback = (connection, certificate, chain, errors) =>
-            AcceptsAnyCertificate || UntrustedCertificateException.Verify(connection, certificate, chain, errors, AuthoritySource),
+        CertificateChainPolicy = Authorities?.CreatePolicy(),
+        RemoteCertificateValidationCallback = (connection, certificate, chain, errors) => AcceptsAnyCertificate
+            || (Authorities?.Verify(connection, certificate, chain, errors, AuthoritySource)
+                ?? UntrustedCertificateException.Verify(connection, certificate, chain, errors, AuthoritySource)),
     };
 
     private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
@@ -112,23 +111,5 @@ internal sealed record ClientSettings(
         }
 
         return file is null ? default : (TokenSource.Read(file), Path.GetFullPath(file));
-    }
-
-    private static X509Certificate2Collection ReadAuthorities(string file)
-    {
-        try
-        {
-            using var stream = File.OpenRead(file);
-            var content = new byte[MaxAuthorityBytes];
-            var length = stream.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
-            return length < content.Length
-                ? PemText.ReadCertificates(content[..length])
-                : throw new FormatException("it is longer than 1 MiB");
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException)
-        {
-            throw new ArgumentException(
-                $"The authorities of the nodes' certificates cannot be read from {file}: {exception.Message}", nameof(file), exception);
-        }
     }
 }

@@ -45,6 +45,10 @@ public sealed class ClusterRecoverTests(ITestOutputHelper output)
         await survivor.WaitUntilReadyAsync();
         await AssertServesAloneAsync(survivor);
 
+        // Clients still expect the former id.
+        var expected = ("Keva-Expected-Cluster", before.GetProperty("cluster").GetString()!);
+        Assert.True((await survivor.Client.SendAsync(HttpMethod.Get, "/health/ready", header: expected)).IsSuccess);
+
         // Start a node that still has the old cluster's data.
         var term = (await survivor.Client.ClusterAsync()).Term;
         CopyFiles(kept.Path, Directory.CreateDirectory(old.DataDirectory).FullName);

@@ -29,10 +29,13 @@ internal abstract class Feature
     protected static async Task<(Dictionary<string, KevaKey> Keys, long Revision)> ListAsync(
         KevaClient client, string prefix, CancellationToken cancellation = default)
     {
-        var page = await client.ListPageAsync(new KevaRange { Prefix = prefix, WithValues = true, Limit = 10_000 }, cancellation);
-        return page.Next is null
-            ? (page.Keys.ToDictionary(key => key.Key), page.Revision)
-            : throw new InvalidOperationException($"The run has too many keys below {prefix} for one page.");
+        List<KevaPage> pages = [];
+        while (pages is [] or [.., { Next: not null }])
+        {
+            pages.Add(await client.ListPageAsync(new() { Prefix = prefix, WithValues = true, After = pages.LastOrDefault()?.Next }, cancellation));
+        }
+
+        return (pages.SelectMany(page => page.Keys).ToDictionary(key => key.Key), pages[0].Revision);
     }
 
     protected static Dictionary<string, KevaKey> List(Instance judge, string prefix) => judge.Call(() => ListAsync(judge.Client, prefix)).Keys;

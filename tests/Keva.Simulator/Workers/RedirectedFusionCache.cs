@@ -19,6 +19,7 @@ public static class RedirectedFusionCache
     {
         ["DateTimeOffset.get_UtcNow()"] = nameof(GetUtcNow),
         ["Task.Delay(TimeSpan,CancellationToken)"] = nameof(Delay),
+        ["Task.Delay(Int32)"] = nameof(DelayMilliseconds),
         ["Guid.NewGuid()"] = nameof(NewGuid),
         ["MemoryCacheOptions..ctor()"] = nameof(NewMemoryOptions),
     };
@@ -27,6 +28,8 @@ public static class RedirectedFusionCache
 
     public static Task Delay(TimeSpan time, CancellationToken cancellation) =>
         Task.Delay(time, SimulatedRuntime.Current.Clock, cancellation);
+
+    public static Task DelayMilliseconds(int time) => Delay(TimeSpan.FromMilliseconds(time), CancellationToken.None);
 
     public static Guid NewGuid() => SimulatedRuntime.Current.NewGuid();
 

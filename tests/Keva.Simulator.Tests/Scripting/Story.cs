@@ -22,16 +22,21 @@ internal static class Story
     private static readonly int FirstSeed = NumberIn("KEVA_STORY_SEED") ?? 1;
     private static readonly int SeedCount = NumberIn("KEVA_STORY_SEEDS") ?? 2;
 
+    public static IEnumerable<int> Seeds => Enumerable.Range(FirstSeed, SeedCount);
+
     /// <summary>Three nodes with the default settings.</summary>
     public static void Run(Action<ScriptedCluster> script) => Run(new ClusterShape(), script);
 
     public static void Run(ClusterShape shape, Action<ScriptedCluster> script)
     {
         var plan = SimulationPlan.OfScript(shape.Nodes, shape.Joiners, DefaultSettings.With(shape.Settings));
-        var failure = Enumerable.Range(FirstSeed, SeedCount).AsParallel().AsOrdered()
-            .Select(seed => SeedRun.Run(new SimulatedCluster(seed, plan: plan), simulated => script(ScriptedCluster.Found(simulated))))
-            .FirstOrDefault(result => result.IsFailure);
-        if (failure is not null)
+        AssertAllPass(Seeds.AsParallel().AsOrdered()
+            .Select(seed => SeedRun.Run(new SimulatedCluster(seed, plan: plan), simulated => script(ScriptedCluster.Found(simulated)))));
+    }
+
+    public static void AssertAllPass(IEnumerable<SeedResult> results)
+    {
+        if (results.FirstOrDefault(result => result.IsFailure) is { } failure)
         {
             Assert.Fail(string.Join(
                 '\n', [$"KEVA_STORY_SEED={failure.Seed}: {failure.Failure}", "what happened before it:", .. failure.Trace]));

@@ -1,0 +1,94 @@
+using Keva.Client;
+using Keva.Simulator.Applications;
+using Keva.Simulator.Tests.Scripting;
+
+namespace Keva.Simulator.Tests.Stories;
+
+public sealed class QueueStories
+{
+    [Fact]
+    public void A_delayed_job_waits_for_its_time_and_blocks_no_other_job() => ApplicationStory.Run(static world =>
+    {
+        var worker = new Worker(world, static (_, _) => Task.CompletedTask);
+
+        worker.Add("never", TimeSpan.MaxValue);
+        worker.Add("later", TimeSpan.FromSeconds(10));
+        worker.Add("now");
+        world.Wait(15);
+
+        Assert.Equal([("now", 0), ("later", 10)], worker.Begun.Select(begun => (begun.Job.Value, begun.Second)));
+        Assert.Single(worker.List(""));
+    });
+
+    [Fact]
+    public void A_failing_job_is_retried_with_backoff_and_becomes_a_dead_letter_with_its_last_error() => ApplicationStory.Run(static world =>
+    {
+        var worker = new Worker(world, static (job, _) => throw new IOException($"failure {job.Attempt}"), new() { MaxAttempts = 4 });
+
+        var id = worker.Add("job");
+        world.Wait(20);
+
+        Assert.Equal([(id, 1, 0), (id, 2, 1), (id, 3, 3), (id, 4, 7)], worker.Begun.Select(one => (one.Job.Id, one.Job.Attempt, one.Second)));
+        Assert.Equal(["\"job\""], worker.List($"dead/{id}"));
+        Assert.StartsWith("IOException: failure 4\nFailed at: 2", Assert.Single(worker.List("errors/")), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_worker_renews_its_claim_and_cancels_the_handler_when_the_claim_is_gone() => ApplicationStory.Run(static world =>
+    {
+        var worker = new Worker(world, static (_, cancellation) => new TaskCompletionSource().Task.WaitAsync(cancellation));
+        var id = worker.Add("job");
+        world.Wait(40);
+        var first = Assert.Single(worker.Begun);
+        Assert.False(first.Cancellation.IsCancellationRequested);
+
+        Assert.True(worker.Instance.Call(() => worker.Instance.Client.DeleteAsync($"queue/q/claims/{id}")));
+        world.Wait(3.1);
+
+        Assert.True(first.Cancellation.IsCancellationRequested);
+    });
+
+    [Fact]
+    public void An_idle_worker_runs_jobs_after_its_queue_was_spread() => ApplicationStory.Run(static world =>
+    {
+        var worker = new Worker(world, static (job, _) => job.FinishAsync(new() { Then = [KevaCommand.Increment("sold")] }));
+        worker.Add("before");
+        world.Wait(1);
+
+        world.Operator.Spread("");
+        world.Terminal.Await("the move ends", () => world.Cluster.Running.All(node => node.Spaces.Table.StoredLayout is { IsSettled: true }));
+        Enumerable.Range(0, 20).ToList().ForEach(number => worker.Add("after", TimeSpan.FromSeconds(number % 2)));
+        world.Wait(5);
+
+        Assert.Empty(worker.List(""));
+        Assert.Equal("21", worker.Instance.Call(() => worker.Instance.Client.GetAsync("sold"))?.Text);
+    });
+
+    private sealed class Worker
+    {
+        private readonly KevaQueue<string> queue;
+
+        public Worker(ApplicationWorld world, Func<KevaJob<string>, CancellationToken, Task> handler, KevaWorkerOptions? options = null)
+        {
+            var started = world.Now;
+            Instance = world.Start();
+            queue = new KevaQueue<string>(Instance.Client, "q");
+            Instance.Repeat(0.001, () => queue.WorkAsync(HandleAsync, options, Instance.Stopping));
+
+            Task HandleAsync(KevaJob<string> job, CancellationToken cancellation)
+            {
+                Begun.Add((job, (int)(world.Now - started).TotalSeconds, cancellation));
+                return handler(job, cancellation);
+            }
+        }
+
+        public Instance Instance { get; }
+
+        public List<(KevaJob<string> Job, int Second, CancellationToken Cancellation)> Begun { get; } = [];
+
+        public string Add(string job, TimeSpan delay = default) => Instance.Call(() => queue.AddAsync(job, delay));
+
+        public List<string> List(string folder) =>
+            Instance.Call(() => Instance.Client.ListAsync($"queue/q/{folder}").Select(entry => entry.Text).ToListAsync().AsTask());
+    }
+}

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using Keva.Api;
 using Keva.Client.Json;
 using Keva.Client.Requests;
@@ -19,9 +20,7 @@ public sealed class KevaSession : IKevaSession
     /// </summary>
     private const int RenewalsPerTtl = 5;
 
-    /// <summary>
-    /// How long disposing waits for the cluster to end the session. If the cluster does not answer in time, the session is left to expire.
-    /// </summary>
+    /// <summary>How long disposing waits for the cluster to end the session. Then the client goes on in the background.</summary>
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Requester requester;
@@ -142,13 +141,37 @@ public sealed class KevaSession : IKevaSession
     private async Task EndAsync(Requester asking)
     {
         using var deadline = new CancellationTokenSource(EndTimeout, requester.Clock);
+        if (!await TryEndAsync(asking, deadline.Token).ConfigureAwait(false))
+        {
+            _ = EndLaterAsync();
+        }
+    }
+
+    /// <summary>
+    /// A new leader gives each session its whole time again. So after an outage of any length, an abandoned session would keep its locks,
+    /// and even win those that it has waited for. All such sessions share one poll until the cluster answers.
+    /// </summary>
+    private async Task EndLaterAsync()
+    {
+        Activity.Current = null;
+        for (var isOver = false; !isOver && !requester.Ended.IsCancellationRequested;)
+        {
+            isOver = await requester.PollClusterIdAsync().ConfigureAwait(false) is not null
+                && await TryEndAsync(requester, requester.Ended).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns false if a later attempt may do better. A refused token may be replaced.</summary>
+    private async Task<bool> TryEndAsync(Requester asking, CancellationToken cancellation)
+    {
         try
         {
-            await asking.AskAsync(new NodeRequest("session.end", HttpMethod.Delete, path), deadline.Token).ConfigureAwait(false);
+            await asking.AskAsync(new NodeRequest("session.end", HttpMethod.Delete, path), cancellation).ConfigureAwait(false);
+            return true;
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException or ObjectDisposedException)
         {
-            // The session expires by itself.
+            return exception is KevaException { IsTransient: false, Status: not (int)HttpStatusCode.Unauthorized };
         }
     }
 

@@ -120,6 +120,9 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         requester.Access.Declare(right);
     }
 
+    /// <summary>Returns a call after which the failed write can no longer happen; null if no such call is needed.</summary>
+    internal Func<Task>? SettlerOf(KevaException? error) => error?.Unsettled is { } write ? () => write.SettleAsync(requester) : null;
+
     /// <inheritdoc cref="Requester.ReadNodeTimeAsync"/>
     internal ValueTask<DateTimeOffset?> ReadNodeTimeAsync(CancellationToken cancellation) => requester.ReadNodeTimeAsync(cancellation);
 

@@ -1,3 +1,5 @@
+using Keva.Client.Requests;
+
 namespace Keva.Client;
 
 /// <summary>
@@ -45,4 +47,7 @@ public sealed class KevaException : Exception
 
     /// <summary>Whether a request that changes something may have reached a node, and no answer came.</summary>
     internal bool MayHaveTakenEffect { get; init; }
+
+    /// <summary>The write that may still happen; null if there is none, or if it has no idempotency key.</summary>
+    internal UnsettledWrite? Unsettled { get; init; }
 }

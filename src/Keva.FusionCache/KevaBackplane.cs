@@ -1,4 +1,3 @@
-using System.Collections.Specialized;
 using Keva.Client;
 using Microsoft.Extensions.Logging;
 using ZiggyCreatures.Caching.Fusion;
@@ -23,21 +22,31 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
     private readonly string keyPrefix;
     private readonly LocalEntries entries;
     private readonly ILogger logger;
-    private readonly GapNotice notice;
+    private readonly FailedChanges failed;
+    private readonly LateReads? lateReads;
     private Subscription? subscription;
 
-    /// <param name="sharedCache">Keva's cache reports its late removals, which FusionCache has not announced. Null for none.</param>
-    public KevaBackplane(KevaClient client, string keyPrefix, LocalEntries entries, INotifyCollectionChanged? sharedCache, ILogger logger)
+    /// <param name="sharedCache">Keva's cache; null if the application has none.</param>
+    public KevaBackplane(KevaClient client, string keyPrefix, LocalEntries entries, IObservableCache? sharedCache, ILogger logger)
     {
         this.client = client;
         this.keyPrefix = keyPrefix;
         this.entries = entries;
         this.logger = logger;
         impatient = client.WithTimeout(RequestTimeout);
-        notice = new GapNotice(bytes => WriteAsync(impatient, bytes, CancellationToken.None), client.Runtime.Clock);
-        sharedCache?.CollectionChanged += (_, _) => notice.Owe();
+        failed = new FailedChanges(entries, bytes => WriteAsync(impatient, bytes, CancellationToken.None), client.Runtime.Clock, logger);
+        if (sharedCache is not null)
+        {
+            lateReads = new LateReads(entries, message => Subscribed.DeliverAsync(message), sharedCache.MaxReadTime, client.Runtime.Clock);
+            sharedCache.CollectionChanged += (_, _) => failed.OnUnannounced(settle: null);
+            sharedCache.SetFailed += OnSetFailed;
+            sharedCache.ReadFailed += OnReadFailed;
+        }
+
         client.DeclareRight($"write:{keyPrefix}*");
     }
+
+    private Subscription Subscribed => subscription ?? throw new ObjectDisposedException(null, "The backplane has no subscription.");
 
     public void Subscribe(BackplaneSubscriptionOptions options) => Wait(() => StartAsync(impatient.OnCallingThread(), options));
 
@@ -57,11 +66,31 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
     public ValueTask PublishAsync(BackplaneMessage message, FusionCacheEntryOptions options, CancellationToken token = default) =>
         new(SendAsync(impatient, message, token));
 
+    private string? KeyOf(object? sharedCache, CacheFailure failure) =>
+        subscription is not null && entries.FindKey(failure.Key) is { } key && entries.Cache.DistributedCache == sharedCache ? key : null;
+
+    private void OnSetFailed(object? sharedCache, CacheFailure failure)
+    {
+        if (KeyOf(sharedCache, failure) is { } key)
+        {
+            failed.OnSetFailed(key, failure);
+        }
+    }
+
+    /// <summary>If FusionCache cannot read a tag's entry, it assumes for days that the tag was never removed.</summary>
+    private void OnReadFailed(object? sharedCache, CacheFailure failure)
+    {
+        if (KeyOf(sharedCache, failure) is { } key && entries.Names.TagOf(key) is not null)
+        {
+            lateReads!.ExpireLater(key, client.Runtime.Clock.GetUtcNow().UtcTicks);
+        }
+    }
+
     private void Wait(Func<Task> work) => client.Runtime.Wait(Blocking.Start(work));
 
     private Task StartAsync(KevaClient asking, BackplaneSubscriptionOptions options)
     {
-        var started = new Subscription(client, keyPrefix + options.ChannelName, options, entries, logger);
+        var started = new Subscription(client, keyPrefix + options.ChannelName, options, entries, lateReads, logger);
         Interlocked.Exchange(ref subscription, started)?.Dispose();
         return started.StartAsync(asking);
     }
@@ -72,16 +101,16 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
         {
             await WriteAsync(asking, BackplaneMessage.ToByteArray(message), cancellation).ConfigureAwait(false);
         }
-        catch (KevaException)
+        catch (KevaException exception)
         {
-            notice.Owe();
+            failed.OnUnannounced(impatient.SettlerOf(exception));
             throw;
         }
     }
 
     private Task WriteAsync(KevaClient asking, byte[] bytes, CancellationToken cancellation)
     {
-        var key = subscription?.Key ?? throw new InvalidOperationException("The backplane has no subscription.");
+        var key = Subscribed.Key;
         Array.Resize(ref bytes, Math.Max(bytes.Length, MinMessageBytes));
 
         // The client would batch plain sets, and each message needs its own revision.

@@ -1,4 +1,3 @@
-using System.Collections.Specialized;
 using System.Diagnostics.CodeAnalysis;
 using Keva.Client;
 using Keva.FusionCache;
@@ -51,7 +50,7 @@ public static class KevaBackplaneServices
             provider.GetRequiredKeyedService<KevaClient>(clientName),
             keyPrefix,
             new LocalEntries(() => provider.GetRequiredService<IFusionCacheProvider>().GetCache(builder.CacheName), options, memory),
-            provider.GetService<IDistributedCache>() as INotifyCollectionChanged,
+            provider.GetService<IDistributedCache>() as IObservableCache,
             provider.GetService<ILogger<KevaBackplane>>() ?? NullLogger<KevaBackplane>.Instance));
     }
 

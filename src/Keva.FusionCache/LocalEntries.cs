@@ -20,42 +20,88 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
         Size = 0,
     };
 
-    private static readonly FusionCacheEntryOptions FromSharedCache = new()
-    {
-        SkipMemoryCacheWrite = true,
-        ReThrowDistributedCacheExceptions = true,
-    };
+    public IFusionCache Cache => field ??= findCache();
+
+    public EntryNames Names { get; } = new(options);
+
+    private IEnumerable<string> Keys => memory?.Keys.OfType<string>().Where(key => key.Length > Names.Prefix.Length) ?? [];
+
+    /// <summary>A message that expires the older copies of an entry in each instance, also in the sender.</summary>
+    public static BackplaneMessage ExpiryOf(string key, long timestamp) =>
+        BackplaneMessage.CreateForEntryExpire(nameof(KevaBackplane), key, timestamp);
+
+    /// <summary>Returns null unless this key of the shared cache is certainly one of this cache's entries.</summary>
+    public string? FindKey(string sharedKey) =>
+        Names.KeyOf(sharedKey) is { } key && (Names.AreDistinct || memory?.TryGetValue(key, out _) == true) ? key : null;
 
     /// <param name="deliver">Hands a message to the cache.</param>
     /// <exception cref="InvalidOperationException">The application has supplied its own memory, and has turned tagging off.</exception>
-    public async Task ExpireAsync(Func<BackplaneMessage, ValueTask> deliver, CancellationToken cancellation)
+    public async Task ExpireAllAsync(Func<BackplaneMessage, ValueTask> deliver, CancellationToken cancellation)
     {
-        var cache = findCache();
+        var cache = Cache;
         if (memory is null)
         {
             await cache.ClearAsync(allowFailSafe: true, OnlyHere, cancellation).ConfigureAwait(false);
             return;
         }
 
-        var prefix = options.CacheKeyPrefix ?? "";
-        foreach (var key in memory.Keys.OfType<string>().Where(key => key.Length > prefix.Length))
+        foreach (var key in Keys)
         {
-            await cache.ExpireAsync(key[prefix.Length..], OnlyHere, cancellation).ConfigureAwait(false);
-        }
-
-        if (!cache.HasDistributedCache || options.DisableTagging)
-        {
-            return;
+            await (IsSharedTag(key) ? ForgetTagAsync(key) : cache.ExpireAsync(NameOf(key), OnlyHere, cancellation)).ConfigureAwait(false);
         }
 
         // A missed message may have been another instance's Clear. FusionCache reads the time of a clearing only once by itself.
-        var names = options.InternalStrings;
-        foreach (var key in new[] { names.TagCacheKeyPrefix + names.ClearRemoveTag, names.TagCacheKeyPrefix + names.ClearExpireTag })
+        foreach (var key in Names.Clearings.Where(IsSharedTag))
         {
-            if (await cache.GetOrDefaultAsync(key, 0L, FromSharedCache, cancellation).ConfigureAwait(false) is > 0 and var time)
-            {
-                await deliver(BackplaneMessage.CreateForEntrySet(nameof(KevaBackplane), prefix + key, time)).ConfigureAwait(false);
-            }
+            await ReadTagAgainAsync(key, deliver, throws: true).ConfigureAwait(false);
+        }
+    }
+
+    public async Task ExpireAllBeforeAsync(long timestamp, Func<BackplaneMessage, ValueTask> deliver)
+    {
+        foreach (var key in Keys)
+        {
+            await (IsSharedTag(key) ? ForgetTagAsync(key) : deliver(ExpiryOf(key, timestamp))).ConfigureAwait(false);
+        }
+    }
+
+    public async Task ExpireAsync(string key, long timestamp, Func<BackplaneMessage, ValueTask> deliver)
+    {
+        if (IsSharedTag(key))
+        {
+            await ReadTagAgainAsync(key, deliver, throws: false).ConfigureAwait(false);
+        }
+        else if (memory?.TryGetValue(key, out _) != false)
+        {
+            await deliver(ExpiryOf(key, timestamp)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Repeats a <c>RemoveByTag</c> or a <c>Clear</c> for all instances. Its time is the present, so it undoes no later one.</summary>
+    public ValueTask RemoveTagAgainAsync(string tag)
+    {
+        var names = options.InternalStrings;
+        var quietly = options.TagsDefaultEntryOptions.Duplicate();
+        (quietly.ReThrowDistributedCacheExceptions, quietly.ReThrowBackplaneExceptions) = (false, false);
+        return tag == names.ClearRemoveTag || tag == names.ClearExpireTag
+            ? Cache.ClearAsync(allowFailSafe: tag == names.ClearExpireTag, quietly)
+            : Cache.RemoveByTagAsync(tag, quietly);
+    }
+
+    private string NameOf(string key) => key[Names.Prefix.Length..];
+
+    private bool IsSharedTag(string key) => Names.TagOf(key) is not null && !options.DisableTagging && Cache.HasDistributedCache;
+
+    /// <summary>If the tag's entry only expired and the next read failed, FusionCache would write the old time back.</summary>
+    private ValueTask ForgetTagAsync(string key) => Cache.RemoveAsync(NameOf(key), OnlyHere);
+
+    private async Task ReadTagAgainAsync(string key, Func<BackplaneMessage, ValueTask> deliver, bool throws)
+    {
+        var onlyShared = new FusionCacheEntryOptions { ReThrowDistributedCacheExceptions = throws }.SetSkipMemoryCache();
+        var shared = await Cache.GetOrDefaultAsync(NameOf(key), 0L, onlyShared).ConfigureAwait(false);
+        if (shared > 0 && shared >= await Cache.GetOrDefaultAsync(NameOf(key), 0L, OnlyHere).ConfigureAwait(false))
+        {
+            await deliver(BackplaneMessage.CreateForEntrySet(nameof(KevaBackplane), key, shared)).ConfigureAwait(false);
         }
     }
 }

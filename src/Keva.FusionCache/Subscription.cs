@@ -7,7 +7,8 @@ namespace Keva.FusionCache;
 
 /// <summary>Hands a channel's messages to one cache. If messages were missed, it expires all entries for that cache.</summary>
 internal sealed partial class Subscription(
-    KevaClient client, string key, BackplaneSubscriptionOptions options, LocalEntries entries, ILogger logger) : IDisposable
+    KevaClient client, string key, BackplaneSubscriptionOptions options, LocalEntries entries, LateReads? lateReads, ILogger logger)
+    : IDisposable
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -90,13 +91,15 @@ internal sealed partial class Subscription(
         }
         else
         {
-            await DeliverAsync(BackplaneMessage.FromByteArray(change.Value.ToArray())).ConfigureAwait(false);
+            var message = BackplaneMessage.FromByteArray(change.Value.ToArray());
+            await DeliverAsync(message).ConfigureAwait(false);
+            lateReads?.ExpireLater(message.CacheKey, message.Timestamp);
         }
 
         handled = change.Kind == KevaChangeKind.Set ? change.Revision : 0;
     }
 
-    private ValueTask DeliverAsync(BackplaneMessage message) => options.IncomingMessageHandlerAsync?.Invoke(message) ?? default;
+    public ValueTask DeliverAsync(BackplaneMessage message) => options.IncomingMessageHandlerAsync?.Invoke(message) ?? default;
 
     /// <summary>Returns the revision from which to watch.</summary>
     private async Task<long> RecoverAsync(CancellationToken cancellation)
@@ -116,7 +119,8 @@ internal sealed partial class Subscription(
     {
         try
         {
-            await entries.ExpireAsync(DeliverAsync, cancellation).ConfigureAwait(false);
+            lateReads?.ExpireLater(key: null, client.Runtime.Clock.GetUtcNow().UtcTicks);
+            await entries.ExpireAllAsync(DeliverAsync, cancellation).ConfigureAwait(false);
             LogExpired(Key);
         }
         catch (InvalidOperationException exception) when (exception is not ObjectDisposedException)

@@ -73,7 +73,7 @@ internal sealed class Call
 
     public void OnAnswer()
     {
-        if (doubt is null && Request.Idempotency is { } number)
+        if (doubt is null && Request is { NeedsIdempotencyKey: true, Idempotency: { } number })
         {
             numbering.MarkAnswered(number);
         }
@@ -134,7 +134,12 @@ internal sealed class Call
             ? unknown.Message
             : $"{unknown.Message.TrimEnd('.')}. Another attempt was refused{(refusal.Status > 0 ? $" with {refusal.Code}" : "")}: "
                 + refusal.Message;
-        return new(unknown.Code, message, unknown.InnerException) { Status = unknown.Status, MayHaveTakenEffect = true };
+        return new(unknown.Code, message, unknown.InnerException)
+        {
+            Status = unknown.Status,
+            MayHaveTakenEffect = true,
+            Unsettled = UnsettledWrite.Of(Request),
+        };
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Keva.Extensions.Caching;
 
 /// <summary>Implements .NET's distributed cache. Each entry is stored as a Keva key that expires.</summary>
-internal sealed class KevaCache : IBufferDistributedCache, INotifyCollectionChanged
+internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
 {
     /// <summary>Over a slow network, sending an entry that is longer than this may exceed the timeout of a call.</summary>
     private const int LargeEntryBytes = 16 * 1024;
@@ -24,6 +24,9 @@ internal sealed class KevaCache : IBufferDistributedCache, INotifyCollectionChan
     private readonly ClusterCircuitBreaker reads;
     private readonly ClusterCircuitBreaker writes;
     private readonly KevaCache onCallingThread;
+
+    // The object that the application has. Its blocking copy raises the events there.
+    private readonly KevaCache original;
 
     public KevaCache(KevaClient client, KevaCacheOptions options, TimeProvider clock, ILogger? logger = null)
     {
@@ -41,7 +44,11 @@ internal sealed class KevaCache : IBufferDistributedCache, INotifyCollectionChan
             () => CollectionChanged?.Invoke(this, new NotifyCollectionChangedEventArgs(NotifyCollectionChangedAction.Reset)),
             clock,
             logger ?? NullLogger.Instance);
+        original = this;
         onCallingThread = new KevaCache(this);
+
+        // A split entry takes two requests.
+        MaxReadTime = 2 * (options.Timeout < TimeSpan.FromHours(1) ? options.Timeout : TimeSpan.FromHours(1));
     }
 
     /// <summary>Creates a blocking copy of <paramref name="other"/>. The copy does its work on the calling thread.</summary>
@@ -54,11 +61,18 @@ internal sealed class KevaCache : IBufferDistributedCache, INotifyCollectionChan
         lateRemovals = other.lateRemovals;
         reads = other.reads;
         writes = other.writes;
+        original = other;
         onCallingThread = this;
     }
 
     /// <summary>Raised after late removals. Keva.FusionCache listens, so that other instances drop their copies.</summary>
     public event NotifyCollectionChangedEventHandler? CollectionChanged;
+
+    public event EventHandler<CacheFailure>? ReadFailed;
+
+    public event EventHandler<CacheFailure>? SetFailed;
+
+    public TimeSpan MaxReadTime { get; }
 
     public byte[]? Get(string key) => Blocking.Wait(() => onCallingThread.GetAsync(key));
 
@@ -100,10 +114,19 @@ internal sealed class KevaCache : IBufferDistributedCache, INotifyCollectionChan
         var now = clock.GetUtcNow();
         var lifetime = CacheLifetime.FromOptions(options, now);
         var entry = CacheEntry.Write(lifetime, value);
-        await writes
-            .CallAsync(() => StoreAsync(keys.KeyOf(key), entry, lifetime.TtlAt(now), token), isLong: entry.Length > LargeEntryBytes)
-            .ConfigureAwait(false);
-        lateRemovals.Cancel(keys.KeyOf(key));
+        try
+        {
+            await writes
+                .CallAsync(() => StoreAsync(keys.KeyOf(key), entry, lifetime.TtlAt(now), token), isLong: entry.Length > LargeEntryBytes)
+                .ConfigureAwait(false);
+            lateRemovals.Cancel(keys.KeyOf(key));
+        }
+        catch (Exception exception) when (exception is KevaException or OperationCanceledException)
+        {
+            var error = exception as KevaException;
+            original.SetFailed?.Invoke(original, new CacheFailure(key, error) { Settle = client.SettlerOf(error) });
+            throw;
+        }
     }
 
     public void Refresh(string key) => Blocking.Wait(() => onCallingThread.RefreshAsync(key));
@@ -142,7 +165,17 @@ internal sealed class KevaCache : IBufferDistributedCache, INotifyCollectionChan
     private async Task<ReadOnlyMemory<byte>?> ReadAsync(string key, CancellationToken token)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var stored = await reads.CallAsync(() => LoadAsync(keys.KeyOf(key), token)).ConfigureAwait(false);
+        KevaEntry? stored;
+        try
+        {
+            stored = await reads.CallAsync(() => LoadAsync(keys.KeyOf(key), token)).ConfigureAwait(false);
+        }
+        catch (KevaException exception)
+        {
+            original.ReadFailed?.Invoke(original, new CacheFailure(key, exception));
+            throw;
+        }
+
         if (stored is null || CacheEntry.Read(stored.Value) is not { } entry)
         {
             return null;

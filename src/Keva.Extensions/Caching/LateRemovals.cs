@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Keva.Client;
 using Microsoft.Extensions.Logging;
 
@@ -21,7 +20,7 @@ internal sealed partial class LateRemovals(Func<string, Task> remove, Action onR
     // The number tells a key's latest removal from an earlier one.
     private readonly ConcurrentDictionary<string, long> pending = new(StringComparer.Ordinal);
     private long lastNumber;
-    private bool isRetrying;
+    private RetryLoop? retries;
     private bool hasOverflowed;
 
     public bool IsPending(string key) => pending.ContainsKey(key);
@@ -35,42 +34,14 @@ internal sealed partial class LateRemovals(Func<string, Task> remove, Action onR
         }
 
         pending[key] = Interlocked.Increment(ref lastNumber);
-        if (!Interlocked.Exchange(ref isRetrying, true))
-        {
-            _ = RetryAsync();
-        }
+        LazyInitializer.EnsureInitialized(ref retries, () => new RetryLoop(RemovePendingAsync, RetryInterval, clock)).Owe();
     }
 
     /// <summary>Call this when the key was written or removed after all.</summary>
     public void Cancel(string key) => pending.TryRemove(key, out _);
 
-    private async Task RetryAsync()
-    {
-        // The retries outlive the failed call, so keep them out of that call's trace.
-        Activity.Current = null;
-        try
-        {
-            do
-            {
-                await Task.Delay(RetryInterval, clock).ConfigureAwait(false);
-                if (await RemovePendingAsync().ConfigureAwait(false))
-                {
-                    Volatile.Write(ref hasOverflowed, false);
-                    onRemoved();
-                }
-
-                Interlocked.Exchange(ref isRetrying, false);
-            }
-            while (!pending.IsEmpty && !Interlocked.Exchange(ref isRetrying, true));
-        }
-        catch (ObjectDisposedException)
-        {
-            // The application has ended.
-        }
-    }
-
-    /// <summary>Stops at the first failure. Returns whether any key was removed.</summary>
-    private async Task<bool> RemovePendingAsync()
+    /// <summary>Stops at the first failure.</summary>
+    private async Task RemovePendingAsync()
     {
         var hasRemoved = false;
         try
@@ -80,12 +51,14 @@ internal sealed partial class LateRemovals(Func<string, Task> remove, Action onR
                 await Task.WhenAll(chunk.Select(RemoveAsync)).ConfigureAwait(false);
             }
         }
-        catch (KevaException)
+        finally
         {
-            // The circuit breaker or the client has logged the reason.
+            if (hasRemoved)
+            {
+                Volatile.Write(ref hasOverflowed, false);
+                onRemoved();
+            }
         }
-
-        return hasRemoved;
 
         async Task RemoveAsync(KeyValuePair<string, long> removal)
         {

@@ -119,7 +119,9 @@ public sealed class KevaLock : IKevaLock
             try
             {
                 var (fence, isOver) = await WaitAsync(requester, template, own, wait, began, cancellation).ConfigureAwait(false);
-                taken = fence is { } number ? new KevaLock(own, number) : null;
+
+                // A grant may arrive after its lease, for example in a process that was paused.
+                taken = fence is { } number && own.TimeLeft > TimeSpan.Zero ? new KevaLock(own, number) : null;
                 if (taken is not null || isOver)
                 {
                     return taken;

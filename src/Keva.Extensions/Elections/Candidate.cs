@@ -27,12 +27,7 @@ internal sealed partial class Candidate(
             {
                 await using var lease = await asking.TryAcquireLockAsync(name, wanted, stop).ConfigureAwait(false);
                 lastError = null;
-
-                // A process that was paused may read a grant that is over.
-                if (lease!.TimeLeft > TimeSpan.Zero)
-                {
-                    await LeadAsync(lease, stop).ConfigureAwait(false);
-                }
+                await LeadAsync(lease!, stop).ConfigureAwait(false);
             }
             catch (KevaException exception)
             {

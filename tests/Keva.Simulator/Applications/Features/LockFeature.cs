@@ -47,6 +47,7 @@ internal sealed class LockFeature(ApplicationWorld world, TimeSpan lease) : Feat
         await using var held = await instance.Client.TryAcquireLockAsync(Lock, options, instance.Stopping);
         if (held is not null)
         {
+            Require(held.TimeLeft > TimeSpan.Zero, "a lock is held when it is returned", $"{instance} gets the fence {held.Fence} too late");
             await HoldAsync(new Holder(instance, Lock, held.Fence, held.LostToken), () => instance.SleepAsync(4, instance.Stopping));
         }
     }

@@ -10,7 +10,7 @@ using static Keva.Simulator.Rules.Rule;
 
 namespace Keva.Simulator.Applications;
 
-/// <summary>Instances of an application use all features under random faults. Then the faults end, and each feature is judged.</summary>
+/// <summary>Instances of an application use some features under random faults. Then the faults end, and each feature is judged.</summary>
 internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan plan)
 {
     /// <summary>The time that the manual gives applications after the cluster is back.</summary>
@@ -45,6 +45,9 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
     private void Run()
     {
         Cluster.Log(plan.ToString());
+
+        // One feature's requests can hide another feature's fault, for example by moving the client to a good node.
+        features.RemoveAll(feature => feature is not WatchFeature && random.Chance(0.45));
         features.AddRange([health, load]);
         LayOutNetwork();
         Enumerable.Range(1, plan.Instances).ToList().ForEach(Start);

@@ -77,7 +77,7 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
         }
     }
 
-    /// <summary>Repeats a <c>RemoveByTag</c> or a <c>Clear</c> for all instances. Its time is the present, so it undoes no later one.</summary>
+    /// <summary>Repeats a <c>RemoveByTag</c> or a <c>Clear</c> with the present time, which undoes no later removal.</summary>
     public ValueTask RemoveTagAgainAsync(string tag)
     {
         var names = options.InternalStrings;

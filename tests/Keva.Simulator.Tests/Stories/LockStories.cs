@@ -47,7 +47,8 @@ public sealed class LockStories
     {
         var (holder, waiter) = (world.Start(), world.Start());
         var held = Acquire(holder, LongLease);
-        var waiting = waiter.Begin(() => waiter.Client.TryAcquireLockAsync("import", LongLease with { TimeToLive = TimeSpan.FromSeconds(2) }));
+        var shortLease = LongLease with { TimeToLive = TimeSpan.FromSeconds(2) };
+        var waiting = waiter.Begin(() => waiter.Client.TryAcquireLockAsync("import", shortLease));
         world.Wait(0.1);
 
         waiter.Pause(TimeSpan.FromSeconds(4));

@@ -21,14 +21,15 @@ public sealed class QueueStories
     });
 
     [Fact]
-    public void A_failing_job_is_retried_with_backoff_and_becomes_a_dead_letter_with_its_last_error() => ApplicationStory.Run(static world =>
+    public void A_failing_job_is_retried_with_backoff_and_becomes_a_dead_letter_with_its_error() => ApplicationStory.Run(static world =>
     {
         var worker = new Worker(world, static (job, _) => throw new IOException($"failure {job.Attempt}"), new() { MaxAttempts = 4 });
 
         var id = worker.Add("job");
         world.Wait(20);
 
-        Assert.Equal([(id, 1, 0), (id, 2, 1), (id, 3, 3), (id, 4, 7)], worker.Begun.Select(one => (one.Job.Id, one.Job.Attempt, one.Second)));
+        Assert.Equal(
+            [(id, 1, 0), (id, 2, 1), (id, 3, 3), (id, 4, 7)], worker.Begun.Select(one => (one.Job.Id, one.Job.Attempt, one.Second)));
         Assert.Equal(["\"job\""], worker.List($"dead/{id}"));
         Assert.StartsWith("IOException: failure 4\nFailed at: 2", Assert.Single(worker.List("errors/")), StringComparison.Ordinal);
     });
@@ -56,7 +57,8 @@ public sealed class QueueStories
         world.Wait(1);
 
         world.Operator.Spread("");
-        world.Terminal.Await("the move ends", () => world.Cluster.Running.All(node => node.Spaces.Table.StoredLayout is { IsSettled: true }));
+        world.Terminal.Await(
+            "the move ends", () => world.Cluster.Running.All(node => node.Spaces.Table.StoredLayout is { IsSettled: true }));
         Enumerable.Range(0, 20).ToList().ForEach(number => worker.Add("after", TimeSpan.FromSeconds(number % 2)));
         world.Wait(5);
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Keva.Simulator.Applications;
 
-/// <summary>Injects one <see cref="ApplicationFault"/> after the other. Faults of links, instances and nodes overlap with the rest.</summary>
+/// <summary>Injects one <see cref="ApplicationFault"/> after the other. Faults of links, instances and nodes overlap.</summary>
 /// <param name="start">Starts the instance with this number.</param>
 internal sealed class ApplicationFaults(ApplicationWorld world, ApplicationPlan plan, HealthFeature health, Action<int> start)
 {
@@ -68,7 +68,8 @@ internal sealed class ApplicationFaults(ApplicationWorld world, ApplicationPlan 
                 world.Operator.WhileDown(Cluster.Machines, () => Expect(HealthStatus.Unhealthy, time));
                 break;
             case ApplicationFault.LostMajority:
-                world.Operator.WhileDown(Cluster.Machines.Except([random.Pick(Cluster.Machines)]), () => Expect(HealthStatus.Unhealthy, time));
+                var survivor = random.Pick(Cluster.Machines);
+                world.Operator.WhileDown(Cluster.Machines.Except([survivor]), () => Expect(HealthStatus.Unhealthy, time));
                 break;
             case ApplicationFault.FrozenNode:
                 world.Operator.WhileFrozen([random.Pick(Cluster.Machines)], () => world.Dispatcher.AdvanceBy(time));

@@ -96,7 +96,7 @@ internal sealed class Instance
         return true;
     });
 
-    /// <summary>Repeats a step with random pauses, until the instance stops. Only a <see cref="KevaException"/> may leave the step.</summary>
+    /// <summary>Repeats a step with random pauses, until the instance stops. The step may throw only the client's errors.</summary>
     public void Repeat(double maxPauseSeconds, Func<Task> step)
     {
         Host.Post(() => loops.Add(FailRunOnErrorAsync(RepeatAsync())));

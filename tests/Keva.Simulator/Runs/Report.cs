@@ -34,7 +34,8 @@ internal static class Report
             + $"{counts.Steps:N0} steps, {counts.Messages:N0} messages");
         var load = counts.Requests > 0
             ? FormattableString.Invariant($"{counts.Requests:N0} requests of applications")
-            : FormattableString.Invariant($"{counts.Operations:N0} operations ({totals.Served:N0} served, {totals.Open:N0} of unknown outcome)");
+            : FormattableString.Invariant(
+                $"{counts.Operations:N0} operations ({totals.Served:N0} served, {totals.Open:N0} of unknown outcome)");
         yield return string.Create(CultureInfo.InvariantCulture, $"{load}, {counts.Elections:N0} elections");
         yield return string.Create(
             CultureInfo.InvariantCulture,

@@ -67,7 +67,8 @@ internal sealed class CacheFeature(ApplicationWorld world) : Feature
         var entry = instance.Random.Pick(own);
         var isSet = ++entry.Version == 1 || instance.Random.Chance(0.6);
         instance.Log($"{(isSet ? "sets" : "removes")} {entry}");
-        await (isSet ? cache.SetAsync(entry.Key, entry.Version, new FusionCacheEntryOptions(entry.Duration), entry.HasTag ? [entry.Key] : null)
+        var options = new FusionCacheEntryOptions(entry.Duration);
+        await (isSet ? cache.SetAsync(entry.Key, entry.Version, options, entry.HasTag ? [entry.Key] : null)
             : entry.HasTag ? cache.RemoveByTagAsync(entry.Key)
             : cache.RemoveAsync(entry.Key));
     }

@@ -32,11 +32,13 @@ internal abstract class Feature
         List<KevaPage> pages = [];
         while (pages is [] or [.., { Next: not null }])
         {
-            pages.Add(await client.ListPageAsync(new() { Prefix = prefix, WithValues = true, After = pages.LastOrDefault()?.Next }, cancellation));
+            var range = new KevaRange { Prefix = prefix, WithValues = true, After = pages.LastOrDefault()?.Next };
+            pages.Add(await client.ListPageAsync(range, cancellation));
         }
 
         return (pages.SelectMany(page => page.Keys).ToDictionary(key => key.Key), pages[0].Revision);
     }
 
-    protected static Dictionary<string, KevaKey> List(Instance judge, string prefix) => judge.Call(() => ListAsync(judge.Client, prefix)).Keys;
+    protected static Dictionary<string, KevaKey> List(Instance judge, string prefix) =>
+        judge.Call(() => ListAsync(judge.Client, prefix)).Keys;
 }

@@ -47,15 +47,15 @@ internal sealed class LockFeature(ApplicationWorld world, TimeSpan lease) : Feat
         await using var held = await instance.Client.TryAcquireLockAsync(Lock, options, instance.Stopping);
         if (held is not null)
         {
-            Require(held.TimeLeft > TimeSpan.Zero, "a lock is held when it is returned", $"{instance} gets the fence {held.Fence} too late");
+            Require(held.TimeLeft > TimeSpan.Zero, "a lock is held when it is returned", $"{instance} gets {held.Fence} too late");
             await HoldAsync(new Holder(instance, Lock, held.Fence, held.LostToken), () => instance.SleepAsync(4, instance.Stopping));
         }
     }
 
-    private Task LeadAsync(Instance instance, long fence, CancellationToken lost) => HoldAsync(new(instance, Election, fence, lost), async () =>
+    private Task LeadAsync(Holder leader) => HoldAsync(leader, async () =>
     {
-        await instance.SleepAsync(40, lost);
-        await Task.Delay(world.IsQuiet ? Timeout.InfiniteTimeSpan : TimeSpan.Zero, instance.Clock, lost);
+        await leader.Instance.SleepAsync(40, leader.Lost);
+        await Task.Delay(world.IsQuiet ? Timeout.InfiniteTimeSpan : TimeSpan.Zero, leader.Instance.Clock, leader.Lost);
         throw new InvalidOperationException("The leader resigns.");
     });
 
@@ -83,6 +83,7 @@ internal sealed class LockFeature(ApplicationWorld world, TimeSpan lease) : Feat
 
     private sealed class Leader(LockFeature feature, Instance instance) : IKevaLeader
     {
-        public Task LeadAsync(long fence, CancellationToken cancellationToken) => feature.LeadAsync(instance, fence, cancellationToken);
+        public Task LeadAsync(long fence, CancellationToken cancellationToken) =>
+            feature.LeadAsync(new Holder(instance, Election, fence, cancellationToken));
     }
 }

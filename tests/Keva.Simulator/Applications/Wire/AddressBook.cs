@@ -37,7 +37,8 @@ internal sealed class AddressBook(SimulatedCluster cluster, SeededRandom random)
 
     public static Destination NodeOf(SimulatedMachine machine) => new(machine.Process?.Front);
 
-    public static string UrlsOf(IEnumerable<SimulatedMachine> machines) => string.Join(',', machines.Select(one => $"http://{one.Name}:3800"));
+    public static string UrlsOf(IEnumerable<SimulatedMachine> machines) =>
+        string.Join(',', machines.Select(one => $"http://{one.Name}:3800"));
 
     public static string ForwardedUrlOf(SimulatedMachine machine) => $"http://{AddressOf(Forwarded, machine.Number)}:3800";
 

@@ -33,12 +33,12 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
 
     public static SeedResult Run(WorkerJob job, CapturedThreadPool pool, Action<string>? trace)
     {
-        var random = new SeededRandom((int)SplitMix64.Mix((ulong)job.Seed));
-        var plan = ApplicationPlan.Draw(random);
+        var chance = new SeededRandom((int)SplitMix64.Mix((ulong)job.Seed));
+        var drawn = ApplicationPlan.Draw(chance);
         var script = job.Script?.Load<Action<ApplicationWorld>>();
-        var nodes = script is null ? plan.DrawCluster(random) : SimulationPlan.OfScript(founders: 3, joiners: 0, DefaultSettings.Value);
+        var nodes = script is null ? drawn.DrawCluster(chance) : SimulationPlan.OfScript(founders: 3, joiners: 0, DefaultSettings.Value);
         var cluster = new SimulatedCluster(job.Seed, trace, nodes) { World = { Pool = pool }, Trace = { KeepsSteps = false } };
-        script ??= world => new ApplicationRun(world, plan).Run();
+        script ??= started => new ApplicationRun(started, drawn).Run();
         return SeedRun.Run(cluster, _ => script(new ApplicationWorld(cluster))) with { HasApplications = true };
     }
 
@@ -57,6 +57,7 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
 
         world.IsQuiet = true;
         new LivenessChecker(Cluster, random.Fork()).Heal();
+        Cluster.Running.ToList().ForEach(process => process.Host.ClockOffset = TimeSpan.Zero);
         world.Operator.WaitUntilReady();
         Cluster.Log("the cluster is back");
         world.Wait(RecoverySeconds);

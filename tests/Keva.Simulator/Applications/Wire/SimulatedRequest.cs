@@ -178,6 +178,10 @@ internal sealed class SimulatedRequest(
 
     private sealed class Body(SimulatedRequest request) : StreamContent(request.content.Reader.AsStream(leaveOpen: true))
     {
+        // For a derived class, StreamContent would ignore the token.
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken) =>
+            request.content.Reader.CopyToAsync(stream, cancellationToken);
+
         protected override void Dispose(bool disposing)
         {
             request.Close();

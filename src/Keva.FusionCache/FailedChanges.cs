@@ -96,7 +96,10 @@ internal sealed partial class FailedChanges
         Volatile.Write(ref hasOverflowed, false);
     }
 
-    /// <summary>Repeating the set could overwrite another instance's newer value. A removal is always safe.</summary>
+    /// <summary>
+    /// Repeating the set could overwrite another instance's newer value. A removal is always safe. But each instance keeps its own copy of
+    /// a value that never fits. Otherwise the instances would keep dropping each other's copies.
+    /// </summary>
     private async Task DropAsync(KeyValuePair<string, FailedSet> failed)
     {
         var (sharedKey, set) = failed;
@@ -109,7 +112,7 @@ internal sealed partial class FailedChanges
         }
         else if (isShared || !set.DidNotFit)
         {
-            // Each instance keeps its own copy of a value that never fits. Otherwise they would keep dropping each other's copies.
+            await entries.ForgetAsync(set.Key).ConfigureAwait(false);
             await (isShared ? shared.RemoveAsync(sharedKey) : Task.CompletedTask).ConfigureAwait(false);
             await send(BackplaneMessage.ToByteArray(LocalEntries.ExpiryOf(set.Key, clock.GetUtcNow().UtcTicks))).ConfigureAwait(false);
         }

@@ -53,6 +53,12 @@ internal sealed class LateReads
             (now, due, recent) = (due, recent, new Period());
         }
 
+        if (entries.Cache.DistributedCache is not IObservableCache)
+        {
+            // The application has Keva's cache, but has not given it to FusionCache.
+            return;
+        }
+
         if (due.AllBefore > 0 || due.Keys.Count > 0)
         {
             loop.Owe();

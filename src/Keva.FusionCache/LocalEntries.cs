@@ -47,7 +47,7 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
 
         foreach (var key in Keys)
         {
-            await (IsSharedTag(key) ? ForgetTagAsync(key) : cache.ExpireAsync(NameOf(key), OnlyHere, cancellation)).ConfigureAwait(false);
+            await (IsSharedTag(key) ? ForgetAsync(key) : cache.ExpireAsync(NameOf(key), OnlyHere, cancellation)).ConfigureAwait(false);
         }
 
         // A missed message may have been another instance's Clear. FusionCache reads the time of a clearing only once by itself.
@@ -57,11 +57,12 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
         }
     }
 
+    /// <summary>The messages also make FusionCache give up its own recovery of these entries.</summary>
     public async Task ExpireAllBeforeAsync(long timestamp, Func<BackplaneMessage, ValueTask> deliver)
     {
         foreach (var key in Keys)
         {
-            await (IsSharedTag(key) ? ForgetTagAsync(key) : deliver(ExpiryOf(key, timestamp))).ConfigureAwait(false);
+            await (IsSharedTag(key) ? ForgetAsync(key) : deliver(ExpiryOf(key, timestamp))).ConfigureAwait(false);
         }
     }
 
@@ -88,12 +89,12 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
             : Cache.RemoveByTagAsync(tag, quietly);
     }
 
+    /// <summary>Removes the local copy. If the copy only expired, FusionCache could write it back to the shared cache, as new.</summary>
+    public ValueTask ForgetAsync(string key) => Cache.RemoveAsync(NameOf(key), OnlyHere);
+
     private string NameOf(string key) => key[Names.Prefix.Length..];
 
     private bool IsSharedTag(string key) => Names.TagOf(key) is not null && !options.DisableTagging && Cache.HasDistributedCache;
-
-    /// <summary>If the tag's entry only expired and the next read failed, FusionCache would write the old time back.</summary>
-    private ValueTask ForgetTagAsync(string key) => Cache.RemoveAsync(NameOf(key), OnlyHere);
 
     private async Task ReadTagAgainAsync(string key, Func<BackplaneMessage, ValueTask> deliver, bool throws)
     {

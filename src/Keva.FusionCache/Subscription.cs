@@ -119,7 +119,13 @@ internal sealed partial class Subscription(
     {
         try
         {
-            lateReads?.ExpireLater(key: null, client.Runtime.Clock.GetUtcNow().UtcTicks);
+            if (entries.Cache.DistributedCache is IObservableCache)
+            {
+                var now = client.Runtime.Clock.GetUtcNow().UtcTicks;
+                lateReads?.ExpireLater(key: null, now);
+                await entries.ExpireAllBeforeAsync(now, DeliverAsync).ConfigureAwait(false);
+            }
+
             await entries.ExpireAllAsync(DeliverAsync, cancellation).ConfigureAwait(false);
             LogExpired(Key);
         }

@@ -125,6 +125,23 @@ public sealed class CacheStories
     });
 
     [Fact]
+    public void A_refused_value_that_was_removed_by_its_tag_is_not_written_when_there_is_room() => ApplicationStory.Run(static world =>
+    {
+        var (writer, reader) = StartWithOldPrice(world);
+        Change(writer, cache => cache.RemoveAsync("price"));
+        world.Operator.SetStoreFull(true);
+        Set(writer, "price", "refused");
+        Change(writer, cache => cache.RemoveByTagAsync("prices"));
+        world.Wait(1);
+
+        world.Operator.SetStoreFull(false);
+        world.Wait(1);
+        reader.Call(() => reader.Client.DeletePrefixAsync("backplane/"));
+
+        AssertGoneSoon(world, "refused", writer, reader);
+    });
+
+    [Fact]
     public void A_failed_set_removes_no_entry_of_another_user_of_the_cache() => ApplicationStory.Run(static world =>
     {
         var (instance, _) = StartWithOldPrice(world);

@@ -38,6 +38,9 @@ internal sealed class AttemptMonitor : IDisposable
     /// <summary>The buffered answer to a copy. The monitor has then cancelled the attempt.</summary>
     public HttpResponseMessage? Answer { get; private set; }
 
+    /// <summary>Why a node has refused the copy of a read for now. That says more than the silence of the attempt.</summary>
+    public KevaException? RefusalOfCopy { get; private set; }
+
     /// <summary>Returns null if there is no way around the node.</summary>
     /// <param name="cancellation">Cancels the attempt.</param>
     public static AttemptMonitor? Start(
@@ -115,6 +118,11 @@ internal sealed class AttemptMonitor : IDisposable
             {
                 await response.Content.LoadIntoBufferAsync(end).ConfigureAwait(false);
                 EndAttempt(response);
+            }
+            else if (!attempt.Request.IsWrite)
+            {
+                var refusal = (await Refusal.ReadAsync(response, end).ConfigureAwait(false)).ToException();
+                RefusalOfCopy = refusal.IsTransient ? refusal : RefusalOfCopy;
             }
         }
         catch (Exception exception) when (NodeFailure.IsOrdinary(exception))

@@ -51,7 +51,8 @@ internal sealed class AttemptRunner(KnownNodes nodes, NodeConnections connection
 
             node.OnBreak();
             var waited = clock.GetElapsedTime(began);
-            return (default, NodeFailure.Of(node, exception, waited < timeLimit ? waited : timeLimit));
+            var failure = NodeFailure.Of(node, exception, waited < timeLimit ? waited : timeLimit);
+            return (default, monitor?.RefusalOfCopy is { } refusal ? failure with { Error = refusal } : failure);
         }
         finally
         {

@@ -123,6 +123,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <summary>Returns a call after which the failed write can no longer happen; null if no such call is needed.</summary>
     internal Func<Task>? SettlerOf(KevaException? error) => error?.Unsettled is { } write ? () => write.SettleAsync(requester) : null;
 
+    /// <summary>Whether the cluster reports room, and has not just refused a write of this client for lack of room.</summary>
+    internal async Task<bool> HasRoomAsync(CancellationToken cancellation) => requester.Access.MissingRoom is null
+        && FullStore.Describe(await requester.ReadClusterAsync(cancellation).ConfigureAwait(false)) is null;
+
     /// <inheritdoc cref="Requester.ReadNodeTimeAsync"/>
     internal ValueTask<DateTimeOffset?> ReadNodeTimeAsync(CancellationToken cancellation) => requester.ReadNodeTimeAsync(cancellation);
 

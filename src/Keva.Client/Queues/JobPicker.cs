@@ -3,7 +3,8 @@ namespace Keva.Client.Queues;
 /// <summary>What a worker learns from trying a job.</summary>
 /// <param name="LostRace">Whether another worker had claimed the job.</param>
 /// <param name="SkipFor">How long this worker should leave the job alone.</param>
-internal readonly record struct JobOutcome(bool LostRace, TimeSpan SkipFor);
+/// <param name="LacksRoom">Whether the worker may try the job earlier if the store has room again.</param>
+internal readonly record struct JobOutcome(bool LostRace, TimeSpan SkipFor, bool LacksRoom = false);
 
 /// <summary>
 /// Chooses the job that a worker tries to claim next. If all workers took the oldest job, all but one would lose each race. So after a
@@ -65,7 +66,7 @@ internal sealed class JobPicker(TakenJobs taken, TimeProvider clock, Random rand
     {
         lock (gate)
         {
-            taken.End(job, outcome.SkipFor);
+            taken.End(job, outcome.SkipFor, outcome.LacksRoom);
             if (outcome.LostRace)
             {
                 // The winner will also take the following jobs, so the rest of the list is useless.

@@ -62,7 +62,8 @@ internal sealed class JobRunner(WorkerContext context, JobPicker picker, Func<Jo
         catch (KevaException exception) when (exception.Code is JobClaimer.StoreFull or "value_too_large" or "key_too_large")
         {
             // The time grows, so that even many such jobs at the head cannot keep the worker from the jobs behind them.
-            outcome = new JobOutcome(LostRace: false, Backoff(context.Options.ClaimTime, job.Stored.Version));
+            var pause = Backoff(context.Options.ClaimTime, job.Stored.Version);
+            outcome = new JobOutcome(LostRace: false, pause, LacksRoom: exception.Code == JobClaimer.StoreFull);
             context.Log.LogSkipped(job.Id, Keys.Name, outcome.SkipFor, exception.Message);
             return null;
         }

@@ -6,7 +6,10 @@ namespace Keva.Client.Queues;
 /// <summary>A worker's loop: finds free jobs, and starts them. Only the jobs run concurrently, so the loop's state needs no lock.</summary>
 internal sealed class QueueWorker
 {
+    private static readonly TimeSpan RoomCheckInterval = TimeSpan.FromSeconds(3);
+
     private readonly WorkerContext context;
+    private readonly TakenJobs taken;
     private readonly QueueScanner scanner;
     private readonly JobPicker picker;
     private readonly JobRunner runner;
@@ -15,6 +18,7 @@ internal sealed class QueueWorker
     // One task for each job that counts towards the concurrency.
     private readonly List<Task> busy = [];
     private volatile bool needsSolitude;
+    private long roomCheckedAt;
 
     // Cancels the handlers.
     private CancellationToken interruption;
@@ -22,7 +26,7 @@ internal sealed class QueueWorker
     public QueueWorker(WorkerContext context, Func<JobClaim, CancellationToken, Task> handler)
     {
         this.context = context;
-        var taken = new TakenJobs(context.Clock);
+        taken = new TakenJobs(context.Clock);
         scanner = new QueueScanner(context, taken);
         picker = new JobPicker(taken, context.Clock, context.Runtime.Random);
         runner = new JobRunner(context, picker, handler);
@@ -104,13 +108,28 @@ internal sealed class QueueWorker
 
     private async Task<QueueScan> ScanAsync(QueueWatch watch, CancellationToken stop)
     {
+        await CheckRoomAsync(stop).ConfigureAwait(false);
         watch.Reset();
         var followed = scanner.TryFollow(watch, picker.Wanted);
 
         // The watch may have reported only the first half of a job's move, so only a list proves that the queue is empty.
-        return followed is null || (StopsWhenEmpty && followed.IsEmpty)
+        var scan = followed is null || (StopsWhenEmpty && followed.IsEmpty)
             ? await scanner.ListAsync(picker.Wanted, stop).ConfigureAwait(false)
             : followed;
+        return taken.WaitsForRoom && scan.RescanAfter > RoomCheckInterval ? scan with { RescanAfter = RoomCheckInterval } : scan;
+    }
+
+    /// <summary>In a full store, the worker skips a job for up to an hour. That time ends when the store has room.</summary>
+    private async Task CheckRoomAsync(CancellationToken stop)
+    {
+        if (taken.WaitsForRoom && context.Client is KevaClient client && context.Clock.GetElapsedTime(roomCheckedAt) >= RoomCheckInterval)
+        {
+            roomCheckedAt = context.Clock.GetTimestamp();
+            if (await client.HasRoomAsync(stop).ConfigureAwait(false))
+            {
+                taken.OnRoom();
+            }
+        }
     }
 
     /// <summary>

@@ -12,6 +12,19 @@ internal sealed class TakenJobs(TimeProvider clock)
 
     // By key, because a job's next attempt has the same id, and need not wait.
     private readonly Dictionary<string, TimeSpan> skippedUntil = new(StringComparer.Ordinal);
+    private readonly HashSet<string> lackingRoom = new(StringComparer.Ordinal);
+
+    /// <summary>Whether the worker skips jobs because the store was full.</summary>
+    public bool WaitsForRoom
+    {
+        get
+        {
+            lock (gate)
+            {
+                return lackingRoom.Count > 0;
+            }
+        }
+    }
 
     private TimeSpan Uptime => clock.GetElapsedTime(began);
 
@@ -33,12 +46,29 @@ internal sealed class TakenJobs(TimeProvider clock)
         }
     }
 
-    public void End(ListedJob job, TimeSpan skipFor)
+    public void End(ListedJob job, TimeSpan skipFor, bool lacksRoom = false)
     {
         lock (gate)
         {
             runningIds.Remove(job.Id);
             Skip(job, skipFor);
+            if (lacksRoom)
+            {
+                lackingRoom.Add(job.Stored.Key);
+            }
+        }
+    }
+
+    public void OnRoom()
+    {
+        lock (gate)
+        {
+            foreach (var key in lackingRoom)
+            {
+                skippedUntil.Remove(key);
+            }
+
+            lackingRoom.Clear();
         }
     }
 
@@ -58,6 +88,7 @@ internal sealed class TakenJobs(TimeProvider clock)
             var now = Uptime;
             foreach (var (key, _) in skippedUntil.Where(skip => skip.Value <= now))
             {
+                lackingRoom.Remove(key);
                 skippedUntil.Remove(key);
             }
         }

@@ -66,6 +66,21 @@ public sealed class QueueStories
         Assert.Equal("21", worker.Instance.Call(() => worker.Instance.Client.GetAsync("sold"))?.Text);
     });
 
+    [Fact]
+    public void A_job_that_was_skipped_in_a_full_store_runs_soon_after_there_is_room() => ApplicationStory.Run(static world =>
+    {
+        var worker = new Worker(world, static (job, _) => job.FinishAsync(new() { Then = [KevaCommand.Set("report", new byte[1000])] }));
+        worker.Add("job", TimeSpan.FromSeconds(1));
+        world.Operator.SetStoreFull(true);
+        world.Wait(110);
+        Assert.Equal(4, worker.Begun.Count);
+
+        world.Operator.SetStoreFull(false);
+        world.Wait(15);
+
+        Assert.Empty(worker.List(""));
+    });
+
     private sealed class Worker
     {
         private readonly KevaQueue<string> queue;

@@ -80,6 +80,9 @@ internal sealed class ApplicationFaults(ApplicationWorld world, ApplicationPlan 
             case ApplicationFault.RollingRestart when !plan.HasNodeFaults:
                 world.Operator.RestartInTurn();
                 break;
+            case ApplicationFault.ReplacedNode when plan is { HasNodeFaults: false, HasRestore: false }:
+                world.Operator.Replace(random.Pick(Cluster.Machines), () => world.Dispatcher.AdvanceBy(time));
+                break;
             case ApplicationFault.BalancerRestart when plan.Given >= GivenAddresses.Balancer:
                 RestartBalancer(time);
                 break;

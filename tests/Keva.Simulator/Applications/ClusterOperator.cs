@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Api;
 using Keva.Node.Gateway;
+using Keva.Node.Placement.Removals;
 using Keva.Node.Platform.Security;
 using Keva.Node.Service;
 using Keva.Simulator.Losses;
@@ -77,6 +78,23 @@ internal sealed class ClusterOperator(ApplicationWorld world)
             world.Dispatcher.Execute(() => Cluster.Stop(machine));
             world.Terminal.Await($"{machine.Name} has stopped", () => !machine.IsRunning);
             WhileDown([machine], () => world.Wait(1));
+        }
+
+        WaitUntilReady();
+    }
+
+    /// <summary>Lets a node leave. After the action, an empty node joins in its place. The cluster may refuse.</summary>
+    public void Replace(SimulatedMachine machine, Action meanwhile)
+    {
+        WaitUntilReady();
+        if (world.Terminal.Remove(machine.Process!, new RemoveMember(Name: null, OnlyIfFailed: false, Force: false)) is null)
+        {
+            WhileDown([machine], () =>
+            {
+                meanwhile();
+                machine.Wipe();
+                machine.MustJoin = true;
+            });
         }
 
         WaitUntilReady();

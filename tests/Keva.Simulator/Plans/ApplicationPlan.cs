@@ -39,6 +39,7 @@ internal enum ApplicationFault
     KilledInstance,
     RevokedToken,
     FullStore,
+    ReplacedNode,
 }
 
 /// <summary>The plan of a run in which applications use the real client.</summary>

@@ -56,13 +56,24 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.All)]
     public void Small_parts_of_a_cache_do_not_evict_too_much() => RunPinned(900315, Situation.CacheWithMinorGroup);
 
+    [Fact]
+    [Trait(Tier.Name, Tier.All)]
+    public void Applications_break_no_rule_and_each_seed_gives_the_same_trace_in_another_process()
+    {
+        const int Seeds = 6;
+        var totals = Run([.. Enumerable.Range(1, Seeds)], new SeedKind(HasApplications: true, Replays: true));
+
+        Assert.True(totals.Counts.Requests > 1000 * Seeds, "the applications send requests");
+        Assert.True(totals.Counts.Crashes > Seeds, "things go wrong in the runs");
+    }
+
     /// <summary>Any change of the product can change a seed's run. So a pinned seed must prove that it still tests its case.</summary>
     private static void RunPinned(int seed, Situation situation) => Assert.True(
         Run([seed]).Situations[situation] > 0, $"Seed {seed} no longer reaches {situation}. Pin another seed, or write a story.");
 
-    private static RunTotals Run(int[] seeds)
+    private static RunTotals Run(int[] seeds, SeedKind kind = default)
     {
-        var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { });
+        var totals = ParallelRuns.Run(seeds, Environment.ProcessorCount, stopAfter: 1, _ => { }, kind);
 
         Assert.True(totals.Failures.Count == 0, string.Join('\n', totals.Failures.Values.SelectMany(Report.Failure)));
         return totals;

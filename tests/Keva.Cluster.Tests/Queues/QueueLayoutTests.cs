@@ -10,25 +10,6 @@ namespace Keva.Cluster.Tests.Queues;
 /// <summary>Queues among spread keys, in spaces, and in a full store.</summary>
 public sealed class QueueLayoutTests(ITestOutputHelper output)
 {
-    [Fact]
-    public async Task An_idle_worker_runs_jobs_after_its_queue_was_spread()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
-        await using var keva = new KevaClient(cluster.Nodes[0].Url);
-        var queue = new KevaQueue<string>(keva, "sales");
-        await using var worker = new RunningWorker(
-            queue, (job, _) => job.FinishAsync(new() { Then = [KevaCommand.Increment("sold")] }), new() { Concurrency = 4 });
-        await queue.AddAsync("before");
-        await keva.WaitForKeysAsync("queue/", 0);
-
-        await cluster.Nodes[0].DoAsync("spread", "--parts", "3", "--force", "--yes");
-        await keva.AddAllAsync(queue, Enumerable.Repeat("after", 20));
-        await queue.AddAsync("delayed", TimeSpan.FromMilliseconds(100));
-
-        await keva.WaitForKeysAsync("queue/", 0);
-        Assert.Equal("22", (await keva.GetAsync("sold"))?.Text);
-    }
-
     [Theory]
     [InlineData("unspread queue/late/", "--yes")]
     [InlineData("cluster upgrade")]

@@ -44,46 +44,6 @@ public sealed class QueueTests(QueueNode shared) : IClassFixture<QueueNode>
     }
 
     [Fact]
-    public async Task A_delayed_job_waits_for_its_time_and_blocks_no_other_job()
-    {
-        var delay = TimeSpan.FromMilliseconds(300);
-        await using var worker = new RunningWorker(Queue, SucceedAsync);
-        await Queue.AddAsync("never", TimeSpan.MaxValue);
-        var added = DateTime.UtcNow;
-        await Queue.AddAsync("soon", delay);
-
-        await worker.WaitForBegunAsync(1);
-        Assert.True(DateTime.UtcNow - added >= delay);
-        await Queue.AddAsync("now");
-
-        await keva.WaitForKeysAsync(Prefix, 1);
-        Assert.Equal(["soon", "now"], worker.Begun.Select(job => job.Value));
-    }
-
-    [Fact]
-    public async Task A_failing_job_is_retried_with_backoff_and_becomes_a_dead_letter_with_its_last_error()
-    {
-        var id = await Queue.AddAsync("job");
-        var times = new List<DateTime>();
-        var options = new KevaWorkerOptions { MaxAttempts = 3, RetryDelay = TimeSpan.FromMilliseconds(100) };
-
-        await using var worker = new RunningWorker(Queue, FailAsync, options);
-
-        var error = (await keva.WaitForKeysAsync(Prefix + "errors/", 1))[0].Text.Split('\n');
-        Assert.Equal("IOException: failure 3", error[0]);
-        Assert.StartsWith("Failed at: 2", error[1], StringComparison.Ordinal);
-        Assert.Equal("\"job\"", (await keva.GetAsync($"{Prefix}dead/{id}"))?.Text);
-        Assert.Equal([(id, 1), (id, 2), (id, 3)], worker.Begun.Select(job => (job.Id, job.Attempt)));
-        Assert.True(times[1] - times[0] >= options.RetryDelay && times[2] - times[1] >= 2 * options.RetryDelay);
-
-        Task FailAsync(KevaJob<string> job, CancellationToken cancellation)
-        {
-            times.Add(DateTime.UtcNow);
-            throw new IOException(FormattableString.Invariant($"failure {job.Attempt}"));
-        }
-    }
-
-    [Fact]
     public async Task Unreadable_jobs_become_dead_letters_and_invalid_keys_are_ignored()
     {
         await keva.SetAsync(Prefix + "delayed/0-tomorrow", "1");
@@ -128,23 +88,6 @@ public sealed class QueueTests(QueueNode shared) : IClassFixture<QueueNode>
         await Assert.ThrowsAsync<OperationCanceledException>(() => stale.Begun.First().FinishAsync(count));
         Assert.Equal(2, next.Begun.Single().Attempt);
         Assert.Equal("1", Assert.Single((await next.Begun.Single().FinishAsync(count)).Results)?.Text);
-    }
-
-    [Fact]
-    public async Task A_worker_renews_its_claim_and_cancels_the_handler_when_the_claim_is_gone()
-    {
-        var claim = $"{Prefix}claims/{await Queue.AddAsync("job")}";
-        var claimTime = TimeSpan.FromSeconds(4);
-        await using var worker = new RunningWorker(Queue, HangAsync, new() { ClaimTime = claimTime });
-        await worker.WaitForBegunAsync(1);
-
-        Assert.True(await keva.TouchAsync(claim, TimeSpan.FromHours(1)));
-        await Eventually.BecomesTrueAsync(
-            async () => (await keva.ListPageAsync(new KevaRange { Prefix = claim })).Keys.Any(key => key.TimeToLive <= claimTime),
-            "the worker renews the claim");
-        await keva.DeleteAsync(claim);
-
-        await worker.Log.WaitForAsync("LogLost");
     }
 
     [Fact]

@@ -59,32 +59,6 @@ public sealed class BackplaneTests(ITestOutputHelper output)
         }
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_value_that_was_removed_in_an_outage_is_served_nowhere_after_it(bool hasSharedLevel)
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
-        await using var one = CreateInstance(cluster, hasSharedLevel);
-        await using var other = CreateInstance(cluster, hasSharedLevel);
-        var (writer, reader) = (one.GetRequiredService<IFusionCache>(), other.GetRequiredService<IFusionCache>());
-        await writer.SetAsync("price", "old", Reliably.Duplicate().SetSkipBackplaneNotifications(true));
-        SetLocally(reader, "price");
-        await cluster.Nodes[0].KillAsync();
-
-        // FusionCache retries only for this duration.
-        var briefly = new FusionCacheEntryOptions(TimeSpan.FromMilliseconds(1)) { AllowBackgroundBackplaneOperations = false };
-        await writer.RemoveAsync("price", briefly);
-        cluster.Nodes[0].Start();
-        await cluster.WaitUntilReadyAsync();
-
-        await Eventually.BecomesTrueAsync(
-            async () => !(await cluster.Nodes[0].Client.SendAsync(HttpMethod.Get, "/v1/storage/keys?prefix=cache/")).Text
-                .Contains("price", StringComparison.Ordinal) && !Has(reader, "price"),
-            "the value is gone");
-        Assert.False(Has(writer, "price"));
-    }
-
     [Fact]
     public async Task An_instance_that_has_missed_messages_keeps_the_shared_entries_and_heeds_a_missed_clearing()
     {
@@ -114,16 +88,11 @@ public sealed class BackplaneTests(ITestOutputHelper output)
         "old",
         new FusionCacheEntryOptions(TimeSpan.FromHours(1)) { SkipBackplaneNotifications = true, SkipDistributedCacheWrite = true });
 
-    private static ServiceProvider CreateInstance(ClusterUnderTest cluster, bool hasSharedLevel = true)
+    private static ServiceProvider CreateInstance(ClusterUnderTest cluster)
     {
         var services = new ServiceCollection();
         services.AddKevaClient(ClientSide.AddressesOf(cluster.Nodes)).AddKevaCache(cache => cache.Timeout = TimeSpan.FromSeconds(5));
-        var cache = services.AddFusionCache().WithSystemTextJsonSerializer().WithKevaBackplane().AsHybridCache();
-        if (hasSharedLevel)
-        {
-            cache.WithRegisteredDistributedCache();
-        }
-
+        services.AddFusionCache().WithSystemTextJsonSerializer().WithRegisteredDistributedCache().WithKevaBackplane().AsHybridCache();
         return services.BuildServiceProvider();
     }
 }

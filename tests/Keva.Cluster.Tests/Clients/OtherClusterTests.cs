@@ -39,6 +39,6 @@ public sealed class OtherClusterTests(ITestOutputHelper output)
         var hasty = keva.WithTimeout(TimeSpan.FromSeconds(2));
         await Assert.ThrowsAsync<KevaException>(() => hasty.SetAsync("a", "stray"));
         await Assert.ThrowsAsync<KevaException>(() => hasty.OnCallingThread().SetAsync("a", "stray"));
-        Assert.Equal(HttpStatusCode.NotFound, (await stranger.Client.GetAsync("a")).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await stranger.Client.GetAsync("a")).Status);
     }
 }

@@ -64,8 +64,6 @@ internal sealed record NodeFailure(KevaException Error, TimeSpan Duration)
             string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {timeout.TotalMilliseconds:0} ms."),
         OperationCanceledException =>
             string.Create(CultureInfo.InvariantCulture, $"The node at {node} did not answer within {timeout.TotalSeconds:0.#} s."),
-        HttpRequestException { StatusCode: >= HttpStatusCode.BadGateway } =>
-            $"No node answers behind the proxy at {node} ({exception.Message.TrimEnd()}).",
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse, Message: "" } =>
             $"The server at {node} is not a Keva node.",
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } =>

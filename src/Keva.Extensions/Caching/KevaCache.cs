@@ -123,8 +123,7 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException)
         {
-            var error = exception as KevaException;
-            original.SetFailed?.Invoke(original, new CacheFailure(key, error) { Settle = client.SettlerOf(error) });
+            original.OnSetFailed(key, exception as KevaException);
             throw;
         }
     }
@@ -159,6 +158,11 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
         }
     }
 
+    private void OnReadFailed(string key, KevaException error) => ReadFailed?.Invoke(this, new CacheFailure(key, error));
+
+    private void OnSetFailed(string key, KevaException? error) =>
+        SetFailed?.Invoke(this, new CacheFailure(key, error) { Settle = client.SettlerOf(error) });
+
     private Task<bool> DeleteAsync(string key, CancellationToken token) =>
         writes.CallAsync(() => client.DeleteAsync(key, token), addsData: false).AsTask();
 
@@ -172,7 +176,7 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
         }
         catch (KevaException exception)
         {
-            original.ReadFailed?.Invoke(original, new CacheFailure(key, exception));
+            original.OnReadFailed(key, exception);
             throw;
         }
 

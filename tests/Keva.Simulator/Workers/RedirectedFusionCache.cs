@@ -21,6 +21,7 @@ public static class RedirectedFusionCache
         ["Task.Delay(TimeSpan,CancellationToken)"] = nameof(Delay),
         ["Task.Delay(Int32)"] = nameof(DelayMilliseconds),
         ["Guid.NewGuid()"] = nameof(NewGuid),
+        ["FusionCacheInternalUtils.GenerateOperationId()"] = nameof(NewId),
         ["MemoryCacheOptions..ctor()"] = nameof(NewMemoryOptions),
     };
 
@@ -32,6 +33,9 @@ public static class RedirectedFusionCache
     public static Task DelayMilliseconds(int time) => Delay(TimeSpan.FromMilliseconds(time), CancellationToken.None);
 
     public static Guid NewGuid() => SimulatedRuntime.Current.NewGuid();
+
+    /// <summary>The original counts up from the real time. The id of an instance is in each message of the backplane.</summary>
+    public static string NewId() => NewGuid().ToString("N");
 
     public static MemoryCacheOptions NewMemoryOptions() => new() { Clock = new MemoryClock() };
 

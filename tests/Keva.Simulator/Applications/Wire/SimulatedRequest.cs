@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Keva.Client.Requests;
 using Keva.Simulator.World;
 using Microsoft.AspNetCore.Http;
@@ -113,7 +114,10 @@ internal sealed class SimulatedRequest(
     private void Send()
     {
         var passage = RequestPassage ?? link.DrawPassage();
-        Log($"goes to {destination.Front?.ToString() ?? "no node"}");
+
+        // With the body in it, two traces differ at the request that has read the real clock, and not at some later hash of the store.
+        var text = Encoding.ASCII.GetString(Array.ConvertAll(body, one => one < ' ' ? (byte)'.' : one));
+        Log($"goes to {destination.Front?.ToString() ?? "no node"} {text}".TrimEnd());
         if (destination is { Front: null, IsProxy: false })
         {
             var error = new SocketException((int)(destination.IsSilent ? SocketError.TimedOut : SocketError.ConnectionRefused));

@@ -57,7 +57,7 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
     {
         var configuration = checkpoint.Configuration ?? log.StartConfiguration ?? first();
         var applied = new EntryId(new LogIndex(checkpoint.State.AppliedIndex), new Term(checkpoint.State.AppliedTerm));
-        var server = Recovery.Combine(log, applied, configuration);
+        var server = Raft.Driver.Recovery.Combine(log, applied, configuration);
         server.Log.RecallTerms(checkpoint.Terms);
         NodeLog.Recovered(logger, checkpoint.State.Count, applied.Index.Value, log.Entries.Count, server.HardState.Term.Value);
 

@@ -1,9 +1,9 @@
 using Keva.Journal.Directories;
 using Keva.Journal.Storage;
 using Keva.Node.Configuration;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Backups.Scheduled;
 using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Scheduled;
 using Keva.Node.Service;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using Keva.Api;
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Tests.Scripting;
 

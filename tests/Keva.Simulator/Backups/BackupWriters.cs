@@ -1,7 +1,7 @@
 using Keva.Api;
 using Keva.Node.Hosting;
-using Keva.Node.Placement.Backups.Changes;
-using Keva.Node.Placement.Backups.Scheduled;
+using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Scheduled;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Situations;

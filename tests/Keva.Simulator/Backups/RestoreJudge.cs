@@ -1,5 +1,5 @@
 using Keva.Node.Copies;
-using Keva.Node.Placement.Backups.Moments;
+using Keva.Node.Recovery.Moments;
 using Keva.Simulator.Situations;
 using Keva.Simulator.World;
 using Keva.Store.Backups;

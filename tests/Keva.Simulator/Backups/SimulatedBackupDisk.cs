@@ -1,4 +1,4 @@
-using Keva.Node.Placement.Backups;
+using Keva.Node.Recovery.Backups;
 
 namespace Keva.Simulator.Backups;
 

@@ -1,5 +1,5 @@
 using Keva.Node.Gateway;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 using Keva.Store;
 using static Keva.Simulator.Rules.Rule;
 

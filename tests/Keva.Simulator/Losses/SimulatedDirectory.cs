@@ -1,7 +1,7 @@
 using Keva.Journal.Checkpoints;
 using Keva.Journal.Directories;
 using Keva.Journal.Simulation;
-using Keva.Node.Placement.Repairs.Offline;
+using Keva.Node.Recovery.Repairs.Offline;
 using Keva.Raft;
 using Keva.Simulator.World;
 

@@ -1,4 +1,4 @@
-using Keva.Node.Placement.Backups.Scheduled;
+using Keva.Node.Recovery.Scheduled;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Plans;

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using Keva.Cli.Outputs;
-using Keva.Node.Placement.Backups.Moments;
+using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Keva.Cli.Commands.Shell;
-using Keva.Node.Placement.Backups.Moments;
+using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

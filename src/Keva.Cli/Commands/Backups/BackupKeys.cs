@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
+using Keva.Node.Recovery.Restores;
 
 namespace Keva.Cli.Commands.Backups;
 

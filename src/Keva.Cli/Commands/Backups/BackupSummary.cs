@@ -2,7 +2,7 @@ using System.Globalization;
 using Keva.Cli.Outputs;
 using Keva.Node.Base.Text;
 using Keva.Node.Copies;
-using Keva.Node.Placement.Backups.Moments;
+using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

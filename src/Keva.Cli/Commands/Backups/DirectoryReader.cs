@@ -1,8 +1,8 @@
 using System.Globalization;
 using Keva.Node.Base.Text;
 using Keva.Node.Copies;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Backups.Moments;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Keva.Node.Placement.Backups.Moments;
+using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
 

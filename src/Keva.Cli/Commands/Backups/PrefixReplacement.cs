@@ -4,7 +4,7 @@ using Keva.Cli.Commands.Shell;
 using Keva.Client;
 using Keva.Journal.Storage;
 using Keva.Node.Copies;
-using Keva.Node.Placement.Backups.Changes;
+using Keva.Node.Recovery.Changes;
 
 namespace Keva.Cli.Commands.Backups;
 

@@ -4,7 +4,7 @@ using System.Text;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Client;
 using Keva.Node.Copies;
-using Keva.Node.Placement.Backups.Changes;
+using Keva.Node.Recovery.Changes;
 
 namespace Keva.Cli.Commands.Backups;
 

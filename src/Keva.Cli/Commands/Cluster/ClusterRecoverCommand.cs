@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Keva.Cli.Outputs;
-using Keva.Node.Placement.Repairs.Offline;
+using Keva.Node.Recovery.Repairs.Offline;
 using Keva.Node.Remoting;
 
 namespace Keva.Cli.Commands.Cluster;

@@ -2,7 +2,7 @@ using Keva.Cli.Commands.Backups;
 using Keva.Cli.Files;
 using Keva.Node.Hosting;
 using Keva.Node.Offline;
-using Keva.Node.Placement.Repairs.Offline;
+using Keva.Node.Recovery.Repairs.Offline;
 using Keva.Node.Remoting;
 
 namespace Keva.Cli.Commands.Cluster;

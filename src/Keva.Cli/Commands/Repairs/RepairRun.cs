@@ -4,8 +4,8 @@ using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Cluster;
 using Keva.Cli.Commands.Spaces;
 using Keva.Node.Copies;
-using Keva.Node.Placement.Repairs;
-using Keva.Node.Placement.Repairs.Offline;
+using Keva.Node.Recovery.Repairs;
+using Keva.Node.Recovery.Repairs.Offline;
 using Keva.Node.Remoting;
 
 namespace Keva.Cli.Commands.Repairs;

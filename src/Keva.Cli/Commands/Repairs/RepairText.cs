@@ -4,7 +4,7 @@ using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
 using Keva.Node.Base.Text;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Cli.Commands.Repairs;
 

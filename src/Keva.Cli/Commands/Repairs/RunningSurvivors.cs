@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Keva.Api;
 using Keva.Client;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Cli.Commands.Repairs;
 

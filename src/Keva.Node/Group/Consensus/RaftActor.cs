@@ -194,7 +194,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
             case Campaign: driver.Core.Campaign(); break;
             case PrepareToStop: OnPrepareToStop(); break;
-            case CopyLog: Sender.Tell(Recovery.LogOf(driver.Core)); break;
+            case CopyLog: Sender.Tell(Raft.Driver.Recovery.LogOf(driver.Core)); break;
             default: Unhandled(input); break;
         }
     }

@@ -10,7 +10,7 @@ using Keva.Node.Hosting.Settings;
 using Keva.Node.Journaling;
 using Keva.Node.Journaling.Sql;
 using Keva.Node.Membership;
-using Keva.Node.Placement.Backups.Scheduled;
+using Keva.Node.Recovery.Scheduled;
 using Keva.Node.Remoting;
 using Keva.Node.Security.Tls;
 using Keva.Node.State;

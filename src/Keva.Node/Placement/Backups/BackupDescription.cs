@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Api;
 using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Backups.Changes;
 using Keva.Store.Layouts;
 
 namespace Keva.Node.Copies;

@@ -5,6 +5,7 @@ using Keva.Node.Base.Text;
 using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
+using Keva.Node.Recovery.Backups;
 using Keva.Store;
 using Keva.Store.Layouts;
 

@@ -52,7 +52,7 @@ internal sealed record StoredGroup(RecoveredServer Server, EntryId Checkpoint, l
         var keys = state.Count;
         try
         {
-            var server = Recovery.Combine(journal, applied, checkpoint.Configuration ?? journal.StartConfiguration ?? first);
+            var server = Raft.Driver.Recovery.Combine(journal, applied, checkpoint.Configuration ?? journal.StartConfiguration ?? first);
             Apply(server.Log, state);
             return new StoredGroup(server, applied, keys, state);
         }

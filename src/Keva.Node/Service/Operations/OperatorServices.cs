@@ -2,11 +2,13 @@ using Akka.Actor;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Events;
 using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Backups.Changes;
 using Keva.Node.Placement.Moves;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
 using Keva.Node.Platform.Gossip;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Repairs;
+using Keva.Node.Recovery.Restores;
 using Keva.Node.Routing;
 using Keva.Node.State;
 

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Keva.Node.Copies;
 using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Backups.Scheduled;
+using Keva.Node.Recovery.Scheduled;
 using Keva.Store.Backups;
 using Keva.Tests.Fuzzing.Engine;
 using Keva.Tests.Node.Placement.Backups;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
 using Keva.Node.Copies;
-using Keva.Node.Placement.Backups.Changes;
-using Keva.Node.Placement.Backups.Moments;
+using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Moments;
 using Keva.Store;
 using Keva.Store.Backups;
 using Keva.Store.Layouts;

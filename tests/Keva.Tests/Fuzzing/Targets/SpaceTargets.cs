@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Routing.Forwarding;
 using Keva.Store;
 using Keva.Store.Commands;

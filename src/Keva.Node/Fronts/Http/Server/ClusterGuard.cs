@@ -1,6 +1,6 @@
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Fronts.Http.Server;
 

@@ -5,6 +5,7 @@ using Keva.Node.Copies;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Placement.Backups;
+using Keva.Node.Recovery.Backups;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 

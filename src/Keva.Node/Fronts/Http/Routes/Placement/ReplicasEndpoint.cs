@@ -2,7 +2,7 @@ using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 
 namespace Keva.Node.Fronts.Http.Routes.Placement;
 

@@ -7,9 +7,9 @@ using Keva.Node.Copies;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
-using Keva.Node.Placement.Backups;
-using Keva.Node.Placement.Repairs;
 using Keva.Node.Placement.Replicas;
+using Keva.Node.Recovery.Repairs;
+using Keva.Node.Recovery.Restores;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 

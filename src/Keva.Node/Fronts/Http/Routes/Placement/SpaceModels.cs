@@ -2,7 +2,7 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Health;
-using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Routing;
 using Keva.Store;
 

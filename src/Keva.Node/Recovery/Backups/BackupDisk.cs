@@ -1,0 +1,75 @@
+using System.IO.Enumeration;
+using Keva.Journal.Storage;
+
+namespace Keva.Node.Recovery.Backups;
+
+/// <summary>The files in a backup directory, by their names. Every method may block, and throws if the disk fails.</summary>
+internal interface IBackupDisk
+{
+    string Path { get; }
+
+    /// <summary>The files whose names have the prefix. Never creates the directory: its disk may just not be mounted.</summary>
+    IReadOnlyList<(string Name, long Bytes)> List(string prefix);
+
+    /// <summary>Creates a file that only its owner may read. Fails if the file exists.</summary>
+    Stream Create(string name);
+
+    Stream OpenRead(string name);
+
+    /// <summary>Makes the content of a file from <see cref="Create"/> durable.</summary>
+    void Sync(Stream file);
+
+    /// <summary>Makes the name of a new file durable.</summary>
+    void SyncName(string name);
+
+    void Rename(string from, string to);
+
+    /// <summary>Does nothing if the file is missing.</summary>
+    void Delete(string name);
+
+    /// <summary>Null if the free space is unknown.</summary>
+    long? FindFreeBytes();
+}
+
+internal sealed class BackupDisk(string path) : IBackupDisk
+{
+    public string Path => path;
+
+    public IReadOnlyList<(string Name, long Bytes)> List(string prefix) =>
+    [
+        .. new FileSystemEnumerable<(string, long)>(
+            path,
+            static (ref entry) => (entry.FileName.ToString(), entry.Length),
+            new EnumerationOptions { IgnoreInaccessible = false })
+        {
+            ShouldIncludePredicate = (ref entry) => entry.FileName.StartsWith(prefix, StringComparison.Ordinal) && !entry.IsDirectory,
+        },
+    ];
+
+    public Stream Create(string name)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        return new FileStream(PathOf(name), options);
+    }
+
+    // A node may write, rename or delete the file meanwhile.
+    public Stream OpenRead(string name) => new FileStream(
+        PathOf(name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 4096, FileOptions.SequentialScan);
+
+    public void Sync(Stream file) => FileSync.FlushIfSupported(((FileStream)file).SafeFileHandle, ((FileStream)file).Name);
+
+    public void SyncName(string name) => DirectorySync.FlushNameIfSupported(PathOf(name));
+
+    public void Rename(string from, string to) => File.Move(PathOf(from), PathOf(to), overwrite: true);
+
+    public void Delete(string name) => File.Delete(PathOf(name));
+
+    public long? FindFreeBytes() => DiskSpace.FreeBytesFor(PathOf("any"));
+
+    private string PathOf(string name) => System.IO.Path.Combine(path, name);
+}

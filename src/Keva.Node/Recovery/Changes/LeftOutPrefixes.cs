@@ -1,0 +1,22 @@
+using System.Text;
+
+namespace Keva.Node.Recovery.Changes;
+
+/// <summary>The prefixes whose keys a chain leaves out.</summary>
+internal sealed class LeftOutPrefixes(IEnumerable<string> prefixes)
+{
+    private readonly byte[][] all = [.. prefixes.Select(Encoding.UTF8.GetBytes)];
+
+    public bool Contains(ReadOnlySpan<byte> key)
+    {
+        foreach (var prefix in all)
+        {
+            if (key.StartsWith(prefix))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

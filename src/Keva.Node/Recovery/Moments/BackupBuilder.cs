@@ -1,0 +1,169 @@
+using System.Buffers;
+using System.Globalization;
+using Keva.Journal;
+using Keva.Node.Copies;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
+using Keva.Store.Backups;
+
+namespace Keva.Node.Recovery.Moments;
+
+/// <summary>
+/// Builds an ordinary backup of a moment, from an earlier backup and its changes. No node runs the changes, so nothing expires meanwhile.
+/// </summary>
+/// <param name="progress">Called often, with a function that describes the progress.</param>
+internal sealed class BackupBuilder(IBackupDisk disk, RestorePoint point, Action<Func<string>> progress) : IDisposable
+{
+    private const int FrameBytes = 64 << 10;
+
+    private readonly LeftOutPrefixes leftOut = new(point.Backup.Without);
+    private readonly BackupWriter writer = new();
+    private readonly ArrayBufferWriter<byte> records = new();
+    private int recordCount;
+
+    /// <summary>Only the keys with this prefix go into the result.</summary>
+    public ReadOnlyMemory<byte> Prefix { get; init; }
+
+    /// <summary>How many keys of users the result has.</summary>
+    public long Keys { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>Unless this returns, the target is no whole backup.</summary>
+    /// <exception cref="BackupException">The earlier backup is damaged.</exception>
+    /// <exception cref="IOException">Another file cannot be read or written.</exception>
+    public async Task<BackupDescription> BuildAsync(Stream target, CancellationToken cancellation)
+    {
+        try
+        {
+            using var sorter = new ChangeSorter();
+            var description = ReadChanges(sorter, cancellation);
+            progress(() => Text($"sorting {sorter.Count} changes"));
+            sorter.Sort(cancellation);
+            Write(target, writer.Begin(description));
+            await MergeAsync(new ChangeMerge(sorter), target, cancellation);
+            Flush(target);
+            Write(target, writer.End());
+            return description;
+        }
+        catch (StorageException exception)
+        {
+            throw new IOException(
+                "the changes cannot be sorted. The directory for temporary files needs room for twice their size; TMPDIR names another one"
+                + $" ({exception.Message.Trim()})",
+                exception);
+        }
+    }
+
+    public void Dispose() => writer.Dispose();
+
+    private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+
+    private BackupDescription ReadChanges(ChangeSorter sorter, CancellationToken cancellation)
+    {
+        var description = new ReplayedDescription(point);
+        using var chain = new ChainReader(disk, point.Cluster, point.Backup);
+        while (chain.Frames < point.Frames)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var frame = chain.Read() ?? throw new IOException($"the files have changed meanwhile: {chain.Damage ?? "one is gone"}");
+            var changes = frame.Span;
+            while (Change.TryRead(ref changes, out var change))
+            {
+                description.Add(change);
+                if (IsNeeded(change))
+                {
+                    sorter.Add(change);
+                }
+            }
+
+            progress(() => Text($"reading changes: {100 * chain.Frames / point.Frames} %"));
+        }
+
+        return description.Build();
+    }
+
+    private bool IsNeeded(in Change change)
+    {
+        var isInTime = change.Revision > point.Backup.Moment.Revision && change.Revision <= point.Moment.Revision;
+        return change.IsOfKey
+            ? (isInTime || change.Kind == ChangeKind.Renewed) && change.Key.StartsWith(Prefix.Span)
+            : isInTime && change.Kind == ChangeKind.RangeDeleted;
+    }
+
+    private async Task MergeAsync(ChangeMerge merge, Stream target, CancellationToken cancellation)
+    {
+        await using var file = disk.OpenRead(point.Backup.File);
+        using var backup = new BackupReader(file, point.Backup.File);
+        if ((await backup.BeginAsync(cancellation)).Revision != point.Backup.Moment.Revision)
+        {
+            throw new IOException($"{point.Backup.File} has changed meanwhile");
+        }
+
+        while (await backup.ReadAsync(cancellation) is { } earlier)
+        {
+            foreach (var stored in earlier)
+            {
+                while (merge.HasKeyBefore(stored.Key))
+                {
+                    AddNew(merge, target, cancellation);
+                }
+
+                var record = stored;
+                if (merge.TryUpdate(ref record))
+                {
+                    Add(record, target);
+                }
+            }
+        }
+
+        while (merge.HasMore)
+        {
+            AddNew(merge, target, cancellation);
+        }
+    }
+
+    private void AddNew(ChangeMerge merge, Stream target, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (merge.TryTakeNew(out var record))
+        {
+            Add(record, target);
+        }
+    }
+
+    private void Add(BackupRecord record, Stream target)
+    {
+        if (!record.Key.StartsWith(Prefix.Span) || leftOut.Contains(record.Key))
+        {
+            return;
+        }
+
+        record.Write(records.GetSpan(record.Size));
+        records.Advance(record.Size);
+        recordCount++;
+        Keys += record.IsOfUser ? 1 : 0;
+        if (records.WrittenCount >= FrameBytes)
+        {
+            Flush(target);
+            progress(() => Text($"writing: {Keys} keys"));
+        }
+    }
+
+    private void Flush(Stream target)
+    {
+        if (recordCount > 0)
+        {
+            Write(target, writer.AddEncoded(records.WrittenSpan, recordCount));
+            records.ResetWrittenCount();
+            recordCount = 0;
+        }
+    }
+
+    private void Write(Stream target, ReadOnlyMemory<byte> bytes)
+    {
+        target.Write(bytes.Span);
+        Bytes += bytes.Length;
+    }
+}

@@ -1,0 +1,106 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Keva.Node.Recovery.Moments;
+
+/// <summary>What <c>--until</c> asks for: a revision, a time, or, with neither, the newest state.</summary>
+internal sealed partial record RestoreTarget(long? Revision = null, DateTimeOffset? Time = null)
+{
+    private const int MaxLength = 100;
+
+    private const string Forms =
+        "Write latest, a revision, an age such as 10m, or a time such as '2027-01-05 14:03', perhaps with UTC or +01:00 after it";
+
+    private static readonly string[] TimeFormats = ["yyyy-MM-dd H:mm", "yyyy-MM-dd H:mm:ss", "yyyy-MM-dd H:mm:ss.FFFFFFF"];
+
+    public static RestoreTarget Latest { get; } = new();
+
+    /// <param name="zone">The zone of a time that names none.</param>
+    /// <exception cref="FormatException">The text is malformed or ambiguous. The message says what to write.</exception>
+    public static RestoreTarget Parse(string text, DateTimeOffset now, TimeZoneInfo zone)
+    {
+        text = text.Length <= MaxLength ? text.Trim() : "";
+        if (text.Equals("latest", StringComparison.OrdinalIgnoreCase))
+        {
+            return Latest;
+        }
+
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var revision))
+        {
+            return new RestoreTarget(Revision: revision);
+        }
+
+        if (Age().Match(text) is { Success: true } age)
+        {
+            var parts = age.Groups["count"].Captures.Zip(age.Groups["unit"].Captures);
+            var seconds = parts.Sum(part => double.Parse(part.First.Value, CultureInfo.InvariantCulture) * SecondsOf(part.Second.Value[0]));
+            return seconds <= (now - DateTimeOffset.UnixEpoch).TotalSeconds
+                ? new RestoreTarget(Time: now - TimeSpan.FromSeconds(seconds))
+                : throw new FormatException("that is before 1970");
+        }
+
+        return new RestoreTarget(Time: ParseTime(text, zone));
+    }
+
+    public bool Includes(Moment moment) => !(moment.Revision > Revision) && !(moment.Time > Time);
+
+    public override string ToString() => this switch
+    {
+        { Revision: { } revision } => string.Create(CultureInfo.InvariantCulture, $"revision {revision}"),
+        { Time: { } time } => Moment.TextOf(time),
+        _ => "the latest state",
+    };
+
+    private static DateTimeOffset ParseTime(string text, TimeZoneInfo zone)
+    {
+        var match = DateAndTime().Match(text);
+        var written = $"{match.Groups["date"].Value} {match.Groups["time"].Value}";
+        if (!DateTime.TryParseExact(written, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
+            || time.Year is < 1970 or > 9998)
+        {
+            throw new FormatException($"that is no moment, or it is ambiguous. {Forms}");
+        }
+
+        if (match.Groups["hours"].Success)
+        {
+            var minutes = match.Groups["minutes"] is { Success: true } given ? NumberOf(given) : 0;
+            var offset = new TimeSpan(NumberOf(match.Groups["hours"]), minutes, 0);
+            return offset <= TimeSpan.FromHours(14)
+                ? new DateTimeOffset(time, match.Groups["sign"].Value == "-" ? -offset : offset)
+                : throw new FormatException("no zone is more than 14 hours from UTC");
+        }
+
+        if (match.Groups["utc"].Success)
+        {
+            return new DateTimeOffset(time, TimeSpan.Zero);
+        }
+
+        return zone.IsAmbiguousTime(time) || zone.IsInvalidTime(time)
+            ? throw new FormatException("the clocks were changed then, so that local time is ambiguous. Add a zone, such as UTC or +01:00")
+            : new DateTimeOffset(time, zone.GetUtcOffset(time));
+    }
+
+    private static int NumberOf(Capture digits) => int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture);
+
+    private static int SecondsOf(char unit) => unit switch
+    {
+        'd' => 24 * 60 * 60,
+        'h' => 60 * 60,
+        'm' => 60,
+        _ => 1,
+    };
+
+    // Only in lower case, because 1M could be a month.
+    [GeneratedRegex(
+        @"^(?:(?<count>[0-9]{1,9}(?:\.[0-9]{1,3})?) ?(?<unit>d(?:ays?)?|h(?:ours?)?|m(?:in(?:ute)?s?)?|s(?:ec(?:ond)?s?)?) ?)+(?:ago)?$",
+        RegexOptions.CultureInvariant,
+        matchTimeoutMilliseconds: -1)]
+    private static partial Regex Age();
+
+    [GeneratedRegex(
+        "^(?<date>[0-9-]{10})(?:T| +)(?<time>[0-9:.]+) *"
+        + "(?<utc>Z|UTC|GMT)?(?:(?<sign>[+-])(?<hours>[0-9]{2})(?::?(?<minutes>[0-5][0-9]))?)?$",
+        RegexOptions.CultureInvariant | RegexOptions.IgnoreCase,
+        matchTimeoutMilliseconds: -1)]
+    private static partial Regex DateAndTime();
+}

@@ -1,0 +1,41 @@
+using Keva.Journal;
+using Keva.Journal.Checkpoints;
+using Keva.Journal.Directories;
+using Keva.Node.Contracts;
+using Keva.Raft;
+
+namespace Keva.Node.Recovery.Repairs.Offline;
+
+/// <summary>A real working directory.</summary>
+/// <param name="held">The locked directory. This object disposes of it.</param>
+/// <param name="openJournal">Opens the journal, given the path of its file.</param>
+internal sealed class StoppedDirectory(WorkingDirectory held, Func<string, IJournalEvents, IJournal> openJournal) : IStoppedDirectory
+{
+    public string Path => held.DirectoryPath;
+
+    public NodeIdentity Identity => held.Identity;
+
+    public DateTimeOffset? LastWrite => held.LastWrite;
+
+    /// <exception cref="IOException">The directory is in use, incomplete, or no working directory.</exception>
+    public static StoppedDirectory Open(string path) => new(WorkingDirectory.OpenExisting(path), StoppedJournal.Open);
+
+    public StoppedJournal OpenJournal() => new(held.JournalPath, openJournal);
+
+    public ICheckpointStore OpenCheckpoints(GroupId group) => SqliteCheckpointStore.Open(CheckpointPathOf(group));
+
+    public string ReadQuarantine() =>
+        System.IO.Path.Combine(Path, HistoryFiles.QuarantineName) is var file && File.Exists(file) ? File.ReadAllText(file) : "";
+
+    public bool HasCheckpoint(GroupId group) => File.Exists(CheckpointPathOf(group));
+
+    public void FoundNewCluster(ulong cluster, ReadOnlyMemory<byte> firstConfiguration) => held.FoundAnew(cluster, firstConfiguration);
+
+    public void JoinNewCluster(ulong cluster) => held.SwitchCluster(cluster);
+
+    public void SetAdmitted(bool isAdmitted) => held.SetAdmitted(isAdmitted);
+
+    public void Dispose() => held.Dispose();
+
+    private string CheckpointPathOf(GroupId group) => group == GroupId.Zero ? held.CheckpointPath : held.CheckpointPathOf(group);
+}

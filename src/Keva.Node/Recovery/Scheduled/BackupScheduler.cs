@@ -1,0 +1,222 @@
+using Keva.Api;
+using Keva.Journal.Checkpoints;
+using Keva.Node.Base.Text;
+using Keva.Node.Copies;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Recovery.Scheduled;
+
+/// <summary>What scheduled backups need from their node.</summary>
+/// <param name="OpenAsync">Opens a snapshot of all Raft groups that serve.</param>
+/// <param name="OpenDirectory">Each call returns the backup directory with a thread of its own.</param>
+/// <param name="QueryJournalDisk">Measures the disk of the working directory. May block.</param>
+/// <param name="LowDiskBytes">The setting <c>warnings.low-disk-bytes</c>.</param>
+internal sealed record BackupPorts(
+    Func<CancellationToken, Task<BackupOpening>> OpenAsync,
+    BackupSlot Slot,
+    Func<ClusterView> View,
+    Func<BackupDirectory> OpenDirectory,
+    Func<DiskUsage?> QueryJournalDisk,
+    long LowDiskBytes)
+{
+    /// <summary>Null if the node cannot write changes.</summary>
+    public ChangeSource? Changes { get; init; }
+
+    public Func<ulong> NewChainId { get; init; } = static () => throw new NotSupportedException("a chain needs a random id");
+}
+
+/// <summary>Writes the backups that a <see cref="BackupSchedule"/> asks for. A failure becomes a warning, and never ends a node.</summary>
+internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports, TimeProvider clock, ILogger logger) : IAsyncDisposable
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly BackupDirectory directory = ports.OpenDirectory();
+    private readonly ChangeArchiver? changes = settings.Changes ? new(settings, ports, ports.Changes!, clock, logger) : null;
+    private readonly CancellationTokenSource stopping = new();
+    private readonly long startedAt = clock.GetTimestamp();
+    private volatile BackupSchedule schedule = new(settings);
+    private Task running = Task.CompletedTask;
+    private Task? stopped;
+
+    public BackupStatusModel Status => schedule.StatusAt(Now) with { Changes = changes?.Status };
+
+    private TimeSpan Now => clock.GetElapsedTime(startedAt);
+
+    public void Start() => running = Task.Run(RunAsync, CancellationToken.None);
+
+    /// <summary>Ends only after <see cref="StopAsync"/>.</summary>
+    public Task RunAsync() => Task.WhenAll(BackUpRegularlyAsync(), changes?.RunAsync() ?? Task.CompletedTask);
+
+    /// <summary>Abandons a backup in progress, and saves the last changes. Waits only briefly, because the directory may hang.</summary>
+    public Task StopAsync() => stopped ??= StopOnceAsync();
+
+    public async ValueTask DisposeAsync() => await StopAsync();
+
+    /// <summary>Does whatever is due. Calls must not overlap.</summary>
+    public async Task TickAsync()
+    {
+        if (ports.View() is not { ClusterId: not null } view)
+        {
+            return;
+        }
+
+        using var giveWay = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
+        try
+        {
+            if (schedule.IsListingDue(Now))
+            {
+                var files = await directory.ListAsync(BackupName.OwnerOf(view), giveWay.Token);
+                schedule = schedule.OnListed([.. files.Backups.Keys], Now, clock.GetUtcNow());
+            }
+
+            schedule = view.IsReady ? schedule.OnReady(Now) : schedule;
+            var isDue = schedule.IsBackupDue(TurnOf(view), Now);
+            if ((isDue || (changes is { WantsBackup: true } && schedule.AllowsExtra(Now))) && ports.Slot.TryBeginScheduled(giveWay))
+            {
+                await BackUpAsync(view, isExtra: !isDue, giveWay.Token);
+            }
+        }
+        catch (Exception) when (giveWay.IsCancellationRequested)
+        {
+            // The backup stays due.
+        }
+        catch (Exception exception)
+        {
+            Fail(exception.Message, isTransient: exception is BackupException);
+        }
+        finally
+        {
+            ports.Slot.EndScheduled();
+        }
+    }
+
+    private static BackupTurn TurnOf(ClusterView view) => new(
+        view.Members.Count(member => string.CompareOrdinal(member.Name, view.SelfName) < 0),
+        view.Members.Count(member => member.Name != view.SelfName) + 1);
+
+    private async Task StopOnceAsync()
+    {
+        await stopping.CancelAsync();
+        changes?.Stop();
+        var timeout = changes is null ? StopTimeout : StopTimeout + Chain.MaxCloseTime;
+        await Task.WhenAny(running, Task.Delay(timeout, clock, CancellationToken.None));
+    }
+
+    private async Task BackUpRegularlyAsync()
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            await TickAsync();
+            await Task.Delay(TickInterval, clock, stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
+        await directory.Idle;
+    }
+
+    /// <param name="isExtra">Whether only the changes need the backup.</param>
+    private async Task BackUpAsync(ClusterView view, bool isExtra, CancellationToken cancellation)
+    {
+        // Use the directory first: if it is missing or hangs, no group need write a checkpoint.
+        var earlier = await directory.ListAsync(BackupName.OwnerOf(view), cancellation);
+        await directory.DeleteAsync(earlier.Backups.Keys.Where(file => file.Extension == BackupName.Unfinished), cancellation);
+
+        var begun = Now;
+        var number = BackupRetention.NextNumber(earlier.Backups.Keys);
+        var link = changes is null ? null : await changes.BeginBackupAsync(number);
+        if (link is null && isExtra)
+        {
+            schedule = schedule.OnExtraSkipped(Now);
+            return;
+        }
+
+        var name = new BackupName(BackupName.OwnerOf(view), number, clock.GetUtcNow(), BackupName.Complete);
+        try
+        {
+            await TakeAsync(name, link, view, cancellation);
+        }
+        finally
+        {
+            schedule = isExtra ? schedule.OnExtraEnded(begun, Now) : schedule;
+            if (link is not null)
+            {
+                changes!.EndBackup(link, schedule.IsLastComplete(name) ? number : null);
+            }
+        }
+    }
+
+    private async Task TakeAsync(BackupName name, ChainLink? link, ClusterView view, CancellationToken cancellation)
+    {
+        var begun = Now;
+        var opening = await ports.OpenAsync(cancellation);
+        if (opening.Snapshot is not { } snapshot)
+        {
+            Fail(opening.Failure!.Message, isTransient: true);
+            return;
+        }
+
+        string[] missing = [.. (opening.Groups ?? []).Where(group => group.IsMissing).Select(group => group.Prefix)];
+        if (missing.Length == 0 || schedule.AcceptsPartial(begun))
+        {
+            name = missing.Length == 0 ? name : name with { Extension = BackupName.Partial };
+            var description = opening.Describe(view, name.Time) with
+            {
+                Chain = link is null || missing.Length > 0 ? null : link with { OpenedAt = clock.GetUtcNow().UtcDateTime },
+            };
+            await WriteAsync(name, description, snapshot, cancellation);
+            schedule = schedule.OnWritten(name, begun);
+
+            // With keep = 1, a partial backup stays beside the complete one until the next attempt.
+            await DeleteExpiredAsync(name, stopping.Token);
+        }
+        else
+        {
+            snapshot.Dispose();
+        }
+
+        if (missing.Length > 0)
+        {
+            Fail($"{NameList.JoinSpaces(missing)} cannot be read", isTransient: true);
+        }
+    }
+
+    /// <summary>Closes the snapshot before the check, because an open snapshot makes the checkpoint's write-ahead log grow.</summary>
+    private async Task WriteAsync(
+        BackupName name, BackupDescription description, ICheckpointSnapshot snapshot, CancellationToken cancellation)
+    {
+        var path = Path.Combine(settings.Directory, name.ToString());
+        var reserve = new JournalReserve(ports.LowDiskBytes);
+        using var file = new UnfinishedBackup(
+            directory, name, bytes => reserve.Refuse(bytes, ports.QueryJournalDisk(), directory.Disk.FindFreeBytes()), clock);
+        using (snapshot)
+        {
+            // Delete first. Otherwise a directory that is full would stay full.
+            await DeleteExpiredAsync(name, cancellation);
+            await BackupTransfer.RunAsync(
+                snapshot, description, (bytes, timeLeft) => file.AppendAsync(bytes, timeLeft, cancellation), clock, cancellation);
+        }
+
+        await file.PublishAsync(cancellation);
+        BackupLog.Written(logger, path, description.Revision);
+    }
+
+    /// <summary>Deletes the changes first, so that a crash leaves none without their backup.</summary>
+    private async Task DeleteExpiredAsync(BackupName newest, CancellationToken cancellation)
+    {
+        var files = await directory.ListAsync(newest.Owner, cancellation);
+        var beyond = settings.Changes
+            ? BackupRetention.Expired(files.Backups.Keys, settings.Keep, settings.Interval)
+            : BackupRetention.Expired(files.Backups.Keys, settings.Keep);
+        BackupName[] expired = [.. beyond.Where(name => name.Number != newest.Number)];
+        await directory.DeleteAsync(ChangeRetention.DeletedWith(expired, files), cancellation);
+        await directory.DeleteAsync(expired, cancellation);
+    }
+
+    private void Fail(string problem, bool isTransient) => schedule = schedule.OnFailed(problem.TrimEnd('.'), isTransient, Now);
+}

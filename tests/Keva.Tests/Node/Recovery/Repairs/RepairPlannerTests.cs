@@ -1,0 +1,71 @@
+using Keva.Api;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Recovery.Repairs;
+using Keva.Tests.Node.Placement.Backups;
+
+namespace Keva.Tests.Node.Recovery.Repairs;
+
+/// <summary>Whose backup may replace a replica. Each backup has longer logs and a later time than the survivor.</summary>
+public sealed class RepairPlannerTests
+{
+    [Theory]
+    [InlineData("present", false, true, false)]
+    [InlineData("former", false, true, false)]
+    [InlineData("other", false, false, false)]
+    [InlineData("other", true, true, true)]
+    public void A_backup_replaces_a_replica_only_if_it_is_comparable_or_preferred(string id, bool isPreferred, bool replaces, bool loses)
+    {
+        var plan = new RepairPlanner([Survivor(leads: true)]).Plan(BackupOf(id, isPreferred));
+
+        Assert.Equal(replaces ? SourceKind.Backup : SourceKind.Replica, plan.Sources[1].Kind);
+        Assert.Equal(loses, plan.Losses.Count > 0);
+        Assert.Equal(id == "other", plan.ForeignBackup is not null);
+        Assert.Contains(new RepairStep.Restore("gone/", Force: false), plan.Steps);
+    }
+
+    [Theory]
+    [InlineData("present", false, true)]
+    [InlineData("former", false, false)]
+    [InlineData("other", false, false)]
+    [InlineData("other", true, true)]
+    public void Only_a_preferred_backup_or_one_of_this_cluster_replaces_group_0(string id, bool isPreferred, bool replaces)
+    {
+        var plan = new RepairPlanner([Survivor(leads: false)]).Plan(BackupOf(id, isPreferred));
+
+        Assert.Equal(replaces, plan.Steps is [RepairStep.RestoreCluster]);
+        Assert.Equal(isPreferred, plan.Losses.Any(loss => loss.Group.Length == 0));
+    }
+
+    [Fact]
+    public void The_planner_prefers_a_recovered_node_even_if_an_unrecovered_node_has_a_later_term()
+    {
+        var recovered = Survivor(leads: false);
+        var main = new StoredGroupModel("", 0, Refill: null, recovered.Main! with { Last = new LogEntryModel(9, 9) });
+        var late = new SurvivingNode(new ReplicasModel("host2", "2", "former", recovered.Replicas.Members, [main]), "directory");
+
+        Assert.Equal("host1", new RepairPlanner([late, recovered]).Plan(backup: null).Sources[0].Node);
+    }
+
+    private static BackupInventory BackupOf(string id, bool isPreferred)
+    {
+        var description = SampleBackup.Description with
+        {
+            ClusterId = id,
+            Main = new LogEntryModel(5, 500),
+            Spaces = [new BackupSpace("a/", 1, 5, 500, IsMissing: false), new BackupSpace("gone/", 2, 5, 500, IsMissing: false)],
+        };
+        return new BackupInventory(description, new Dictionary<string, long>(StringComparer.Ordinal)) { IsPreferred = isPreferred };
+    }
+
+    private static SurvivingNode Survivor(bool leads)
+    {
+        var minority = new ReplicaModel(new LogEntryModel(1, 10), [["1", "2", "3"]], null, 1, 10, DateTimeOffset.UnixEpoch, null);
+        StoredGroupModel[] groups =
+        [
+            new("", 0, Refill: null, leads ? minority with { Voters = [["1"]], Leader = "host1" } : minority),
+            new("a/", 1, Refill: null, minority),
+            new("gone/", 2, Refill: null, Replica: null),
+        ];
+        return new(new ReplicasModel("host1", "1", "present", [new("1", "host1", "", "")], groups, FormerClusterIds: ["former"]), null);
+    }
+}

@@ -1,0 +1,394 @@
+using System.Text;
+using Keva.Journal;
+using Keva.Journal.Directories;
+using Keva.Journal.Events;
+using Keva.Node.Offline;
+using Keva.Node.Placement.Repairs;
+using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Recovery.Restores;
+using Keva.Node.Remoting;
+using Keva.Node.State;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Raft.Log;
+using Keva.Raft.Membership;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Tests.Journal.Support;
+using Keva.Tests.Node.Placement.Backups;
+
+namespace Keva.Tests.Node.Recovery.Repairs;
+
+public sealed class StoppedNodeTests : IDisposable
+{
+    private static readonly ClusterId Old = new(0xfeed);
+    private static readonly ClusterId New = new(0xbeef);
+    private static readonly NodeId Self = new(1);
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
+    private static readonly ClusterConfiguration Three = ClusterConfiguration.OfVoters(
+        Enumerable.Range(1, 3)
+            .Select(number => new RaftMember(new NodeId((ulong)number), $"host{number}", $"host{number}:370", $"host{number}:380")));
+
+    private static readonly ClusterConfiguration Others = ClusterConfiguration.OfVoters(Three.Members.Where(member => member.Id != Self));
+    private static readonly GroupId Space = new(1);
+    private static readonly DateTimeOffset Now = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
+
+    private readonly TemporaryDirectory parent = new();
+
+    private string DirectoryPath => parent.File("work");
+
+    private string IdentityPath => Path.Combine(DirectoryPath, "node.json");
+
+    public void Dispose() => parent.Dispose();
+
+    [Fact]
+    public async Task Inspecting_a_stopped_node_changes_neither_its_identity_nor_its_journal()
+    {
+        MakeMember();
+        var identity = File.ReadAllBytes(IdentityPath);
+        var journal = ReadJournal();
+
+        using (var node = await StoppedNode.OpenAsync(DirectoryPath))
+        {
+            Assert.Equal(Old, node.Survivor.Cluster);
+            Assert.Equal(Samples.Id(5, 3), node.Survivor.LastEntry);
+        }
+
+        Assert.Equal(identity, File.ReadAllBytes(IdentityPath));
+        Assert.Equal(journal, ReadJournal());
+    }
+
+    [Fact]
+    public async Task A_recovered_node_becomes_the_only_voter_of_a_new_cluster()
+    {
+        MakeMember();
+        await RecoverAsync(New);
+
+        var survivor = await InspectAsync();
+
+        Assert.Equal(New, survivor.Cluster);
+        Assert.True(survivor.IsOnlyVoter);
+        Assert.Equal(Samples.Id(6, 4), survivor.LastEntry);
+        Assert.Equal(new Term(4), survivor.Term);
+        using var directory = WorkingDirectory.OpenExisting(DirectoryPath);
+        Assert.True(ClusterConfigurationCodec.TryDecode(directory.Identity.FirstConfiguration.Span, out var first));
+        Assert.Equal(survivor.Configuration, first);
+    }
+
+    [Fact]
+    public async Task A_recovered_cluster_starts_above_the_revisions_of_the_old_cluster()
+    {
+        MakeMember();
+
+        await RecoverAsync(New);
+
+        using var checkpoints = SqliteCheckpointStore.Open(Path.Combine(DirectoryPath, "checkpoint.db"));
+        var loaded = new TaskCompletionSource<object>(TaskCreationOptions.RunContinuationsAsynchronously);
+        checkpoints.Load(new CheckpointLoader(loaded.SetResult));
+        var state = Assert.IsType<CheckpointLoaded>(await loaded.Task).State;
+        Assert.Equal(RestoredRevision.After(5, Now), state.Revision);
+        Assert.Equal(4, state.Count);
+        state.CheckInvariants();
+    }
+
+    [Fact]
+    public async Task Replicas_of_spaces_are_included_in_a_backup_and_survive_recovery()
+    {
+        MakeMember();
+        var replica = ReadJournal(Space);
+        using (var node = await StoppedNode.OpenAsync(DirectoryPath))
+        {
+            var space = Assert.Single(node.Survivor.Spaces);
+            Assert.Equal(new SurvivingSpace("cache/", 1, new SurvivingReplica(Samples.Id(7, 4), Keys: 2)), space);
+            using var backup = new MemoryStream();
+            await node.BackUpAsync(backup, Now, default);
+            var keys = (await SampleBackup.ReadAsync(backup.ToArray())).Select(line => line[..line.IndexOf('=', StringComparison.Ordinal)]);
+            Assert.Equal(["a", "cache/6", "cache/7", "d", "e", "f"], keys);
+            await node.RecoverAsync(New, Now).WaitAsync(Deadline);
+        }
+
+        Assert.Equal(2, Assert.Single((await InspectAsync()).Spaces).Replica!.Keys);
+        Assert.Equal(replica, ReadJournal(Space));
+    }
+
+    [Fact]
+    public async Task A_space_without_a_replica_on_this_node_is_still_listed()
+    {
+        MakeMember(isInSpace: false);
+
+        Assert.Equal(new SurvivingSpace("cache/", 1, Replica: null), Assert.Single((await InspectAsync()).Spaces));
+    }
+
+    [Fact]
+    public async Task A_replica_with_only_a_checkpoint_counts_as_a_survivor()
+    {
+        MakeMember(isInSpace: false);
+        using (var checkpoints = SqliteCheckpointStore.Open(Path.Combine(DirectoryPath, "space-1.db")))
+        using (var arrived = await CheckpointBuilder.BeginAsync(checkpoints))
+        {
+            await arrived.AddAsync(
+                [KeyValueRecord.Create(new RecordView("cache/a"u8, default, createRevision: 3, modRevision: 3, version: 1))]);
+            await arrived.InstallAsync(Samples.Id(9, 3), revision: 3, Three);
+        }
+
+        Assert.Equal(new SurvivingReplica(Samples.Id(9, 3), Keys: 1), Assert.Single((await InspectAsync()).Spaces).Replica);
+    }
+
+    [Fact]
+    public async Task A_recovery_that_fails_before_writing_the_identity_changes_nothing_and_can_be_retried()
+    {
+        MakeMember();
+        var journal = ReadJournal();
+        var obstacle = Directory.CreateDirectory(IdentityPath + ".new");
+
+        using (var node = await StoppedNode.OpenAsync(DirectoryPath))
+        {
+            await Assert.ThrowsAnyAsync<IOException>(() => node.RecoverAsync(New, Now));
+        }
+
+        Assert.Equal(Old, (await InspectAsync()).Cluster);
+        Assert.Equal(journal, ReadJournal());
+        obstacle.Delete();
+        await AssertCanBeDoneAgainAsync(Samples.Id(6, 4));
+    }
+
+    [Fact]
+    public async Task A_crash_before_the_checkpoint_leaves_the_new_cluster_id_and_recovery_can_be_retried()
+    {
+        MakeMember();
+        var journal = ReadJournal();
+
+        using (var node = await StoppedNode.OpenAsync(DirectoryPath, StoppedJournal.Open, () => throw new ProcessDiedException()))
+        {
+            await Assert.ThrowsAsync<ProcessDiedException>(() => node.RecoverAsync(New, Now));
+        }
+
+        var survivor = await InspectAsync();
+        Assert.Equal(New, survivor.Cluster);
+        Assert.Equal(Three, survivor.Configuration);
+        Assert.Equal(journal, ReadJournal());
+        await AssertCanBeDoneAgainAsync(Samples.Id(6, 4));
+    }
+
+    [Fact]
+    public async Task A_recovery_that_crashes_before_the_journal_write_takes_effect_and_can_be_retried()
+    {
+        MakeMember();
+
+        await CrashAsync(isWritten: false);
+
+        var survivor = await InspectAsync();
+        Assert.Equal(New, survivor.Cluster);
+        Assert.True(survivor.IsOnlyVoter);
+        await AssertCanBeDoneAgainAsync(Samples.Id(7, 5));
+    }
+
+    [Fact]
+    public async Task A_recovery_that_crashes_after_the_journal_write_takes_effect_and_can_be_retried()
+    {
+        MakeMember();
+
+        await CrashAsync(isWritten: true);
+
+        var survivor = await InspectAsync();
+        Assert.Equal(New, survivor.Cluster);
+        Assert.True(survivor.IsOnlyVoter);
+        await AssertCanBeDoneAgainAsync(Samples.Id(7, 5));
+    }
+
+    [Fact]
+    public async Task A_recovery_reports_a_full_disk_and_can_be_retried()
+    {
+        MakeMember();
+        using (var node = await StoppedNode.OpenAsync(
+            DirectoryPath, (path, events) => new FullJournal(SqliteJournal.Open(path, events), events)))
+        {
+            var refusal = await Assert.ThrowsAsync<ClusterRecoveryException>(() => node.RecoverAsync(New, Now).WaitAsync(Deadline));
+            Assert.Contains("the disk is full", refusal.Message, StringComparison.Ordinal);
+        }
+
+        await AssertCanBeDoneAgainAsync(Samples.Id(7, 5));
+    }
+
+    [Fact]
+    public async Task A_running_node_cannot_be_inspected_and_an_inspected_node_cannot_start()
+    {
+        MakeMember();
+        using (WorkingDirectory.Open(DirectoryPath, "host1", Self))
+        {
+            var refusal = await Assert.ThrowsAsync<WorkingDirectoryException>(() => StoppedNode.OpenAsync(DirectoryPath));
+            Assert.Contains("in use by another process", refusal.Message, StringComparison.Ordinal);
+        }
+
+        using var node = await StoppedNode.OpenAsync(DirectoryPath);
+        Assert.Throws<WorkingDirectoryException>(() => WorkingDirectory.Open(DirectoryPath, "host1", Self));
+    }
+
+    [Fact]
+    public async Task A_node_that_never_joined_a_cluster_is_refused_and_its_directory_is_unlocked()
+    {
+        WorkingDirectory.Open(DirectoryPath, "host1", Self).Dispose();
+
+        var refusal = await Assert.ThrowsAsync<ClusterRecoveryException>(() => StoppedNode.OpenAsync(DirectoryPath));
+
+        Assert.Contains("never been part of a cluster", refusal.Message, StringComparison.Ordinal);
+        WorkingDirectory.Open(DirectoryPath, "host1", Self).Dispose();
+    }
+
+    [Fact]
+    public async Task An_empty_or_missing_directory_is_refused_and_left_unchanged()
+    {
+        Directory.CreateDirectory(DirectoryPath);
+
+        var refusal = await Assert.ThrowsAsync<WorkingDirectoryException>(() => StoppedNode.OpenAsync(DirectoryPath));
+        await Assert.ThrowsAsync<WorkingDirectoryException>(() => StoppedNode.OpenAsync(parent.File("none")));
+
+        Assert.Contains("is not the working directory of a node", refusal.Message, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(DirectoryPath));
+        Assert.False(Directory.Exists(parent.File("none")));
+    }
+
+    [Theory]
+    [InlineData("node.json")]
+    [InlineData("journal.db")]
+    [InlineData("checkpoint.db")]
+    public async Task The_error_for_a_damaged_file_names_the_file(string file)
+    {
+        MakeMember();
+        File.WriteAllText(Path.Combine(DirectoryPath, file), string.Concat(Enumerable.Repeat("this is no such file ", 500)));
+
+        var refusal = await Assert.ThrowsAnyAsync<IOException>(() => StoppedNode.OpenAsync(DirectoryPath).WaitAsync(Deadline));
+
+        Assert.Contains(file, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_without_its_journal_is_refused()
+    {
+        MakeMember();
+        File.Delete(Path.Combine(DirectoryPath, "journal.db"));
+
+        var refusal = await Assert.ThrowsAsync<WorkingDirectoryException>(() => StoppedNode.OpenAsync(DirectoryPath));
+
+        Assert.Contains("journal.db is missing or empty", refusal.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Makes the directory of a node with the keys a, d, e and f, and with the space cache/ that has two keys.</summary>
+    private void MakeMember(bool isInSpace = true)
+    {
+        using var directory = WorkingDirectory.Open(DirectoryPath, "host1", Self);
+        var events = new RecordingEvents();
+        using (var journal = LogJournal.Open(directory.JournalPath, events, SqliteJournalHarness.Options))
+        {
+            journal.Recover(GroupId.Zero);
+            Assert.True(events.Wait(received => received.RecoveredLogs.Count == 1, Deadline));
+            journal.Enqueue(new JournalWrite(GroupId.Zero, 1, Samples.Vote(3, 2), new LogReset(EntryId.Zero, Three), Entries(
+                1,
+                term: 3,
+                Set("a"),
+                Transaction.Of(
+                    TransactionStep.CreateSpace("cache/"u8.ToArray(), ClusterConfigurationCodec.Encode(isInSpace ? Three : Others))),
+                Set("d"),
+                Set("e"),
+                Set("f"))));
+            Assert.True(events.Wait(received => received.PersistedWrites.Count == 1, Deadline));
+            if (isInSpace)
+            {
+                journal.Recover(Space);
+                Assert.True(events.Wait(received => received.RecoveredLogs.Count == 2, Deadline));
+                var begin = new LogReset(Samples.Id(2, 3), Three);
+                journal.Enqueue(new JournalWrite(
+                    Space,
+                    1,
+                    Samples.Vote(4, 2),
+                    begin,
+                    Entries(3, term: 4, [.. Enumerable.Range(3, 5).Select(i => Set(i < 6 ? "cache/6" : $"cache/{i}"))])));
+                Assert.True(events.Wait(received => received.PersistedWrites.Count == 2, Deadline));
+            }
+        }
+
+        directory.Form(Old.Value, ClusterConfigurationCodec.Encode(Three));
+    }
+
+    private static ICommand Set(string key) => new SetCommand(Encoding.UTF8.GetBytes(key), default);
+
+    private static EntryBatch Entries(long first, long term, params ICommand[] commands) => new(
+        [.. commands.Select((command, i) =>
+            new LogEntry(new LogIndex(first + i), new Term(term), EntryKind.Command, command.Encode(new ProposalOrigin(1, 1))))]);
+
+    private string ReadJournal(GroupId group = default)
+    {
+        var events = new RecordingEvents();
+        using var journal = LogJournal.Open(Path.Combine(DirectoryPath, "journal.db"), events, SqliteJournalHarness.Options);
+        journal.Recover(group);
+        Assert.True(events.Wait(received => received.RecoveredLogs.Count == 1, Deadline));
+        return Samples.Describe(events.RecoveredLogs[group]);
+    }
+
+    private async Task<Survivor> InspectAsync()
+    {
+        using var node = await StoppedNode.OpenAsync(DirectoryPath);
+        return node.Survivor;
+    }
+
+    private async Task RecoverAsync(ClusterId cluster)
+    {
+        using var node = await StoppedNode.OpenAsync(DirectoryPath);
+        await node.RecoverAsync(cluster, Now).WaitAsync(Deadline);
+    }
+
+    private async Task CrashAsync(bool isWritten)
+    {
+        using var node = await StoppedNode.OpenAsync(
+            DirectoryPath, (path, events) => new CrashingJournal(SqliteJournal.Open(path, events), isWritten));
+        await Assert.ThrowsAsync<ProcessDiedException>(() => node.RecoverAsync(New, Now));
+    }
+
+    private async Task AssertCanBeDoneAgainAsync(EntryId last)
+    {
+        var again = new ClusterId(0xabba);
+        await RecoverAsync(again);
+        var survivor = await InspectAsync();
+        Assert.Equal(again, survivor.Cluster);
+        Assert.True(survivor.IsOnlyVoter);
+        Assert.Equal(last, survivor.LastEntry);
+    }
+
+    private sealed class ProcessDiedException : Exception;
+
+    /// <summary>The process dies during the write: either before the write reaches the disk, or before the disk confirms it.</summary>
+    private sealed class CrashingJournal(IJournal inner, bool isWritten) : IJournal
+    {
+        public JournalStatistics Statistics => inner.Statistics;
+
+        public void Replay(GroupId group) => inner.Replay(group);
+
+        public void Write(EventWrite write)
+        {
+            if (isWritten)
+            {
+                inner.Write(write);
+            }
+
+            throw new ProcessDiedException();
+        }
+
+        public void Delete(GroupId group, long through) => inner.Delete(group, through);
+
+        public void Dispose() => inner.Dispose();
+    }
+
+    /// <summary>The disk has no space for the write.</summary>
+    private sealed class FullJournal(IJournal inner, IJournalEvents events) : IJournal
+    {
+        public JournalStatistics Statistics => inner.Statistics;
+
+        public void Replay(GroupId group) => inner.Replay(group);
+
+        public void Write(EventWrite write) => events.Stalled(new StorageProblem(StorageProblemKind.DiskFull, "the disk is full"));
+
+        public void Delete(GroupId group, long through) => inner.Delete(group, through);
+
+        public void Dispose() => inner.Dispose();
+    }
+}

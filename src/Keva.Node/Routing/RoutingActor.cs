@@ -43,7 +43,7 @@ internal sealed class RoutingActor : ReceiveActor
         });
         Receive<object>(question => placement.Forward(question), question => question is FindReplica or AwaitTable);
         Receive<CountWatches>(message => Sender.Tell(new WatchCount(directory.Watches.CountAbove(message.Prefix))));
-        Receive<ReadFeed>(request => Sender.Tell(directory.Feeds.Read(request)));
+        Receive<ReadFeed>(request => Sender.Tell(groups.Feeds.Read(request)));
         Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(groups.Now() - openedAt).TotalSeconds, directory.Usage.All)));
     }
 

@@ -5,8 +5,6 @@ using Keva.Journal.Checkpoints;
 using Keva.Node.Contracts;
 using Keva.Node.Contracts.Statistics;
 using Keva.Node.Gateway;
-using Keva.Node.Group.Feeds;
-using Keva.Node.Platform.Memory;
 using Keva.Node.Routing.Legacy;
 using Keva.Node.State;
 using Keva.Store;
@@ -65,9 +63,6 @@ internal sealed class SpaceDirectory
     public OneGroupWatches Watches { get; } = new();
 
     public IActorRef MainGateway { get; set; } = ActorRefs.Nobody;
-
-    /// <summary>The latest changes of this node's replicas. The node sets this property before it starts a replica.</summary>
-    public ChangeFeeds Feeds { get; set; } = new(new NodeMemory(MemoryBudgets.Unlimited), TimeProvider.System);
 
     public KeyUsage Usage { get; } = new();
 

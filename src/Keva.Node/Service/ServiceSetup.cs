@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
+using Keva.Node.Group.Feeds;
 using Keva.Node.Hosting;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Platform.Memory;
@@ -27,6 +28,8 @@ internal sealed record ServiceSetup
     public required ClusterViewHolder Views { get; init; }
 
     public required SpaceDirectory Spaces { get; init; }
+
+    public required ChangeFeeds Feeds { get; init; }
 
     public required SpaceReadiness Readiness { get; init; }
 

@@ -12,11 +12,16 @@ namespace Keva.Node.Recovery.Changes;
 
 /// <summary>Reads the changes of any Raft group, from this node's replica or from another node's.</summary>
 internal sealed class ChangeSource(
-    GroupStores stores, SpaceDirectory directory, ClusterViewHolder views, IReadOnlyActorRegistry actors, TimeProvider clock)
+    ChangeFeeds feeds,
+    GroupStores stores,
+    SpaceDirectory directory,
+    ClusterViewHolder views,
+    IReadOnlyActorRegistry actors,
+    TimeProvider clock)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    public ChangeFeeds Feeds => directory.Feeds;
+    public ChangeFeeds Feeds => feeds;
 
     /// <summary>Why no chain can begin; null if one can.</summary>
     public string? Obstacle => directory.Features.HasOneOrder

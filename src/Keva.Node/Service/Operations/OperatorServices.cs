@@ -57,7 +57,7 @@ internal sealed class OperatorServices
         {
             Revisions = new BackupRevision(groups, Directory, clock),
         };
-        Changes = new ChangeSource(groups, Directory, Views, actors, clock);
+        Changes = new ChangeSource(setup.Feeds, groups, Directory, Views, actors, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
     }

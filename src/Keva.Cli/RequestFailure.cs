@@ -35,15 +35,6 @@ internal static class RequestFailure
         _ => ExitCode.Failure,
     };
 
-    /// <summary>Describes why a file could not be sent to a node. Returns null for an unexpected exception.</summary>
-    public static (string Problem, int ExitCode)? OfUpload(Exception error, NodeAddress node, CancellationToken stop) => error switch
-    {
-        KevaException failure => (Explain(failure, node), ExitCodeOf(failure)),
-        OperationCanceledException when stop.IsCancellationRequested => ("stopped", ExitCode.Failure),
-        IOException or UnauthorizedAccessException => (error.Message, ExitCode.Failure),
-        _ => null,
-    };
-
     private static string AdviceOn(Exception? cause, NodeAddress node) => cause switch
     {
         HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } => "",

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Keva.Cli.Commands.ImportExport;
 using Keva.Client;
-using Keva.Node.Copies;
 using Keva.Node.Recovery.Changes;
 
 namespace Keva.Cli.Commands.Backups;
@@ -12,7 +11,7 @@ namespace Keva.Cli.Commands.Backups;
 /// The writes that make a prefix what it was, and the keys as they are now. Both come from one listing, and each write names the revision
 /// that the listing saw. So the restore overwrites no value that it has not saved. Temporary files hold both, however many keys there are.
 /// </summary>
-internal sealed class ReplacementPlan(string prefix, TimeProvider clock) : IDisposable
+internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock) : IDisposable
 {
     // A list rounds times to live, and the clocks of this machine and of the nodes differ.
     private const long DeadlineToleranceMilliseconds = 5000;
@@ -37,14 +36,14 @@ internal sealed class ReplacementPlan(string prefix, TimeProvider clock) : IDisp
 
     public long Count => Changed + Deleted;
 
-    /// <param name="backup">Its description has been read.</param>
     /// <exception cref="IOException">The backup is damaged, or a temporary file cannot be written.</exception>
     /// <exception cref="KevaException">The cluster cannot list the keys.</exception>
-    public async Task CompareAsync(BackupReader backup, LeftOutPrefixes leftOut, KevaClient cluster, CancellationToken cancellation)
+    public async Task CompareAsync(OpenBackup backup, KevaClient cluster, CancellationToken cancellation)
     {
+        var leftOut = new LeftOutPrefixes(backup.Description.Without ?? []);
         using var progress = new ProgressLine();
         using var plan = new BinaryWriter(writes, Encoding.UTF8, leaveOpen: true);
-        await using var earlier = new BackupKeys(backup, prefix, clock).ReadAsync(cancellation).GetAsyncEnumerator(cancellation);
+        await using var earlier = backup.ReadAsync(selection, cancellation).GetAsyncEnumerator(cancellation);
         var hasEarlier = await earlier.MoveNextAsync();
         await foreach (var present in ListAsync(cluster, cancellation))
         {
@@ -103,7 +102,7 @@ internal sealed class ReplacementPlan(string prefix, TimeProvider clock) : IDisp
 
     private async IAsyncEnumerable<KevaKey> ListAsync(KevaClient cluster, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var range = new KevaRange { Prefix = prefix, WithValues = true };
+        var range = new KevaRange { Prefix = selection.Prefix, WithValues = true };
         do
         {
             var page = await cluster.ListPageAsync(range, cancellation);

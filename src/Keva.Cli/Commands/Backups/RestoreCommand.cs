@@ -1,12 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using Keva.Cli.Commands.Shell;
-using Keva.Node.Base;
-using Keva.Node.Copies;
-using Keva.Node.Hosting;
-using Keva.Node.Offline;
-using Keva.Node.Remoting;
-using Keva.Raft;
 using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Backups;
@@ -79,122 +71,35 @@ internal static class RestoreCommand
             return Task.FromResult(ExitCode.Failure);
         }
 
+        if (options.FindMistake(parsed) is { } mistake)
+        {
+            Terminal.Error(mistake);
+            return Task.FromResult(ExitCode.Usage);
+        }
+
         var input = new BackupInput(path, until, parsed.GetValue(options.Moment.Cluster));
-        var leftOut = parsed.GetRequiredValue(options.Without);
-        var (force, isMissing) = (parsed.GetValue(options.Yes), parsed.GetValue(options.Missing));
-        var (keys, replaces) = (parsed.GetValue(options.Prefix), parsed.GetValue(options.Replace));
-        return (parsed.GetValue(options.Directory), parsed.GetValue(options.Space), parsed.GetValue(options.Spread)) switch
+        var force = parsed.GetValue(options.Yes);
+        if (parsed.GetValue(options.Directory) is { } directory)
         {
-            (null, null, false) when replaces && leftOut is [] => node.RunAsync(parsed, (connection, _) =>
-                new PrefixReplacement(connection, input, keys!, force)
-                {
-                    SavePath = parsed.GetValue(options.Save),
-                    NodeArguments = node.ArgumentsOf(parsed),
-                }.RunAsync(cancellation)),
-            (null, null, false) when keys is not null && leftOut is [] => node.RunAsync(
-                parsed, (connection, _) => new PrefixRestore(connection, input, keys).RunAsync(cancellation)),
-            (null, var group, false) when isMissing && leftOut is [] => node.RunAsync(
-                parsed, (connection, _) => MissingKeysRestore.RunAsync(connection, input, group, cancellation)),
-            _ when isMissing || replaces => Task.FromResult(RefuseTarget()),
-            ({ } target, null, false) => RunAsync(
-                input, target, parsed.GetRequiredValue(options.Identity), leftOut, parsed.GetValue(options.Version), force, cancellation),
-            (null, { } prefix, false) when leftOut is [] => node.RunAsync(
-                parsed, (connection, _) => new SpaceRestore(connection, input, prefix, force).RunAsync(cancellation)),
-            (null, null, true) when leftOut is [] => node.RunAsync(
-                parsed, (connection, _) => new RestoreIntoCluster(connection, input, force).RunAsync(cancellation)),
-            _ => Task.FromResult(RefuseTarget()),
-        };
-    }
-
-    private static int RefuseTarget()
-    {
-        Terminal.Error(
-            "where to restore the backup? Give --working-directory, and perhaps --without, for the first node of a new cluster, "
-            + "or only --space, --spread, --missing or --replace for a running cluster");
-        return ExitCode.Usage;
-    }
-
-    /// <summary>The keys of a part have no prefix that could wait for them, so clients would take them for deleted.</summary>
-    private static void CheckParts(BackupDescription description, string name, bool force)
-    {
-        if (description.MissingParts.Any())
-        {
-            var lack = $"{name} lacks the spread keys of {string.Join(", ", description.MissingParts)}";
-            Terminal.Error(force
-                ? $"{lack}. Clients will take these keys for deleted"
-                : throw new IOException($"{lack}. Nothing was restored. Use another backup, or add --yes to do without these keys"));
-        }
-    }
-
-    private static async Task<int> RunAsync(
-        BackupInput input, string directory, string identity, string[] without, int? version, bool force, CancellationToken cancellation)
-    {
-        if (NodeName.Validate(identity) is { } problem)
-        {
-            Terminal.Error($"--node-identity: {problem}");
-            return ExitCode.Usage;
+            var (identity, without) = (parsed.GetRequiredValue(options.Identity), parsed.GetRequiredValue(options.Without));
+            return new RestorePipeline(input, connection: null, force).RunAsync(
+                new NewNodeRestore(input, directory, identity, without, parsed.GetValue(options.Version) ?? CommandVersions.Latest),
+                cancellation);
         }
 
-        if (string.IsNullOrWhiteSpace(directory))
-        {
-            Terminal.Error("--working-directory: the path is empty");
-            return ExitCode.Usage;
-        }
+        var group = parsed.GetValue(options.Space);
+        var keys = parsed.GetValue(options.Prefix) is { } prefix ? new KeySelection(prefix) : KeySelection.OfGroup(group);
+        return node.RunAsync(parsed, (cluster, _) => new RestorePipeline(input, cluster, force).RunAsync(Into(cluster), cancellation));
 
-        using var stop = new StopSignals(cancellation);
-        try
-        {
-            await using var stream = await input.OpenAsync(stop.Token);
-            using var reader = new BackupReader(stream, input.Name);
-            var description = await reader.BeginAsync(stop.Token);
-            CheckParts(description, input.Name, force);
-            var node = new RestoredNode(
-                identity, new NodeId(RandomId.Next()), new ClusterId(RandomId.Next()), TimeProvider.System.GetUtcNow());
-            var restore = new ClusterRestore(reader, description, node, version ?? CommandVersions.Latest) { Without = without };
-            using (var progress = new ProgressLine())
+        RestoreDestination Into(NodeConnection cluster) =>
+            parsed.GetValue(options.Replace) ? new PrefixReplacement(cluster, input, force)
             {
-                await restore.RunAsync(directory, () => progress.Print(() => BackupFile.ProgressOf(reader, stream)), stop.Token);
+                Keys = keys,
+                SavePath = parsed.GetValue(options.Save),
+                NodeArguments = node.ArgumentsOf(parsed),
             }
-
-            Terminal.Line(Describe(node, description, restore.Revision, restore.Keys, ShellWords.Quote(directory)));
-            foreach (var prefix in restore.WaitingSpaces)
-            {
-                var isMissing = description.MissingSpaces.Contains(prefix, StringComparer.Ordinal);
-                var source = isMissing ? "ANOTHER-BACKUP" : input.Arguments;
-                Terminal.Error(
-                    $"the space '{Terminal.OneLine(prefix)}' has no keys yet, and will refuse all requests. When the nodes have joined, "
-                    + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");
-            }
-
-            if (SpreadAdvice.CommandsFor(description).ToArray() is [_, ..] commands)
-            {
-                Terminal.Line("The keys were spread, and are now all on this node. When the nodes have joined, spread them as before:");
-                Array.ForEach(commands, command => Terminal.Line($"    {command}"));
-                Terminal.Line("If one node cannot hold all keys, start an empty cluster instead, and use 'keva restore FILE --spread'.");
-            }
-
-            return ExitCode.Ok;
-        }
-        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
-        {
-            Terminal.Error("stopped; nothing was restored, and the directory is as it was");
-            return ExitCode.Failure;
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            Terminal.Error(exception.Message);
-            return ExitCode.Failure;
-        }
+            : parsed.GetValue(options.Missing) ? new MissingKeysRestore(cluster) { Keys = keys, Group = group }
+            : group is null ? new RestoreIntoCluster(cluster, force)
+            : new SpaceRestore(cluster, group, force);
     }
-
-    private static string Describe(RestoredNode node, BackupDescription description, long revision, long keys, string place) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"""
-            '{node.Name}' has {keys} keys as they were at revision {description.Revision}, on {description.Time:yyyy-MM-dd HH:mm:ss} UTC. New revisions will be higher than {revision}.
-            Start it with its keva.toml or with its addresses:
-                keva start --config-file FILE --node-identity {node.Name} --working-directory {place}
-                keva start --node-identity {node.Name} --working-directory {place} --keva-address HOST:PORT --user-address HOST:PORT
-            Then start the others with empty directories and --join.
-            """);
 }

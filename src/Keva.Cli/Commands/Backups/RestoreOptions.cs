@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Keva.Node.Base;
 using Keva.Node.Offline;
 using Keva.Store.Commands;
 
@@ -91,6 +92,24 @@ internal sealed class RestoreOptions
         Option[] all =
             [Moment.Until, Moment.Cluster, Directory, Identity, Without, Version, Space, Spread, Missing, Replace, Prefix, Save, Yes];
         Array.ForEach(all, command.Add);
+    }
+
+    /// <summary>Returns null if the options name exactly one valid destination.</summary>
+    public string? FindMistake(ParseResult parsed)
+    {
+        var directory = parsed.GetValue(Directory);
+        var isForKeys = parsed.GetValue(Space) is not null || parsed.GetValue(Missing) || parsed.GetValue(Replace);
+        bool[] destinations = [directory is not null, parsed.GetValue(Spread), isForKeys];
+        if (destinations.Count(isGiven => isGiven) != 1 || (directory is null && parsed.GetRequiredValue(Without) is [_, ..]))
+        {
+            return "where to restore the backup? Give --working-directory, and perhaps --without, for the first node of a new cluster, "
+                + "or only --space, --spread, --missing or --replace for a running cluster";
+        }
+
+        return directory is null ? null
+            : NodeName.Validate(parsed.GetRequiredValue(Identity)) is { } problem ? $"--node-identity: {problem}"
+            : string.IsNullOrWhiteSpace(directory) ? "--working-directory: the path is empty"
+            : null;
     }
 
     private static void Needs(Option option, Option other, string error) => option.Validators.Add(given =>

@@ -1,148 +1,83 @@
-using System.Globalization;
 using Keva.Cli.Commands.Spaces;
 using Keva.Client;
-using Keva.Client.Operations;
-using Keva.Client.Requests;
-using Keva.Node.Copies;
 using Keva.Node.Placement.Backups;
 
 namespace Keva.Cli.Commands.Backups;
 
 /// <summary>
-/// Restores one space from a backup into a running cluster. The command checks the whole backup, and then sends it to a node, which
-/// replaces the space. If the node will not replace a space that serves, the command tries a <see cref="SpaceImport"/>. That happens with a
-/// node of an older release, with a token that may only write, and with a space that has keys.
+/// <c>keva restore --space</c>: sends the backup to a node, which replaces the space. If the node will not replace a space that serves, the
+/// command imports the keys. That happens with a node of an older release, with a token that may only write, and with a space that has
+/// keys.
 /// </summary>
-/// <param name="connection">The cluster.</param>
-/// <param name="input">The backup.</param>
-/// <param name="prefix">The prefix of the space.</param>
-/// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
-internal sealed class SpaceRestore(NodeConnection connection, BackupInput input, string prefix, bool force)
+internal sealed class SpaceRestore : ClusterDestination
 {
-    private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(12);
+    private readonly string name;
+    private readonly string route;
 
-    private bool hasStarted;
+    /// <param name="name">The space or part.</param>
+    /// <param name="force">Whether to give up a surviving replica that may be newer than the backup.</param>
+    public SpaceRestore(NodeConnection connection, string name, bool force)
+        : base(connection, RestoreForm.Space)
+    {
+        (this.name, Group, Keys) = (name, name, KeySelection.OfGroup(name));
+        route = $"/v1/restore/{RequestText.Escape(name)}?force={(force ? "true" : "false")}";
+    }
 
     /// <summary>Whether the command also waits until the space has all replicas that it can get.</summary>
     public bool AwaitsReplicas { get; init; } = true;
 
-    private string Name => input.Name;
-
-    private bool IsPart => BackupSpace.IsPartName(prefix);
-
-    private string Route => $"/v1/restore/{RequestText.Escape(prefix)}?force={(force ? "true" : "false")}";
-
-    public async Task<int> RunAsync(CancellationToken cancellation)
+    public override async Task<string> WriteAsync(OpenBackup backup, CancellationToken cancellation)
     {
-        using var stop = new StopSignals(cancellation);
-        try
+        var space = await SpaceCommand.FindAsync(Connection, name, cancellation);
+        var (isPart, isListed) = (BackupSpace.IsPartName(name), backup.Description.Spaces?.Any(one => one.Prefix == name) == true);
+        if (space is { IsEnding: true } || (space is null && !isListed))
         {
-            await connection.CheckAsync(stop.Token);
-            var space = await SpaceCommand.FindAsync(connection, prefix, stop.Token);
-            await using var file = await input.OpenSeekableAsync(stop.Token);
-            return await RestoreAsync(file, space, stop.Token);
-        }
-        catch (Exception exception) when (RequestFailure.OfUpload(exception, connection.Node, stop.Token) is var (problem, exitCode))
-        {
-            return Fail(problem, exitCode);
-        }
-    }
-
-    private async Task<int> RestoreAsync(Stream file, KevaSpace? space, CancellationToken cancellation)
-    {
-        using var reader = new BackupReader(file, Name);
-        var description = await reader.BeginAsync(cancellation);
-        var descriptionBytes = (int)reader.Length;
-        var listed = description.Spaces?.FirstOrDefault(one => one.Prefix == prefix);
-        if (IsPart && space is null)
-        {
-            return Fail($"the cluster has no part '{prefix}', so nothing was restored: see keva space list", ExitCode.NotFound);
-        }
-
-        if (space is { IsEnding: true } || (space is null && listed is null))
-        {
-            return Fail(
-                $"there is no space '{prefix}', so nothing was restored. Create the space first: keva space create {prefix}",
+            throw new RestoreRefusedException(
+                isPart ? $"the cluster has no part '{name}': see keva space list"
+                : $"there is no space '{name}'. Create the space first: keva space create {name}",
                 ExitCode.NotFound);
         }
 
-        var (keys, expired) = await CountAsync(reader, file, cancellation);
-        if (!IsPart && keys + expired == 0 && listed is not { IsMissing: false })
+        if (!isPart && !isListed)
         {
-            return Fail($"{Name} has no keys that begin with '{prefix}', so nothing was restored", ExitCode.Failure);
+            backup.RequireKeys(Keys);
         }
 
         try
         {
-            await PreflightAsync(file, descriptionBytes, cancellation);
+            await SendBeginningAsync(backup, route + "&dry-run=true", wait: TimeSpan.Zero, cancellation);
         }
-        catch (KevaException refusal) when (!IsPart && !refusal.IsTransient && space is { Health.HasQuorum: true })
+        catch (KevaException refusal) when (!isPart && !refusal.IsTransient && space is { Health.HasQuorum: true })
         {
-            return await new SpaceImport(connection, Name, prefix).RunAsync(file, cancellation);
+            await CompareAsync(backup, cancellation);
+            var (written, existing) = await ImportMissingAsync(backup, cancellation);
+            return Text($"{name} has {written + existing} keys {backup.AsTheyWere}{backup.ExpiredNote}");
         }
 
-        foreach (var part in description.MissingParts)
-        {
-            Terminal.Error($"{Name} lacks the spread keys of '{part}'. If keys have moved since, '{prefix}' may lack some of its keys");
-        }
-
-        hasStarted = true;
-        await UploadAsync(file, cancellation);
-        var spaces = new SpaceClient(connection);
-        var serving = AwaitsReplicas ? spaces.AwaitServiceAsync(prefix, cancellation) : spaces.AwaitKeysAsync(prefix, cancellation);
-        if (await serving is not { } restored)
-        {
-            return Fail($"somebody has deleted the space '{prefix}' meanwhile", ExitCode.NotFound);
-        }
-
-        Terminal.Line(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{prefix} has {(IsPart ? restored.Keys : keys)} keys as they were at revision {description.Revision}, "
-            + $"on {description.Time:yyyy-MM-dd HH:mm:ss} UTC{(expired > 0 ? $"; {expired} have expired since" : "")}"));
-        return ExitCode.Ok;
+        Unfinished = "the space may still wait for its keys, and refuse all requests";
+        await UploadAsync(backup, route, cancellation);
+        var spaces = new SpaceClient(Connection);
+        var restored = await (AwaitsReplicas ? spaces.AwaitServiceAsync(name, cancellation) : spaces.AwaitKeysAsync(name, cancellation))
+            ?? throw new RestoreRefusedException($"somebody has deleted the space '{name}' meanwhile", ExitCode.NotFound);
+        return Text($"{name} has {(isPart ? restored.Keys : backup.Keys)} keys {backup.AsTheyWere}{(isPart ? "" : backup.ExpiredNote)}");
     }
 
-    /// <summary>Reads the rest of the backup, so that a damaged backup changes nothing.</summary>
-    private async Task<(long Keys, long Expired)> CountAsync(BackupReader reader, Stream file, CancellationToken cancellation)
+    /// <exception cref="IOException">The space is in use.</exception>
+    private async Task CompareAsync(OpenBackup backup, CancellationToken cancellation)
     {
-        using var progress = new ProgressLine();
-        var all = 0L;
-        var expired = 0L;
-        await foreach (var key in new BackupKeys(reader, prefix, TimeProvider.System).ReadAsync(cancellation))
+        backup.RequireKeys(Keys);
+        var space = await SpaceRestoreCheck.OpenAsync(Connection.Keys, name, cancellation);
+        await foreach (var key in backup.ReadAsync(Keys, cancellation))
         {
-            all = all + 1;
-            expired = expired + (key.HasExpired ? 1 : 0);
-            progress.Print(() => $"checking: {BackupFile.ProgressOf(reader, file)}");
+            await space.CompareAsync(key.Entry, cancellation);
         }
 
-        return (all - expired, expired);
-    }
-
-    /// <summary>A node that refuses in the middle of an upload closes the connection, and its reason gets lost. So ask first.</summary>
-    private async Task PreflightAsync(Stream file, int descriptionBytes, CancellationToken cancellation)
-    {
-        var beginning = new byte[descriptionBytes];
-        file.Position = 0;
-        await file.ReadExactlyAsync(beginning, cancellation);
-        var request = new NodeRequest("restore", HttpMethod.Put, Route + "&dry-run=true") { Body = beginning };
-        await connection.Requester.AskAsync(request, cancellation);
-    }
-
-    private async Task UploadAsync(Stream file, CancellationToken cancellation)
-    {
-        file.Position = 0;
-        var request = new NodeRequest("restore", HttpMethod.Put, Route) { Upload = () => new StreamContent(file), Wait = UploadTimeout };
-        await Progress.ShowAsync("sending the backup", () => connection.Requester.AskAsync(request, cancellation).AsTask());
-    }
-
-    private int Fail(string problem, int exitCode)
-    {
-        Terminal.Error(problem);
-        if (hasStarted)
+        space.CompareEnd();
+        if (space.Revision < backup.LatestRevision)
         {
-            Terminal.Error($"the space may still wait for its keys, and refuse all requests. {input.Repetition}");
+            Terminal.Error(
+                "this cluster has lower revisions than the backup, so it was not made from a backup or by 'keva cluster recover'. "
+                + "Restart all clients that still hold revisions of the old cluster");
         }
-
-        return exitCode;
     }
 }

@@ -79,5 +79,5 @@ internal sealed class SpaceRestoreCheck
 
     private IOException InUse(KevaKey existing) => new(
         $"the space '{prefix}' is in use: its key '{Terminal.OneLine(existing.Key)}' is not in the backup, or has another value there. "
-        + "Nothing was restored. To replace all keys of the space by those in the backup, first delete the space and create it again");
+        + "To replace all keys of the space by those in the backup, first delete the space and create it again");
 }

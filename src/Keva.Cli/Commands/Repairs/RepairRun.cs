@@ -205,8 +205,8 @@ internal sealed class RepairRun(NodeConnection connection, string[] directories,
                 Terminal.Line($"{Terminal.OneLine(group)} serves again, from {rebuilt.From}");
                 return ExitCode.Ok;
             case RepairStep.Restore { Group: var group, Force: var force }:
-                return await new SpaceRestore(cluster, new BackupInput(backupPath!), group, force) { AwaitsReplicas = false }
-                    .RunAsync(cancellation);
+                return await new RestorePipeline(new BackupInput(backupPath!), cluster, force)
+                    .RunAsync(new SpaceRestore(cluster, group, force) { AwaitsReplicas = false }, cancellation);
             default:
                 throw new UnreachableException($"Keva cannot take the step {step}");
         }

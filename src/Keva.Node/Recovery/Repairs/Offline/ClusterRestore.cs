@@ -58,8 +58,7 @@ public sealed class ClusterRestore
         if (description is { Spaces: [_, ..], Ordered: true } && commandVersion < CommandVersions.OneOrder)
         {
             throw new BackupException(
-                $"the backup's spaces share one order of revisions, which needs command version {CommandVersions.OneOrder} or higher. "
-                + "Nothing was restored");
+                $"the backup's spaces share one order of revisions, which needs command version {CommandVersions.OneOrder} or higher");
         }
 
         this.backup = backup;
@@ -130,7 +129,7 @@ public sealed class ClusterRestore
 
         if (without.Unused is { } prefix)
         {
-            throw new BackupException($"the backup has no keys that begin with '{prefix}', which should be left out. Nothing was restored");
+            throw new BackupException($"the backup has no keys that begin with '{prefix}', which should be left out");
         }
 
         // Install the state only now, after the whole backup has been read and verified.

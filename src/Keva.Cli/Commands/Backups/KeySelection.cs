@@ -1,0 +1,23 @@
+using System.Text;
+using Keva.Node.Placement.Backups;
+
+namespace Keva.Cli.Commands.Backups;
+
+/// <summary>The keys that a restore concerns.</summary>
+internal sealed record KeySelection(string Prefix)
+{
+    public static KeySelection All { get; } = new("");
+
+    public byte[] Bytes { get; } = Encoding.UTF8.GetBytes(Prefix);
+
+    /// <summary>The keys of a part have no prefix.</summary>
+    public static KeySelection OfGroup(string? group) => group is null || BackupSpace.IsPartName(group) ? All : new(group);
+
+    public bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Bytes);
+
+    /// <summary>Whether a selected key can have this prefix.</summary>
+    public bool Overlaps(string other) =>
+        Prefix.StartsWith(other, StringComparison.Ordinal) || other.StartsWith(Prefix, StringComparison.Ordinal);
+
+    public override string ToString() => $"'{Terminal.OneLine(Prefix)}'";
+}

@@ -21,6 +21,7 @@ internal sealed class ReadinessProbes(NodeRing nodes, NodeConnections connection
     private static readonly TimeSpan ResultLifetime = TimeSpan.FromMilliseconds(900);
 
     private readonly ConditionalWeakTable<NodeEndpoint, SharedWork<bool>> rounds = [];
+    private readonly ConditionalWeakTable<NodeEndpoint, SharedWork<bool>> probes = [];
 
     /// <summary>If this node cannot serve and another node can, moves the client there and returns true.</summary>
     public Task<bool> TryLeaveAsync(NodeEndpoint node) =>
@@ -78,15 +79,25 @@ internal sealed class ReadinessProbes(NodeRing nodes, NodeConnections connection
         (probe.IsCompleted || await Task.WhenAny(probe, Task.Delay(time, clock, end)).ConfigureAwait(false) == probe)
         && await probe.ConfigureAwait(false) is not null;
 
-    /// <summary>Returns the node if it is ready.</summary>
+    /// <summary>Returns the node if it is ready. Each round probes all nodes, so the rounds share a probe that is under way.</summary>
     private async Task<NodeEndpoint?> ProbeAsync(NodeEndpoint node, CancellationToken end)
     {
-        var status = await connections.TryAskAsync(node, Request, RoundTimeout, static answer => answer.Status, end).ConfigureAwait(false);
+        var probe = probes.GetOrAdd(node, probed => new(clock, () => IsReadyAsync(probed))).RunAsync(maxAge: TimeSpan.Zero);
+        await ((Task)probe.WaitAsync(end)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return probe.IsCompleted && await probe.ConfigureAwait(false) ? node : null;
+    }
+
+    private async Task<bool> IsReadyAsync(NodeEndpoint node)
+    {
+        // A probe that is only too slow for its round must not mark the node as silent.
+        using var end = new CancellationTokenSource(RoundTimeout, clock);
+        var status = await connections.TryAskAsync(node, Request, 2 * RoundTimeout, static answer => answer.Status, end.Token)
+            .ConfigureAwait(false);
         if (status > 0)
         {
             members?.OnSignOfLife(node);
         }
 
-        return status == 200 ? node : null;
+        return status == 200;
     }
 }

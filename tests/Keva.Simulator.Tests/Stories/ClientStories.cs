@@ -24,4 +24,30 @@ public sealed class ClientStories
 
         Assert.Equal(503, Assert.Throws<KevaException>(() => instance.Call(() => client.GetAsync("stock"))).Status);
     });
+
+    [Fact]
+    public void A_client_that_is_cut_off_has_at_most_one_probe_under_way_for_each_address() => ApplicationStory.Run(static world =>
+    {
+        var instance = world.Start();
+        instance.Call(() => instance.Client.SetAsync("stock", "1"));
+        var (probes, most) = (0, 0);
+        instance.Link.OnSending = request =>
+        {
+            probes += request.Target == "/health/ready" ? 1 : 0;
+            most = Math.Max(most, instance.Link.Open.Count(open => open.Target == "/health/ready"));
+        };
+        instance.Link.CutUntil = world.Now + TimeSpan.FromSeconds(20);
+
+        // Calls with different timeouts leave their nodes at different times, so each node has a call that waits for it.
+        foreach (var seconds in Enumerable.Range(4, 12))
+        {
+            _ = instance.Begin(() => instance.Client.WithTimeout(TimeSpan.FromSeconds(seconds)).IncrementAsync("stock"));
+            world.Wait(0.7);
+        }
+
+        world.Wait(10);
+
+        Assert.InRange(probes, 10, 100);
+        Assert.Equal(world.Cluster.Machines.Count, most);
+    });
 }

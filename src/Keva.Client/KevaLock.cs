@@ -151,7 +151,7 @@ public sealed class KevaLock : IKevaLock
         while (true)
         {
             var left = (wait ?? TimeSpan.MaxValue) - requester.Clock.GetElapsedTime(began);
-            var next = TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, MaxWait.Ticks));
+            var next = TimeSpan.FromMilliseconds(Math.Ceiling(Math.Clamp(left.TotalMilliseconds, 0, MaxWait.TotalMilliseconds)));
             var message = new LockMessage(session.Id) { Wait = next > TimeSpan.Zero ? RequestText.FormatDuration(next) : null };
             var request = template with { Body = KevaJson.Write(message, KevaJson.Default.LockMessage), Wait = next };
             var answer = await requester.AskAsync(request, cancellation, Conflict).ConfigureAwait(false);

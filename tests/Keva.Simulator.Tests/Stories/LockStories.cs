@@ -58,6 +58,16 @@ public sealed class LockStories
         Assert.Equal(granted.Fence, holder.Call(() => holder.Client.GetLockHolderAsync("import"))?.Fence);
     });
 
+    [Fact]
+    public void A_wait_may_end_at_any_moment_of_an_attempt() => ApplicationStory.Run(static world =>
+    {
+        var (holder, waiter) = (world.Start(), world.Start());
+        Acquire(holder, LongLease);
+
+        // One of these waits has less than a millisecond left when its session is open.
+        Assert.All(Enumerable.Range(1, 80), step => Assert.Null(Acquire(waiter, new() { Wait = TimeSpan.FromMicroseconds(250 * step) })));
+    });
+
     private static KevaLock Acquire(Instance instance, KevaLockOptions options) =>
         instance.Call(() => instance.Client.TryAcquireLockAsync("import", options))!;
 }

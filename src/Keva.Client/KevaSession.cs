@@ -198,10 +198,10 @@ public sealed class KevaSession : IKevaSession
     }
 
     /// <summary>Returns early if the cluster has a new id. The renewal then shows whether that cluster knows the session.</summary>
-    private async Task WaitUntilRenewalAsync(TimeSpan interval, CancellationToken stop)
+    private async Task WaitUntilRenewalAsync(TimeSpan interval, TimeSpan passed, CancellationToken stop)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var due = Task.Delay(interval, requester.Clock, over.Token);
+        var due = Task.Delay(passed < interval ? interval - passed : TimeSpan.Zero, requester.Clock, over.Token);
         while (interval > ClusterIdPoll.Interval && !requester.Ended.IsCancellationRequested)
         {
             var poll = requester.PollClusterIdAsync();
@@ -227,9 +227,10 @@ public sealed class KevaSession : IKevaSession
         // The session may outlive the operation that opened it, so keep the renewals out of that operation's trace.
         Activity.Current = null;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, LostToken);
-        while (true)
+        for (var triedAt = renewed; ;)
         {
-            await WaitUntilRenewalAsync(interval, stop.Token).ConfigureAwait(false);
+            // The lease counts from the moment of asking. After a late answer, little of it is left, so the next renewal is due at once.
+            await WaitUntilRenewalAsync(interval, clock.GetElapsedTime(triedAt), stop.Token).ConfigureAwait(false);
             if (stop.IsCancellationRequested)
             {
                 LogLoss();
@@ -238,7 +239,7 @@ public sealed class KevaSession : IKevaSession
 
             try
             {
-                var asked = clock.GetTimestamp();
+                var asked = triedAt = clock.GetTimestamp();
                 var answer = await requester.AskAsync(new NodeRequest("session.renew", HttpMethod.Put, path), stop.Token, expected: 404)
                     .ConfigureAwait(false);
                 if (answer.Status == 404 && !ended.IsCancellationRequested)

@@ -68,6 +68,24 @@ public sealed class LockStories
         Assert.All(Enumerable.Range(1, 80), step => Assert.Null(Acquire(waiter, new() { Wait = TimeSpan.FromMicroseconds(250 * step) })));
     });
 
+    [Fact]
+    public void A_session_that_opens_late_in_its_lease_is_kept() => ApplicationStory.Run(static world =>
+    {
+        var instance = world.Start();
+        instance.Call(() => instance.Client.SetAsync("stock", "1"));
+        Task<KevaLock>? taking = null;
+        world.Operator.WhileFrozen(world.Cluster.Machines, () =>
+        {
+            taking = instance.Begin(() => instance.Client.AcquireLockAsync("import"));
+            world.Wait(12.5);
+        });
+        var held = instance.Call(() => taking!);
+
+        world.Wait(30);
+
+        Assert.False(held.LostToken.IsCancellationRequested);
+    });
+
     private static KevaLock Acquire(Instance instance, KevaLockOptions options) =>
         instance.Call(() => instance.Client.TryAcquireLockAsync("import", options))!;
 }

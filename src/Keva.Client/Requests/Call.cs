@@ -133,7 +133,7 @@ internal sealed class Call
         var message = refusal is null
             ? unknown.Message
             : $"{unknown.Message.TrimEnd('.')}. Another attempt was refused{(refusal.Status > 0 ? $" with {refusal.Code}" : "")}: "
-                + refusal.Message;
+                + $"{refusal.Message.TrimEnd('.')}. That is true only of the refused attempt: the write may have happened.";
         return new(unknown.Code, message, unknown.InnerException)
         {
             Status = unknown.Status,

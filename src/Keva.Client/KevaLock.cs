@@ -50,6 +50,7 @@ public sealed class KevaLock : IKevaLock
     private KevaLock(KevaSession session, long fence)
     {
         this.session = session;
+        session.HasLock = true;
         Fence = fence;
     }
 
@@ -72,6 +73,9 @@ public sealed class KevaLock : IKevaLock
 
     /// <inheritdoc cref="KevaSession.PromisedTime"/>
     internal TimeSpan PromisedTime => session.PromisedTime;
+
+    /// <inheritdoc cref="KevaSession.Trouble"/>
+    internal string? Trouble => session.Trouble;
 
     /// <summary>Releases the lock.</summary>
     public ValueTask DisposeAsync() => session.DisposeAsync();

@@ -71,6 +71,12 @@ public sealed class KevaSession : IKevaSession
     /// <summary>Like <see cref="TimeLeft"/>, but a revoked session keeps the time that its last renewal has promised.</summary>
     internal TimeSpan PromisedTime => TimeLeft is var left && isRevoked ? TimeLeftSince(Interlocked.Read(ref renewed)) : left;
 
+    /// <summary>Whether the session has got the lock for which it was opened.</summary>
+    internal bool HasLock { get; set; }
+
+    /// <summary>Why the last renewal has failed; null if it has not.</summary>
+    internal string? Trouble { get; private set; }
+
     /// <summary>Sets a key that disappears when the session ends.</summary>
     /// <returns>The revision of the change.</returns>
     public Task<long> SetAsync(string key, string value, CancellationToken cancellationToken = default) =>
@@ -131,12 +137,14 @@ public sealed class KevaSession : IKevaSession
         {
             Body = body,
             IsJson = true,
-            NeededRight = lockName is null ? null : "write:" + lockName,
+            NeededRight = RightFor(lockName),
         };
         var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         var id = KevaJson.Read(answer.Body.Span, KevaJson.Default.SessionMessage).Id;
         return new KevaSession(requester.Background, time, id, lockName, timeToLive, renewal ?? (timeToLive / RenewalsPerTtl), asked);
     }
+
+    private static string? RightFor(string? lockName) => lockName is null ? null : "write:" + lockName;
 
     private async Task EndAsync(Requester asking)
     {
@@ -166,7 +174,8 @@ public sealed class KevaSession : IKevaSession
     {
         try
         {
-            await asking.AskAsync(new NodeRequest("session.end", HttpMethod.Delete, path), cancellation).ConfigureAwait(false);
+            var request = new NodeRequest("session.end", HttpMethod.Delete, path) { NeededRight = RightFor(lockName) };
+            await asking.AskAsync(request, cancellation).ConfigureAwait(false);
             return true;
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException or ObjectDisposedException)
@@ -187,7 +196,7 @@ public sealed class KevaSession : IKevaSession
     {
         if (LostToken.IsCancellationRequested && !ended.IsCancellationRequested)
         {
-            requester.Log.OnLost(lockName);
+            requester.Log.OnLost(HasLock ? lockName : null);
         }
     }
 
@@ -227,6 +236,7 @@ public sealed class KevaSession : IKevaSession
         // The session may outlive the operation that opened it, so keep the renewals out of that operation's trace.
         Activity.Current = null;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, LostToken);
+        var request = new NodeRequest("session.renew", HttpMethod.Put, path) { NeededRight = RightFor(lockName) };
         for (var triedAt = renewed; ;)
         {
             // The lease counts from the moment of asking. After a late answer, little of it is left, so the next renewal is due at once.
@@ -240,8 +250,7 @@ public sealed class KevaSession : IKevaSession
             try
             {
                 var asked = triedAt = clock.GetTimestamp();
-                var answer = await requester.AskAsync(new NodeRequest("session.renew", HttpMethod.Put, path), stop.Token, expected: 404)
-                    .ConfigureAwait(false);
+                var answer = await requester.AskAsync(request, stop.Token, expected: 404).ConfigureAwait(false);
                 if (answer.Status == 404 && !ended.IsCancellationRequested)
                 {
                     isRevoked = Refusal.Read(answer.Status, answer.Body).Reason == ErrorReasons.Revoked;
@@ -253,13 +262,15 @@ public sealed class KevaSession : IKevaSession
                     return;
                 }
 
+                Trouble = null;
                 Interlocked.Exchange(ref renewed, asked);
                 lost.CancelAfter(TimeLeftSince(asked));
             }
             catch (KevaException exception)
             {
                 // The session is still alive, and the next renewal may succeed.
-                requester.Log.OnTrouble(lockName, TimeLeft, exception.Message);
+                Trouble = exception.Message;
+                requester.Log.OnTrouble(HasLock ? lockName : null, TimeLeft, exception.Message);
             }
             catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
             {

@@ -5,7 +5,7 @@ namespace Keva.Client.Telemetry;
 /// <summary>Logs when a session cannot be renewed, and when a session is lost together with its locks.</summary>
 internal sealed partial class SessionLog(ILogger logger)
 {
-    /// <param name="lockName">The lock for which the session was opened; null for an application's own session.</param>
+    /// <param name="lockName">The lock that the session holds; null for none.</param>
     public void OnTrouble(string? lockName, TimeSpan left, string reason) => LogTrouble(SubjectOf(lockName), left, reason);
 
     public void OnLost(string? lockName) =>

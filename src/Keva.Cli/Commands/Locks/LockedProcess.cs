@@ -59,7 +59,8 @@ internal static class LockedProcess
 
         return held.LostToken.IsCancellationRequested
             ? "an operator has revoked the lock; the command is asked to end"
-            : $"no node has confirmed the lock for {(TimeToLive - KillMargin - left).TotalSeconds:f0} s; the command is asked to end";
+            : $"no node has confirmed the lock for {(TimeToLive - KillMargin - left).TotalSeconds:f0} s; the command is asked to end"
+                + (held.Trouble is { } trouble ? $". The reason: {trouble}" : "");
     }
 
     /// <summary>If a signal has ended a program, the exit code is 128 plus the signal's number.</summary>

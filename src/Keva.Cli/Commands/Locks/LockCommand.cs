@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Keva.Client;
 using Keva.Node.Configuration.Hocon;
 
@@ -22,6 +23,7 @@ internal static class LockCommand
 
     private static readonly TimeSpan FirstAnswerTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     public static Command Create()
     {
@@ -70,6 +72,25 @@ internal static class LockCommand
         return isTime;
     }
 
+    /// <summary>Keeps waiting through an outage. The place in the lock's queue is then lost.</summary>
+    private static async Task<KevaLock?> AcquireAsync(KevaClient keva, string name, TimeSpan? wait, CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        for (var left = wait; ; await Task.Delay(RetryInterval, cancellation))
+        {
+            try
+            {
+                var options = new KevaLockOptions { Wait = left, TimeToLive = LockedProcess.TimeToLive };
+                return await keva.TryAcquireLockAsync(name, options, cancellation);
+            }
+            catch (KevaException exception) when (exception is { IsTransient: true, Code: not "store_full" }
+                && !((left = wait - waited.Elapsed) <= TimeSpan.Zero))
+            {
+                Terminal.Error($"still waiting for the lock: {RequestFailure.ReasonOf(exception)}");
+            }
+        }
+    }
+
     private static async Task<int> RunAsync(
         NodeConnection connection, string name, TimeSpan? wait, string[] command, CancellationToken cancellation)
     {
@@ -78,8 +99,7 @@ internal static class LockCommand
         {
             await connection.CheckAsync(signals.Stop);
             await using var keva = new KevaClient(connection.ForCluster(RequestTimeout));
-            var options = new KevaLockOptions { Wait = wait, TimeToLive = LockedProcess.TimeToLive };
-            await using var held = await keva.TryAcquireLockAsync(name, options, signals.Stop);
+            await using var held = await AcquireAsync(keva, name, wait, signals.Stop);
             if (held is not null)
             {
                 return await LockedProcess.RunAsync(command, held, signals);

@@ -7,6 +7,8 @@ namespace Keva.Client.Requests;
 /// <summary>A request in HTTP's terms. The client's own handlers also learn from it which endpoint a connection belongs to.</summary>
 internal sealed class NodeMessage : HttpRequestMessage
 {
+    public const string HeartbeatHeader = "Keva-Heartbeat";
+
     private static readonly MediaTypeHeaderValue Json = new("application/json");
 
     // A key may be "..", so the URL must not be normalised.
@@ -22,6 +24,9 @@ internal sealed class NodeMessage : HttpRequestMessage
 
         // A balancer of TCP connections chooses another node only for a new connection.
         AddIfPresent("Connection", request.FollowsUnavailable && node.MayBeBalancer ? "close" : null);
+
+        // Behind a balancer, no probe can reach the node of a stream. So the stream itself must show that its node lives.
+        AddIfPresent(HeartbeatHeader, request.IsEndless && node.MayBeBalancer ? "true" : null);
         AddHeadersOf(request, Headers);
         Content = request switch
         {

@@ -50,6 +50,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>For a watch: whether the client can follow several Raft groups.</summary>
     public bool FollowsAllGroups { get; init; }
 
+    /// <summary>Whether the answer is a stream of events that may stay open for ever.</summary>
+    public bool IsEndless { get; init; }
+
     /// <summary>
     /// The timestamp at which the application called the client. It is set only if the client delayed the call to batch it with others.
     /// </summary>

@@ -16,6 +16,9 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
     /// <summary>A node sends something every ten seconds, even if there is no event.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(25);
 
+    /// <summary>Heartbeats come every two seconds.</summary>
+    private static readonly TimeSpan HeartbeatTimeout = TimeSpan.FromSeconds(5);
+
     private readonly Requester requester = asker.Background;
     private HttpResponseMessage? response;
     private SseParser<T>? parser;
@@ -35,13 +38,14 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
 
     public async ValueTask OpenAsync(NodeRequest request, CancellationToken cancellation)
     {
-        (var node, response) = await requester.OpenStreamAsync(request, cancellation).ConfigureAwait(false);
+        (var node, response) = await requester.OpenStreamAsync(request with { IsEndless = true }, cancellation).ConfigureAwait(false);
         var body = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
         left = CancellationTokenSource.CreateLinkedTokenSource(requester.Ended);
 
         // The parser updates its last id as soon as it has read the line with the id. But the rest of the event may never arrive, so copy
         // the id only when the event is complete.
-        var stream = new IdleTimeoutStream(body, IdleTimeout, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
+        var timeout = response.Headers.Contains(NodeMessage.HeartbeatHeader) ? HeartbeatTimeout : IdleTimeout;
+        var stream = new IdleTimeoutStream(body, timeout, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
         parser = SseParser.Create(stream, (_, data) => KevaJson.Read(data, type));
         events = parser.EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
         _ = MonitorAsync(node, stream, left);

@@ -26,6 +26,29 @@ public sealed class ClientStories
     });
 
     [Fact]
+    public void Behind_a_balancer_a_watch_stays_with_a_quiet_node_and_leaves_a_frozen_one() => ApplicationStory.Run(static world =>
+    {
+        world.Addresses.AtAdvertised = static _ => new Destination(Front: null);
+        var instance = world.Start(addresses: $"http://{AddressBook.Balancer}");
+        var since = instance.Call(() => instance.Client.SetAsync("stock", "1"));
+        var change = instance.Begin(() => instance.Client.WatchAsync("stock", since).FirstAsync().AsTask());
+        world.Wait(20);
+        var stream = Assert.Single(instance.Link.Open, request => request.Target.Contains("watch", StringComparison.Ordinal));
+        Assert.True(world.Now - stream.SentAt > TimeSpan.FromSeconds(19));
+        var frozen = world.Cluster.Machines.Single(machine => machine.Process!.Front == stream.Destination.Front);
+        var writer = world.Start(addresses: AddressBook.ForwardedUrlOf(world.Cluster.Machines.First(machine => machine != frozen)));
+
+        world.Operator.WhileFrozen([frozen], () => Assert.InRange(
+            world.Time(() =>
+            {
+                writer.Call(() => writer.Client.SetAsync("stock", "2"));
+                instance.Call(() => change);
+            }),
+            0,
+            9));
+    });
+
+    [Fact]
     public void A_client_that_is_cut_off_has_at_most_one_probe_under_way_for_each_address() => ApplicationStory.Run(static world =>
     {
         var instance = world.Start();

@@ -45,7 +45,7 @@ internal sealed class HttpRouter
                 ("GET", new IndexEndpoint(service, page, WriteRoutes).HandleAsync),
                 ("POST", new CommandEndpoint(options).HandleAsync)),
             new StorageKeysEndpoint(options).Route,
-            new WatchEndpoint(options, new CutOffWatches(() => service.View.IsCutOff, services.Clock)).Route,
+            new WatchEndpoint(options, new CutOffWatches(() => service.View.IsCutOff, services.Clock), services.Clock).Route,
             .. new SessionsEndpoint().Routes,
             .. new LocksEndpoint(options, logger).Routes,
             new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),

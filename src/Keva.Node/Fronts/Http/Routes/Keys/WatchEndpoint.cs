@@ -15,12 +15,14 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 /// events. The last of them has the revision as its event id. If a client reconnects to any node with this id, it misses no change and gets
 /// none twice.
 /// </summary>
-internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOff)
+internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOff, TimeProvider clock)
 {
     public const string Path = "/v1/storage/watch";
 
     // Escaping can make the events of a batch six times as long.
     private const int MaxSharedBatchBytes = 64 * 1024;
+
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(2);
 
     private static readonly KevaFailure KeepsNoPrevious = new(
         KevaError.BadRequest, "This node keeps no previous values. Start all nodes with store.previous-values = on.");
@@ -71,6 +73,12 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
             exchange.ResponseHeaders[KevaHeaders.Cursor] = watch.Cursor;
         }
 
+        var beats = exchange.RequestHeaders[KevaHeaders.Heartbeat] == "true";
+        if (beats)
+        {
+            exchange.ResponseHeaders[KevaHeaders.Heartbeat] = "true";
+        }
+
         // A client that does not read would keep the changes in memory that the node is trying to send.
         using var tooSlow = CancellationTokenSource.CreateLinkedTokenSource([.. watch.Watches.Select(one => one.Watch.TooSlow)]);
         await using var closing = tooSlow.Token.UnsafeRegister(static slow => ((HttpExchange)slow!).Abort(), exchange);
@@ -81,17 +89,18 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
             await stream.SendIdAsync(watch.Cursor);
         }
 
-        await FollowAsync(stream, watch, withPrevious, exchange.Aborted);
+        await FollowAsync(stream, watch, withPrevious, beats, exchange.Aborted);
         return null;
     }
 
-    private async Task FollowAsync(ServerSentEvents stream, MergedWatch watch, bool withPrevious, CancellationToken aborted)
+    private async Task FollowAsync(ServerSentEvents stream, MergedWatch watch, bool withPrevious, bool beats, CancellationToken aborted)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         cutOff.Add(end);
         try
         {
-            while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent && (hasSent || await watch.WaitToReadAsync(end.Token)))
+            while (await TrySendAsync(stream, watch, withPrevious) is { } hasSent
+                && (hasSent || await (beats ? WaitWithHeartbeatsAsync(stream, watch, end.Token) : watch.WaitToReadAsync(end.Token))))
             {
                 // Sending is a method of its own, so that no changes stay in memory during the wait.
             }
@@ -104,6 +113,19 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         {
             cutOff.Remove(end);
         }
+    }
+
+    private async ValueTask<bool> WaitWithHeartbeatsAsync(ServerSentEvents stream, MergedWatch watch, CancellationToken end)
+    {
+        var waiting = watch.WaitToReadAsync(end).AsTask();
+        while (!waiting.IsCompleted)
+        {
+            await ((Task)waiting.WaitAsync(HeartbeatInterval, clock, CancellationToken.None))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await (waiting.IsCompleted ? ValueTask.CompletedTask : stream.SendCommentAsync("alive"));
+        }
+
+        return await waiting;
     }
 
     /// <summary>Returns whether there was something to send; null if the watch must end, because a previous value is unknown.</summary>

@@ -57,7 +57,7 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
 
         world.IsQuiet = true;
         new LivenessChecker(Cluster, random.Fork()).Heal();
-        world.Operator.CorrectClocks();
+        Cluster.Running.ToList().ForEach(process => process.Host.ClockOffset = TimeSpan.Zero);
         world.Operator.WaitUntilReady();
         Cluster.Log("the cluster is back");
         world.Wait(RecoverySeconds);

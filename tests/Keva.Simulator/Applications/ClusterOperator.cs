@@ -1,6 +1,5 @@
 using System.Text;
 using Keva.Api;
-using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Removals;
 using Keva.Node.Platform.Security;
@@ -99,20 +98,6 @@ internal sealed class ClusterOperator(ApplicationWorld world)
         }
 
         WaitUntilReady();
-    }
-
-    /// <summary>A leader keeps its wrong time for its whole term. So the warning <c>clock_off</c> also asks for a new leader.</summary>
-    public void CorrectClocks()
-    {
-        Cluster.Running.ToList().ForEach(process => process.Host.ClockOffset = TimeSpan.Zero);
-        WaitUntilReady();
-        if (Cluster.Running.Any(HasWrongTime))
-        {
-            Repeat("transfer the leadership", services => services.Operations.Members.TransferAsync(member: null));
-        }
-
-        static bool HasWrongTime(SimulatedProcess process) => process is { IsLeader: true, Host.TimeProvider: var clock }
-            && (process.Views.LogTimeAt(clock.GetElapsedTime(0)) - clock.GetUtcNow())?.Duration() >= LogTime.Tolerance;
     }
 
     public void WaitUntilReady() =>

@@ -92,6 +92,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
                 var jump = random.Between(TimeSpan.FromHours(-2), TimeSpan.FromHours(2));
                 cluster.Log($"the clock of {process} jumps by {jump}");
                 process.Host.ClockOffset += jump;
+                cluster.HaveClocksJumped = true;
                 break;
             case FaultKind.DriftClock when victim.Process is { } process:
                 var drift = random.Between(-Plan.MaximumDriftPartsPerMillion, Plan.MaximumDriftPartsPerMillion);

@@ -184,6 +184,9 @@ internal sealed class SimulatedCluster
     /// <summary>Whether the nodes run their HTTP application. That needs a captured thread pool.</summary>
     public bool ServesHttp { get; set; }
 
+    /// <summary>Whether any node's wall clock has been wrong.</summary>
+    public bool HaveClocksJumped { get; set; }
+
     /// <summary>Replaces the plan's budgets for nodes that start from now on; null for the plan's.</summary>
     public MemoryBudgets? Budgets { get; set; }
 

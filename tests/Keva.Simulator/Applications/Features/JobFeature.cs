@@ -17,6 +17,8 @@ internal sealed class JobFeature(ApplicationWorld world) : Feature
     private const string Recurring = Once + "at/";
     private const int PeriodSeconds = 5;
 
+    private static readonly TimeSpan MaxClaimTime = TimeSpan.FromSeconds(15);
+
     private readonly List<(string Job, TimeSpan Began, TimeSpan Ended)> acknowledged = [];
     private int added;
 
@@ -24,7 +26,7 @@ internal sealed class JobFeature(ApplicationWorld world) : Feature
         .AddKevaWorker<string, Handler>(Queue, new KevaWorkerOptions
         {
             Concurrency = world.Random.Between(1, 3),
-            ClaimTime = TimeSpan.FromSeconds(world.Random.Pick([3, 15])),
+            ClaimTime = world.Random.Pick([TimeSpan.FromSeconds(3), MaxClaimTime]),
             RetryDelay = TimeSpan.FromMilliseconds(10),
         })
         .AddKevaRecurringJob(Queue, "tick", $"*/{PeriodSeconds} * * * * *", due => $"{Recurring}{due.ToUnixTimeSeconds()}");
@@ -34,11 +36,12 @@ internal sealed class JobFeature(ApplicationWorld world) : Feature
     public override void Judge(Instance judge)
     {
         var done = List(judge, Done);
-        var queued = List(judge, $"queue/{Queue}/").Values.ToLookup(key => Encoding.UTF8.GetString(key.Value.Span).Trim('"'));
+        var keys = List(judge, $"queue/{Queue}/").Values;
+        var queued = keys.ToLookup(key => Encoding.UTF8.GetString(key.Value.Span).Trim('"'));
         foreach (var (job, began, ended) in acknowledged)
         {
             var waiting = queued[job].FirstOrDefault(key => !key.Key.Contains("/dead/", StringComparison.Ordinal));
-            Require(waiting is null, "jobs finish", $"{job} still waits as {waiting?.Key}, in version {waiting?.Version}");
+            Require(waiting is null || HasMisdatedClaim(waiting), "jobs finish", $"{job} still waits as {waiting?.Key}");
             Require(
                 done.ContainsKey(job) || queued.Contains(job) || world.Operator.Restore?.MayForget(began, ended) == true,
                 "no acknowledged job is lost",
@@ -51,6 +54,10 @@ internal sealed class JobFeature(ApplicationWorld world) : Feature
 
         var recent = (judge.Clock.GetUtcNow().ToUnixTimeSeconds() - 2) / PeriodSeconds * PeriodSeconds;
         Require(done.ContainsKey($"{Recurring}{recent}"), "a recurring job recurs", $"the occurrence {recent} has not run");
+
+        // The manual's exception: a claim expires by the leaders' clocks. If these differ, it may outlast its claim time by far.
+        bool HasMisdatedClaim(KevaKey job) => world.Cluster.HaveClocksJumped && keys.Any(claim =>
+            claim.TimeToLive > MaxClaimTime && job.Key.EndsWith(claim.Key[$"queue/{Queue}/claims/".Length..], StringComparison.Ordinal));
     }
 
     private async Task AddAsync(Instance instance)

@@ -138,7 +138,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         string? full = null;
         try
         {
-            full = FullStore.Describe(await requester.ReadClusterAsync(cancellation).ConfigureAwait(false));
+            full = await requester.Access.Room.DescribeAsync(requester, cancellation).ConfigureAwait(false);
         }
         catch (KevaException exception) when (exception.Right is not null)
         {

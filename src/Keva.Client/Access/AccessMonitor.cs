@@ -26,6 +26,8 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
     private bool isRefused;
     private (long RefusedAt, string Message)? full;
 
+    public FullStore Room { get; } = new();
+
     /// <summary>The error of a recent write that found no room, or null. A large write fails before the store counts as full.</summary>
     public string? MissingRoom
     {

@@ -1,11 +1,38 @@
 using Keva.Api;
+using Keva.Client.Requests;
 
 namespace Keva.Client.Access;
 
 /// <summary>Reads from a node's view of the cluster whether writes lack room.</summary>
-internal static class FullStore
+internal sealed class FullStore
 {
     private const long DefaultMaxValueBytes = 1024 * 1024;
+    private const int MaxAsks = 3;
+
+    private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(100);
+
+    private volatile string? known;
+
+    /// <summary>Returns null if there is room. A node that has not heard from a leader cannot tell, so the last answer stands.</summary>
+    public async Task<string?> DescribeAsync(Requester requester, CancellationToken cancellation)
+    {
+        for (var asks = 1; ; asks++)
+        {
+            var cluster = await requester.ReadClusterAsync(cancellation).ConfigureAwait(false);
+            var problem = Describe(cluster);
+            if (problem is not null || cluster.Health is not { JudgedBy: null })
+            {
+                return known = problem;
+            }
+
+            if (asks == MaxAsks)
+            {
+                return known;
+            }
+
+            await Task.Delay(AskInterval, requester.Clock, cancellation).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Returns null if there is room.</summary>
     public static string? Describe(ClusterModel cluster)

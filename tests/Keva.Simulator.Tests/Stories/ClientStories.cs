@@ -1,6 +1,9 @@
 using Keva.Client;
+using Keva.Simulator.Applications.Features;
 using Keva.Simulator.Applications.Wire;
 using Keva.Simulator.Tests.Scripting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Keva.Simulator.Tests.Stories;
 
@@ -46,6 +49,27 @@ public sealed class ClientStories
             }),
             0,
             9));
+    });
+
+    [Fact]
+    public void Behind_a_balancer_an_empty_node_does_not_make_a_full_store_look_healthy() => ApplicationStory.Run(static world =>
+    {
+        world.Addresses.AtAdvertised = static _ => new Destination(Front: null);
+        var instance = world.Start(static services => services.AddHealthChecks().AddKeva(), $"http://{AddressBook.Balancer}");
+        var emptied = world.Cluster.Machines[2];
+        world.Operator.SetStoreFull(true);
+        world.Operator.WhileDown([emptied], () =>
+        {
+            emptied.Wipe();
+            emptied.MustJoin = true;
+            world.Wait(5);
+        });
+
+        foreach (var _ in Enumerable.Range(0, 40))
+        {
+            world.Wait(0.005);
+            Assert.NotEqual(HealthStatus.Healthy, instance.Call(() => HealthFeature.CheckAsync(instance)).Status);
+        }
     });
 
     [Fact]

@@ -116,6 +116,10 @@ internal sealed partial class FailedChanges
             await (isShared ? shared.RemoveAsync(sharedKey) : Task.CompletedTask).ConfigureAwait(false);
             await send(BackplaneMessage.ToByteArray(LocalEntries.ExpiryOf(set.Key, clock.GetUtcNow().UtcTicks))).ConfigureAwait(false);
         }
+        else
+        {
+            entries.KeepUnshared(set.Key);
+        }
 
         sets.TryRemove(failed);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Caching.Memory;
 using ZiggyCreatures.Caching.Fusion;
 using ZiggyCreatures.Caching.Fusion.Backplane;
@@ -11,6 +12,8 @@ namespace Keva.FusionCache;
 /// <param name="memory">The cache's memory; null if the application has supplied its own, which may hold other things.</param>
 internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOptions options, MemoryCache? memory)
 {
+    private const int MaxUnshared = 100_000;
+
     // FusionCache stores the time of a clearing as an entry, which must outlast the others.
     private static readonly FusionCacheEntryOptions OnlyHere = new(TimeSpan.FromDays(365))
     {
@@ -19,6 +22,8 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
         SkipBackplaneNotifications = true,
         Size = 0,
     };
+
+    private readonly ConcurrentDictionary<string, bool> unshared = new(StringComparer.Ordinal);
 
     public IFusionCache Cache => field ??= findCache();
 
@@ -29,6 +34,20 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
     /// <summary>A message that expires the older copies of an entry in each instance, also in the sender.</summary>
     public static BackplaneMessage ExpiryOf(string key, long timestamp) =>
         BackplaneMessage.CreateForEntryExpire(nameof(KevaBackplane), key, timestamp);
+
+    /// <summary>Call this if the instance keeps a value that the shared cache has refused. FusionCache may still try to write it.</summary>
+    public void KeepUnshared(string key)
+    {
+        if (unshared.Count >= MaxUnshared)
+        {
+            unshared.Clear();
+        }
+
+        unshared[key] = true;
+    }
+
+    /// <summary>Call this before an expiry, which renews the copy's timestamp. The old value would then be written as new.</summary>
+    public ValueTask ForgetIfUnsharedAsync(string? key) => key is not null && unshared.TryRemove(key, out _) ? ForgetAsync(key) : default;
 
     /// <summary>Returns null unless this key of the shared cache is certainly one of this cache's entries.</summary>
     public string? FindKey(string sharedKey) =>
@@ -62,6 +81,7 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
     {
         foreach (var key in Keys)
         {
+            await ForgetIfUnsharedAsync(key).ConfigureAwait(false);
             await (IsSharedTag(key) ? ForgetAsync(key) : deliver(ExpiryOf(key, timestamp))).ConfigureAwait(false);
         }
     }

@@ -92,6 +92,7 @@ internal sealed partial class Subscription(
         else
         {
             var message = BackplaneMessage.FromByteArray(change.Value.ToArray());
+            await entries.ForgetIfUnsharedAsync(message.CacheKey).ConfigureAwait(false);
             await DeliverAsync(message).ConfigureAwait(false);
             lateReads?.ExpireLater(message.CacheKey, message.Timestamp);
         }

@@ -142,6 +142,32 @@ public sealed class CacheStories
     });
 
     [Fact]
+    public void A_recovery_under_way_writes_no_refused_value_that_was_removed_and_has_expired() => ApplicationStory.Run(static world =>
+    {
+        var (writer, reader) = StartWithOldPrice(world);
+        Change(writer, cache => cache.RemoveAsync("price"));
+        world.Operator.SetStoreFull(true);
+        Set(writer, "price", "refused");
+        Change(writer, cache => cache.RemoveByTagAsync("prices"));
+        world.Wait(1);
+        world.Operator.SetStoreFull(false);
+        world.Wait(1);
+
+        // FusionCache's recovery has taken the copy, and waits for the shared cache, while a notice expires all copies.
+        var isRecovering = false;
+        writer.Link.OnSending = request =>
+        {
+            isRecovering = request.Method == "GET" && request.Target.EndsWith("v2%3Aprice", StringComparison.Ordinal);
+            request.AnswerPassage = isRecovering ? new Passage(TimeSpan.FromMilliseconds(200)) : null;
+        };
+        Assert.True(world.Dispatcher.RunUntil(() => isRecovering, TimeSpan.FromSeconds(20)));
+        reader.Call(() => reader.Client.DeletePrefixAsync("backplane/"));
+        world.Wait(1);
+
+        AssertGoneSoon(world, "refused", writer, reader);
+    });
+
+    [Fact]
     public void A_failed_set_removes_no_entry_of_another_user_of_the_cache() => ApplicationStory.Run(static world =>
     {
         var (instance, _) = StartWithOldPrice(world);

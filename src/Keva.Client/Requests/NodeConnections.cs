@@ -237,11 +237,19 @@ internal sealed class NodeConnections : IDisposable
         }
 
         var named = ClusterOf(response);
+        var isUnproven = mustNameCluster && named is null;
+        if (isUnproven)
+        {
+            node.OnBreak();
+        }
+
+        // A node that is still loading knows no cluster. Its refusal is true, whichever cluster it belongs to.
         var problem = response switch
         {
             _ when !response.Headers.NonValidated.Contains(NodeHeader) => NoNode(node, response),
             _ when ExpectedCluster.IsRefused(expected, named, (int)response.StatusCode) => OtherCluster(),
-            _ when mustNameCluster && named is null => new HttpRequestException("another process has taken over this address"),
+            { StatusCode: HttpStatusCode.ServiceUnavailable } => null,
+            _ when isUnproven => new HttpRequestException("another process has taken over this address"),
             _ => null,
         };
         if (problem is not null)

@@ -13,14 +13,14 @@ internal sealed class FullStore
 
     private volatile string? known;
 
-    /// <summary>Returns null if there is room. A node that has not heard from a leader cannot tell, so the last answer stands.</summary>
+    /// <summary>Returns null if there is room. If the node cannot tell, the last answer stands.</summary>
     public async Task<string?> DescribeAsync(Requester requester, CancellationToken cancellation)
     {
         for (var asks = 1; ; asks++)
         {
             var cluster = await requester.ReadClusterAsync(cancellation).ConfigureAwait(false);
             var problem = Describe(cluster);
-            if (problem is not null || cluster.Health is not { JudgedBy: null })
+            if (problem is not null || CanTell(cluster))
             {
                 return known = problem;
             }
@@ -47,6 +47,10 @@ internal sealed class FullStore
             ? $"The disk is full on {string.Join(", ", unwritable)}, so writes fail."
             : null;
     }
+
+    /// <summary>A node learns the members' usage from a leader, which must first have heard from them.</summary>
+    private static bool CanTell(ClusterModel cluster) => cluster is { Ready: not false, Health: not { JudgedBy: null } }
+        && cluster.Members.All(static member => member is { IsVoter: false } or { MaxBytes: not null } or { Standing: not "serves" });
 
     // Nodes up to 1.1 report only each member's usage, which is outdated if the member is silent. With spread keys, learners vote in parts.
     private static bool SeemsFull(ClusterModel cluster, ClusterMemberModel member) =>

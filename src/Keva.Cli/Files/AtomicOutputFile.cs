@@ -215,9 +215,16 @@ internal sealed class AtomicOutputFile : IDisposable
     {
         // Only root may change the owner of a file. Other users may change only its group, and only to a group that they belong to.
         var hasGroup = UnixFile.TryChangeOwner(file, access.Owner, access.Group) || UnixFile.TryChangeOwner(file, owner: -1, access.Group);
-        if (!OperatingSystem.IsWindows())
+        try
         {
-            File.SetUnixFileMode(file, hasGroup ? access.Mode : access.Mode & ~ForGroup);
+            if (!OperatingSystem.IsWindows())
+            {
+                File.SetUnixFileMode(file, hasGroup ? access.Mode : access.Mode & ~ForGroup);
+            }
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // Many shares refuse chmod. The file then keeps the mode with which it was created, which is private for secrets.
         }
     }
 

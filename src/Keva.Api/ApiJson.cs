@@ -53,4 +53,7 @@ namespace Keva.Api;
 [JsonSerializable(typeof(UpgradeModel))]
 [JsonSerializable(typeof(UserEventRequest))]
 [JsonSerializable(typeof(WarningsModel))]
+[JsonSerializable(typeof(ClusterIdsModel))]
+[JsonSerializable(typeof(BackupFilesModel))]
+[JsonSerializable(typeof(FollowerReportModel))]
 internal sealed partial class ApiJson : JsonSerializerContext;

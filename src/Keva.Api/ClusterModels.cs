@@ -32,6 +32,10 @@ internal sealed record ClusterModel(
         Node == member.Name && (NodeId ?? Find(Node)?.Id) is { } id && id != member.Id;
 }
 
+/// <summary>The answer to <c>GET /v1/cluster/ids</c>.</summary>
+/// <param name="FormerIds">The ids that the cluster had before its repairs, oldest first.</param>
+internal sealed record ClusterIdsModel(string ClusterId, IReadOnlyList<string> FormerIds);
+
 /// <summary>A member of the cluster. A value is null if the answering node does not know it, or has an older release.</summary>
 /// <param name="Akka">The member's status in Akka.Cluster; null if the member is not part of the Akka cluster.</param>
 /// <param name="Tls">The member's TLS mode: off, accept, send or required.</param>

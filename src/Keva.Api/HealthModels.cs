@@ -44,14 +44,24 @@ internal sealed record WarningsModel(string Node, IReadOnlyList<WarningModel> Wa
 /// <param name="AgeSeconds">The age of that backup.</param>
 /// <param name="Problem">Why backups fail or are late; null if all is well.</param>
 /// <param name="Changes">Null without <c>backup.changes</c>.</param>
+/// <param name="SharesDisk">Whether the directory is on the file system of the node's data; null if the node has an older release.</param>
+/// <param name="Followers">The followers of the whole cluster; null if the node has an older release.</param>
 internal sealed record BackupStatusModel(
-    string Directory, long IntervalSeconds, string? File, long? AgeSeconds, string? Problem, ChangeStatusModel? Changes = null);
+    string Directory,
+    long IntervalSeconds,
+    string? File,
+    long? AgeSeconds,
+    string? Problem,
+    ChangeStatusModel? Changes = null,
+    bool? SharesDisk = null,
+    IReadOnlyList<FollowerModel>? Followers = null);
 
 /// <summary>The state of the changes that a node writes into its backup directory.</summary>
 /// <param name="AgeSeconds">How long ago the files last had every write; null if they never had since the node's start.</param>
 /// <param name="ReachSeconds">The age of the oldest moment that can be restored from changes; null if there is none.</param>
 /// <param name="Problem">Why the changes have stopped; null if they have not.</param>
-internal sealed record ChangeStatusModel(long? AgeSeconds, long? ReachSeconds, string? Problem);
+/// <param name="UnbrokenSeconds">How far back the moments reach without a gap; null if the node saves no changes now.</param>
+internal sealed record ChangeStatusModel(long? AgeSeconds, long? ReachSeconds, string? Problem, long? UnbrokenSeconds = null);
 
 /// <summary>A problem that a node has noticed.</summary>
 /// <param name="Since">In UTC.</param>

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Keva.Cli.Commands.Shell;
 using Keva.Client;
 
 namespace Keva.Cli;
@@ -39,11 +38,6 @@ internal sealed class NodeOptions
     }
 
     public CommandOutput OutputOf(ParseResult parsed) => format.Read(parsed);
-
-    /// <summary>The options that make another command reach the same node. They contain no secret.</summary>
-    public IEnumerable<string> ArgumentsOf(ParseResult parsed) => new[] { address, ca, tokenFile }
-        .Where(option => parsed.GetResult(option) is { Implicit: false })
-        .Select(option => $"{option.Name} {ShellWords.Quote(parsed.GetValue(option)!)}");
 
     /// <summary>Connects to the node and runs an action.</summary>
     /// <param name="parsed">The command line.</param>

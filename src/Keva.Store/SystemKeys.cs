@@ -18,6 +18,7 @@ namespace Keva.Store;
 /// ff 'd' | session : 16 bytes | 'n'                          the name under which the session holds locks; ends with the session
 /// ff 'd' | session : 16 bytes | 'r'                          an operator has revoked the session; no value; ends with the session
 /// ff 'e' | name                                              an emptied group that has ended: no key changed after this revision, int64
+/// ff 'f' | name                                              a follower of the backups (<c>FollowerRegistry</c>)
 /// ff 'g' | …                                                 only among a checkpoint's changes: which keys changed before the oldest one
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
@@ -59,6 +60,7 @@ public static class SystemKeys
     /// </summary>
     public static readonly ReadOnlyMemory<byte> Spaces = new byte[] { Mark, (byte)'p' };
 
+    internal static readonly ReadOnlyMemory<byte> Followers = new byte[] { Mark, (byte)'f' };
     internal static readonly ReadOnlyMemory<byte> Floor = new byte[] { Mark, (byte)'c' };
     internal static readonly ReadOnlyMemory<byte> UnlimitedSessions = new byte[] { Mark, (byte)'u' };
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };

@@ -13,7 +13,17 @@ internal sealed record ListedBackupOutput(string File, string Node, DateTime Tim
 /// <param name="Without">The prefixes whose keys the span lacks.</param>
 /// <param name="Damage">Why the span ends before its chain does.</param>
 internal sealed record SpanOutput(
-    string Node, DateTime From, long FromRevision, DateTime To, long ToRevision, IReadOnlyList<string> Without, string? Damage);
+    string Node,
+    DateTime From,
+    long FromRevision,
+    DateTime To,
+    long ToRevision,
+    IReadOnlyList<string> Without,
+    string? Damage,
+    IReadOnlyList<GapOutput> Gaps);
+
+/// <summary>Times within a span that cannot be restored. The revisions of these times can.</summary>
+internal sealed record GapOutput(DateTime From, DateTime To);
 
 /// <summary>A line of <c>keva backup history</c>.</summary>
 /// <param name="Change">set, deleted or expired.</param>

@@ -25,6 +25,7 @@ internal static class BackupSchedulerFactory
             () => OpenDirectory(path, services.Clock),
             () => DiskUsage.Query(working.DirectoryPath, working.JournalPath, working.CheckpointPath),
             settings.Warnings.LowDiskBytes);
+        ports = ports with { SharesDisk = () => DiskSpace.AreTogether(path, working.DirectoryPath) };
         return new BackupScheduler(backup with { Directory = path }, ports, services.Clock, logger);
     }
 
@@ -38,6 +39,7 @@ internal static class BackupSchedulerFactory
             lowDiskBytes)
         {
             Changes = services.Operations.Changes,
+            Followers = services.Operations.Followers,
             NewChainId = () => (ulong)services.NewId(),
         };
 

@@ -29,6 +29,7 @@ internal enum ChangeKind : byte
 
     /// <summary>
     /// All changes up to the revision precede this record. <see cref="Change.EndsAt"/> is a time at which they had all been made.
+    /// <see cref="Change.Version"/> and <see cref="Change.CreateRevision"/> are further times, or 0 in the files of release 1.1.0.
     /// </summary>
     Moment = 8,
 }

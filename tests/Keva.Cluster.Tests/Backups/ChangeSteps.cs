@@ -48,9 +48,10 @@ internal static class ChangeSteps
         () => HasRevisionAsync(directory, revision), "the directory has the revision", pause: Eventually.ProgramPollInterval);
 
     /// <summary>Builds a backup of the moment, and returns its revision and its keys.</summary>
-    public static async Task<(long Revision, Dictionary<string, string> Keys)> BuildAsync(string directory, string until, string file)
+    public static async Task<(long Revision, Dictionary<string, string> Keys)> BuildAsync(
+        string directory, string until, string file, string? program = null)
     {
-        var built = await KevaProcess.RunAsync("backup", "build", directory, "--until", until, "--output", file);
+        var built = await KevaProcess.RunAsync(["backup", "build", directory, "--until", until, "--output", file], program: program);
         Assert.True(built.ExitCode == 0, built.Errors);
         await using var stream = File.OpenRead(file);
         using var reader = new BackupReader(stream, file);

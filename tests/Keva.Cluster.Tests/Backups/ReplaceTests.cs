@@ -83,7 +83,51 @@ public sealed partial class ReplaceTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(Keys, (await node.DoAsync("export", "bulk/")).AsSpan().Count("old"));
     }
 
+    [Fact]
+    public async Task One_key_is_undone_alone_and_a_key_that_was_renewed_since_stays()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: SettingsFor(backups.Path));
+        var node = cluster.Nodes[0];
+        await node.WaitUntilChangesAreSavedAsync();
+        var moment = await SetAsync(node, "old", "Shipping");
+        await WaitForRevisionAsync(backups.Path, await SetAsync(node, "new", "Shipping", "ShippingWeight"));
+        string[] restore = ["restore", backups.Path, "--until", $"{moment}"];
+
+        var preview = await node.OperateAsync([.. restore, "--prefix", "Ship", "--replace"]);
+        Assert.Matches("(?s)change.*Shipping.*delete.*ShippingWeight", preview.Output);
+        await node.DoAsync([.. restore, "--key", "Shipping", "--yes", "--save", directory.Sub("1")]);
+        Assert.Equal("old new", await GetAsync(node, "Shipping", "ShippingWeight"));
+
+        moment = await PutAsync(node, "a/renewed", "old", "?ttl=1s");
+        await PutAsync(node, "a/renewed", "new", "?ttl=1h");
+        await PutAsync(node, "clock", "old", "?ttl=1s");
+        await Eventually.BecomesTrueAsync(async () => (await node.Client.GetAsync("clock")).Text == "", "the old deadline passes");
+        await WaitForRevisionAsync(backups.Path, await SetAsync(node, "x", "other"));
+        await node.DoAsync([.. Replace(moment, "2"), "--yes"]);
+        Assert.Equal("old", await GetAsync(node, "a/renewed"));
+    }
+
+    [Fact]
+    public async Task The_files_of_another_cluster_are_named_and_never_only_delete()
+    {
+        await using var other = await ClusterUnderTest.StartAsync(output, size: 1, settings: SettingsFor(backups.Path));
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        await other.Nodes[0].WaitUntilChangesAreSavedAsync();
+        var moment = await SetAsync(other.Nodes[0], "foreign", "a/1");
+        await WaitForRevisionAsync(backups.Path, moment);
+        await SetAsync(node, "own", "orders/1");
+
+        var refused = await node.OperateAsync("restore", backups.Path, "--until", "latest", "--prefix", "orders/", "--replace", "--yes");
+        var filled = await node.OperateAsync([.. Replace(moment, "saved"), "--yes"]);
+
+        Assert.Equal((1, 0), (refused.ExitCode, filled.ExitCode));
+        Assert.All([refused, filled], run => Assert.Contains("another cluster", run.Output + run.Errors, StringComparison.Ordinal));
+        Assert.Equal("own foreign", await GetAsync(node, "orders/1", "a/1"));
+    }
+
     [Theory]
+    [InlineData("--until", "10m", "--key", "a", "--prefix", "a")]
     [InlineData("--until", "10m", "--replace")]
     [InlineData("--until", "10m", "--prefix", "a/", "--replace", "--missing")]
     [InlineData("--until", "10m", "--prefix", "a/", "--replace", "--spread")]

@@ -90,7 +90,7 @@ public sealed class SpreadBackupTests(ITestOutputHelper output) : IDisposable
         var made = await KevaProcess.RunAsync("backup", partial, "--working-directory", node.DataDirectory);
         Assert.Contains($"'{lost[0]}'", made.Errors, StringComparison.Ordinal);
         var refused = await KevaProcess.RunAsync("restore", partial, "--working-directory", directory.Sub("restored"));
-        Assert.Contains("Nothing was restored", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("nothing was restored", refused.Errors, StringComparison.Ordinal);
         Assert.Equal(0, (await KevaProcess.RunAsync("cluster", "recover", "--working-directory", node.DataDirectory, "--yes")).ExitCode);
         node.Start();
         await node.WaitUntilReadyAsync();

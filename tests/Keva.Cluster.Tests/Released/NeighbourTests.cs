@@ -55,6 +55,30 @@ public sealed class NeighbourTests(ITestOutputHelper output)
         Assert.True(restored.ExitCode == 0, restored.Errors);
     }
 
+    [FactIfCommit(Releases.Neighbour)]
+    public async Task Each_release_restores_from_the_change_files_of_the_other()
+    {
+        string?[] programs = [await Releases.ProgramOfAsync(Releases.Neighbour), null];
+        foreach (var (writer, reader) in programs.Zip(programs.Reverse()))
+        {
+            using var backups = new TemporaryDirectory();
+            string[] settings = [.. ChangeSteps.SettingsFor(backups.Path), "backup.interval=2s"];
+            await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings, program: writer);
+            var node = cluster.Nodes[0];
+            await node.WaitUntilChangesAreSavedAsync();
+            await ChangeSteps.WaitForRevisionAsync(backups.Path, (await node.Client.SetAsync("price", "10")).Revision);
+            var between = DateTime.UtcNow.ToString("o", CultureInfo.InvariantCulture);
+            await Eventually.BecomesTrueAsync(() => Directory.GetFiles(backups.Path, "*.changes").Length > 0, "a file is finished");
+            Assert.True((await node.Client.SetAsync("price", "20")).IsSuccess);
+            await node.StopAsync();
+
+            // The restore must read on through the finished files.
+            Array.ForEach([.. Directory.GetFiles(backups.Path, "*.backup").Order(StringComparer.Ordinal).Skip(1)], File.Delete);
+            Assert.Equal("10", (await ChangeSteps.BuildAsync(backups.Path, between, backups.Sub("built"), reader)).Keys["price"]);
+            Assert.Equal("20", (await ChangeSteps.BuildAsync(backups.Path, "latest", backups.Sub("built"), reader)).Keys["price"]);
+        }
+    }
+
     private async Task UpgradeAndGoBackAsync(string release)
     {
         var before = await Releases.ProgramOfAsync(release);

@@ -28,6 +28,19 @@ internal sealed class SimulatedBackupDisk : IBackupDisk
         return files.TryAdd(name, content) ? new Writer(this, content) : throw new IOException($"{name} exists");
     }
 
+    public Stream Append(string name, long position)
+    {
+        var content = files[name] = files.GetValueOrDefault(name) ?? new Content();
+        if (position > content.Bytes.Count)
+        {
+            throw new InvalidOperationException($"{name} would get a hole");
+        }
+
+        content.Bytes.RemoveRange((int)position, content.Bytes.Count - (int)position);
+        content.Durable = Math.Min(content.Durable, content.Bytes.Count);
+        return new Writer(this, content);
+    }
+
     public Stream OpenRead(string name) =>
         new MemoryStream([.. (files.GetValueOrDefault(name) ?? throw new FileNotFoundException(name)).Bytes], writable: false);
 

@@ -36,13 +36,15 @@ internal static class BackupBuildCommand
 
                 var cluster = await directory.ChooseClusterAsync(parsed.GetValue(moment.Cluster));
                 using var file = AtomicOutputFile.Create(name);
-                var built = await directory.BuildAsync(cluster, parsed.GetRequiredValue(moment.Until)!, file.Content, file.TryRestart);
+                var until = parsed.GetRequiredValue(moment.Until)!;
+                var (built, _) = await directory.BuildAsync(cluster, until, file.Content, file.TryRestart);
                 file.Complete();
                 built.WarnOfLeftOutPrefixes();
                 format.Read(parsed).Print(built.ToOutput(name), CliJson.Default.BackupOutput, $"{built.ToText()}, as of {built.TimeText}");
                 return ExitCode.Ok;
             },
-            cancellation));
+            cancellation,
+            CommandText.Of(parsed, moment.Until, moment.Cluster)));
         return build;
     }
 }

@@ -49,6 +49,9 @@ internal static class BackupGaps
         Array.ForEach(gaps, gap => Terminal.Error($"warning: {backup.Name} lacks {gap.Text}"));
     }
 
+    public static string DescribeLeftOut(string prefix) =>
+        $"the keys under '{Terminal.OneLine(prefix)}', which backup.changes-without leaves out";
+
     private static Verdict VerdictOf(RestoreForm form, Gap gap) => (form, gap) switch
     {
         (RestoreForm.NewNode, Gap.Part) => Verdict.NeedsYes,
@@ -70,7 +73,7 @@ internal static class BackupGaps
         foreach (var prefix in (backup.Description.Without ?? []).Where(keys.Overlaps))
         {
             var kind = keys.Prefix.StartsWith(prefix, StringComparison.Ordinal) ? Gap.AllLeftOut : Gap.SomeLeftOut;
-            yield return (kind, $"the keys under '{Terminal.OneLine(prefix)}', which backup.changes-without leaves out");
+            yield return (kind, DescribeLeftOut(prefix));
         }
     }
 }

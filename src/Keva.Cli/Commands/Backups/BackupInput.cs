@@ -1,4 +1,3 @@
-using System.Globalization;
 using Keva.Cli.Commands.Shell;
 using Keva.Node.Copies;
 using Keva.Node.Recovery.Moments;
@@ -11,20 +10,22 @@ namespace Keva.Cli.Commands.Backups;
 /// <param name="clusterId">Null to choose the only cluster in the directory that has keys.</param>
 internal sealed class BackupInput(string path, RestoreTarget? until = null, string? clusterId = null)
 {
-    // The options that choose the same state again; empty until a moment was chosen.
+    // The options that choose exactly the same state again; empty until a moment was chosen.
     private string choice = "";
 
-    /// <summary>The arguments that give a later command the same state. They have a revision instead of a time.</summary>
-    public string Arguments => $"{ShellWords.Quote(path)} {choice}".TrimEnd();
+    /// <summary>The user's command without its moment; null if another command restores the backup.</summary>
+    public string? Command { get; init; }
 
-    /// <summary>The advice after an interruption.</summary>
-    public string Repetition => choice.Length == 0 ? "Run the same command again" : $"Run the same command again, but with {choice}";
+    /// <summary>The arguments that give a later command the same state.</summary>
+    public string Arguments => ShellWords.Quote(path) + choice;
+
+    /// <summary>The command that does exactly the same again.</summary>
+    public string Repetition => Command is null ? "the same command again" : Command + choice;
 
     /// <exception cref="IOException">The input cannot be read, or lacks the moment.</exception>
     public async Task<OpenBackup> OpenAsync(RestoreDestination destination, bool isReadTwice, CancellationToken cancellation)
     {
-        // A node that gets the whole backup may need its other keys, too.
-        var file = until is not null ? await BuildAsync(until, destination.Group is null ? destination.Keys.Bytes : [], cancellation)
+        var file = until is not null ? await BuildAsync(until, destination, cancellation)
             : isReadTwice ? await BackupFile.OpenSeekableAsync(path, cancellation)
             : BackupFile.Open(path);
         var name = until is null ? BackupFile.NameOf(path) : $"that moment in {path}";
@@ -32,17 +33,20 @@ internal sealed class BackupInput(string path, RestoreTarget? until = null, stri
         return new OpenBackup(file, name, reader, await reader.BeginAsync(cancellation));
     }
 
-    private async Task<Stream> BuildAsync(RestoreTarget moment, byte[] prefix, CancellationToken cancellation)
+    private async Task<Stream> BuildAsync(RestoreTarget moment, RestoreDestination destination, CancellationToken cancellation)
     {
         using var directory = new DirectoryReader(path, cancellation);
-        var cluster = await directory.ChooseClusterAsync(clusterId);
+        var own = await destination.FindClusterIdsAsync(cancellation);
+        var cluster = ClusterChoice.Choose(directory.Disk, await directory.ReadCatalogAsync(), clusterId, own, moment);
         var file = BackupFile.CreateTemporary();
         try
         {
-            var built = await directory.BuildAsync(cluster, moment, file, Restart, prefix);
-            var revision = built.Description.Revision.ToString(CultureInfo.InvariantCulture);
-            choice = $"--until {revision} --cluster {ShellWords.Quote(cluster.Id)}";
-            Terminal.Line($"chose revision {revision} at {built.TimeText}, of the cluster {cluster.Id}");
+            // A node that gets the whole backup may need its other keys, too.
+            var prefix = destination.Group is null ? destination.Keys.Bytes : [];
+            var (built, point) = await directory.BuildAsync(cluster, moment, file, Restart, prefix);
+            choice = MomentOptions.Choosing(point.Name, cluster.Id);
+            Terminal.Line(FormattableString.Invariant(
+                $"chose revision {built.Description.Revision} at {built.TimeText}, of the cluster {cluster.Id}"));
             file.Position = 0;
             return file;
         }

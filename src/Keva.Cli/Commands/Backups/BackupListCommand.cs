@@ -48,7 +48,8 @@ internal static class BackupListCommand
             span.To.Time.UtcDateTime,
             span.To.Revision,
             span.First.Without,
-            span.Damage));
+            span.Damage,
+            [.. span.Gaps.Select(gap => new GapOutput(gap.From.UtcDateTime, gap.To.UtcDateTime))]));
         return new ListedClusterOutput(cluster.Name, cluster.Id, [.. backups], [.. spans]);
     }
 
@@ -62,7 +63,7 @@ internal static class BackupListCommand
             cluster.Backups.Count > 0 ? "  backups:" : "  no backups",
             .. cluster.Backups.Select(ToText),
             cluster.Spans.Count > 0 ? "  can be restored:" : "  nothing can be restored",
-            .. cluster.Spans.Select(ToText),
+            .. cluster.Spans.SelectMany(span => span.Gaps.Select(ToText).Prepend(ToText(span))),
         ];
         return string.Join('\n', lines.Select(Terminal.OneLine));
     }
@@ -71,6 +72,8 @@ internal static class BackupListCommand
         CultureInfo.InvariantCulture,
         $"    {TextOf(backup.Time)}  revision {backup.Revision}  {SizeText.Short(backup.Bytes)}  {backup.File}")
         + (backup.Complete ? "" : "  (lacks a space or a part)");
+
+    private static string ToText(GapOutput gap) => $"      except the times from {TextOf(gap.From)} to {TextOf(gap.To)}";
 
     private static string ToText(SpanOutput span)
     {

@@ -15,8 +15,9 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
     public BackupDisk Disk { get; } = new(path);
 
     /// <summary>Runs a command that needs no node, and turns its failures into messages.</summary>
+    /// <param name="command">If the command takes a moment: the user's command without it.</param>
     public static async Task<int> RunAsync(
-        string path, Func<DirectoryReader, CancellationToken, Task<int>> run, CancellationToken cancellation)
+        string path, Func<DirectoryReader, CancellationToken, Task<int>> run, CancellationToken cancellation, string? command = null)
     {
         using var stop = new StopSignals(cancellation);
         try
@@ -32,6 +33,7 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             Terminal.Error(Terminal.OneLine(exception.Message));
+            MomentOptions.PrintAlternatives(exception, command);
             return ExitCode.Failure;
         }
     }
@@ -64,7 +66,7 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
     /// <summary>Writes a backup of the moment. If the backup that it starts from is damaged, tries the others.</summary>
     /// <param name="restart">Empties the target. Returns false if that is impossible.</param>
     /// <param name="prefix">Only the keys with this prefix are written.</param>
-    public async Task<BackupSummary> BuildAsync(
+    public async Task<(BackupSummary Built, RestorePoint Point)> BuildAsync(
         ClusterFiles cluster, RestoreTarget moment, Stream target, Func<bool> restart, ReadOnlyMemory<byte> prefix = default)
     {
         while (true)
@@ -75,14 +77,14 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
             try
             {
                 var description = await builder.BuildAsync(target, cancellation);
-                return new BackupSummary(description, builder.Keys, builder.Bytes);
+                return (new BackupSummary(description, builder.Keys, builder.Bytes), point);
             }
             catch (BackupException damage) when (restart())
             {
                 // Another backup must lead to the same state, and not silently to an older one.
                 Warn([damage.Message]);
                 cluster = cluster.Without(point.Backup);
-                moment = new RestoreTarget(Revision: point.Moment.Revision);
+                moment = moment.Time is null ? new RestoreTarget(point.Moment.Revision) : moment;
             }
             finally
             {

@@ -4,7 +4,8 @@ using Keva.Node.Placement.Backups;
 namespace Keva.Cli.Commands.Backups;
 
 /// <summary>The keys that a restore concerns.</summary>
-internal sealed record KeySelection(string Prefix)
+/// <param name="IsOneKey">Whether only the key that equals the prefix counts.</param>
+internal sealed record KeySelection(string Prefix, bool IsOneKey = false)
 {
     public static KeySelection All { get; } = new("");
 
@@ -13,11 +14,11 @@ internal sealed record KeySelection(string Prefix)
     /// <summary>The keys of a part have no prefix.</summary>
     public static KeySelection OfGroup(string? group) => group is null || BackupSpace.IsPartName(group) ? All : new(group);
 
-    public bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Bytes);
+    public bool Contains(ReadOnlySpan<byte> key) => IsOneKey ? key.SequenceEqual(Bytes) : key.StartsWith(Bytes);
 
     /// <summary>Whether a selected key can have this prefix.</summary>
     public bool Overlaps(string other) =>
-        Prefix.StartsWith(other, StringComparison.Ordinal) || other.StartsWith(Prefix, StringComparison.Ordinal);
+        Prefix.StartsWith(other, StringComparison.Ordinal) || (!IsOneKey && other.StartsWith(Prefix, StringComparison.Ordinal));
 
     public override string ToString() => $"'{Terminal.OneLine(Prefix)}'";
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Cli.Commands.Shell;
 using Keva.Node.Recovery.Moments;
 
 namespace Keva.Cli.Commands.Backups;
@@ -15,7 +16,7 @@ internal sealed class MomentOptions
         {
             try
             {
-                return RestoreTarget.Parse(given.Tokens[^1].Value, TimeProvider.System.GetUtcNow(), TimeZoneInfo.Local);
+                return RestoreTarget.Parse(given.Tokens[^1].Value, TimeProvider.System.GetUtcNow(), FindLocalZone());
             }
             catch (FormatException exception)
             {
@@ -27,6 +28,23 @@ internal sealed class MomentOptions
 
     public Option<string?> Cluster { get; } = ClusterOption();
 
+    /// <summary>The options that name this state, with a space before them.</summary>
+    public static string Choosing(RestoreTarget moment, string clusterId) =>
+        $" --until {moment.Argument} --cluster {ShellWords.Quote(clusterId)}";
+
+    /// <summary>Follows a refusal with the commands that restore the states nearby.</summary>
+    /// <param name="command">The user's command without its moment.</param>
+    public static void PrintAlternatives(Exception refusal, string? command)
+    {
+        if (refusal is UnrestorableException { Alternatives: var alternatives, ClusterId: var id })
+        {
+            foreach (var (description, moment) in alternatives)
+            {
+                Terminal.Error(Terminal.OneLine($"for {description}, run: {command}{Choosing(moment, id)}"));
+            }
+        }
+    }
+
     public static Option<string?> ClusterOption() => new("--cluster")
     {
         HelpName = "id",
@@ -34,4 +52,13 @@ internal sealed class MomentOptions
     };
 
     public static Argument<string> DirectoryArgument() => new("directory") { Description = "a backup directory, or a copy of one" };
+
+    /// <summary>Returns null if .NET has silently taken UTC, because it cannot load the zone in <c>TZ</c>.</summary>
+    private static TimeZoneInfo? FindLocalZone()
+    {
+        var wanted = OperatingSystem.IsWindows() ? "" : Environment.GetEnvironmentVariable("TZ")?.TrimStart(':') ?? "";
+        var meansUtc = wanted is "" or "UTC" or "UTC0" or "GMT" or "GMT0" or "Etc/UTC" or "Etc/GMT";
+        var isLoaded = File.Exists(wanted) || TimeZoneInfo.Local.Id != "UTC" || TimeZoneInfo.TryFindSystemTimeZoneById(wanted, out _);
+        return meansUtc || isLoaded ? TimeZoneInfo.Local : null;
+    }
 }

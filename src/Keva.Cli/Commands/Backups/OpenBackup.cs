@@ -58,7 +58,9 @@ internal sealed record OpenBackup(Stream File, string Name, BackupReader Reader,
     {
         if (LatestRevision == 0)
         {
-            throw new IOException($"{Name} has no keys that begin with {selection}. An older backup may have them");
+            throw new IOException(selection.IsOneKey
+                ? $"{Name} lacks the key {selection}. An older backup may have it"
+                : $"{Name} has no keys that begin with {selection}. An older backup may have them");
         }
     }
 

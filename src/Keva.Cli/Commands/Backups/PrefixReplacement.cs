@@ -1,5 +1,7 @@
-using Keva.Cli.Commands.Shell;
+using Keva.Api;
 using Keva.Client;
+using Keva.Client.Json;
+using Keva.Client.Requests;
 using Keva.Journal.Storage;
 
 namespace Keva.Cli.Commands.Backups;
@@ -12,20 +14,40 @@ namespace Keva.Cli.Commands.Backups;
 internal sealed class PrefixReplacement(NodeConnection connection, BackupInput input, bool isConfirmed)
     : ClusterDestination(connection, RestoreForm.Replace)
 {
+    private const int NotFound = 404;
+
     /// <summary>The new file for the present keys; null to choose a name.</summary>
     public string? SavePath { get; init; }
 
-    /// <summary>The options with which the user has named the node.</summary>
-    public IEnumerable<string> NodeArguments { get; init; } = [];
+    public override string Finishing(BackupInput source) => source.Repetition + (isConfirmed ? "" : " --yes");
 
-    private string Continuation => string.Join(
-        ' ', ["keva restore", input.Arguments, "--prefix", ShellWords.Quote(Keys.Prefix), "--replace --yes", .. NodeArguments]);
+    public override async Task<IReadOnlyList<string>> FindClusterIdsAsync(CancellationToken cancellation)
+    {
+        var answer = await Cluster.AskAsync(new NodeRequest("ids", HttpMethod.Get, "/v1/cluster/ids"), cancellation, expected: NotFound);
+        if (answer.Status == NotFound)
+        {
+            // Nodes up to release 1.1.0 name only their present id.
+            return [(await Cluster.ReadClusterAsync(cancellation)).ClusterId ?? ""];
+        }
+
+        var ids = KevaJson.Read(answer.Body.Span, ApiJson.Default.ClusterIdsModel);
+        return [ids.ClusterId, .. ids.FormerIds.Reverse()];
+    }
 
     public override async Task<string> WriteAsync(OpenBackup backup, CancellationToken cancellation)
     {
         if (Path.Exists(SavePath))
         {
             throw new IOException($"{SavePath} exists, and may have the only copy of some keys. Name a new file with --save");
+        }
+
+        // Scripts fill a staging cluster from another cluster's files. But files without these keys are the wrong ones.
+        var (source, origin) = (backup.Description, "");
+        if (!(await FindClusterIdsAsync(cancellation)).Contains(source.ClusterId, StringComparer.Ordinal))
+        {
+            origin = Terminal.OneLine($" in another cluster ('{source.Cluster}', {source.ClusterId})");
+            Terminal.Line($"These keys were{origin}.");
+            backup.RequireKeys(Keys);
         }
 
         await using var cluster = new KevaClient(Cluster);
@@ -36,16 +58,16 @@ internal sealed class PrefixReplacement(NodeConnection connection, BackupInput i
             return Describe(plan);
         }
 
-        Terminal.Line(Describe(plan));
+        Preview(plan);
         if (!await ConfirmAsync(cancellation))
         {
-            throw new IOException($"To replace the keys, stop their writers, and run: {Continuation}");
+            throw new IOException($"to replace the keys, stop their writers, and run: {Finishing(input)}");
         }
 
         Terminal.Line($"saved the present keys to {Save(plan.Present)}, for keva import");
 
         // Printed first, so that the user has it even if the process is killed.
-        Terminal.Line($"If this is interrupted, finish it with: {Continuation}");
+        Terminal.Line($"If this is interrupted, finish it with: {Finishing(input)}");
         var (_, skipped) = await ImportAsync(plan.ReadWrites().ToAsyncEnumerable(), cancellation);
 
         // A write also looks skipped if its answer was lost, and the request was repeated.
@@ -53,12 +75,32 @@ internal sealed class PrefixReplacement(NodeConnection connection, BackupInput i
         await (skipped > 0 ? rest.CompareAsync(backup, cluster, cancellation) : Task.CompletedTask);
         return rest.Count > 0
             ? throw new IOException(Text($"{rest.Count} keys have changed meanwhile"))
-            : Text($"{Keys} is as it was: changed {plan.Changed} keys, deleted {plan.Deleted}");
+            : Text($"{Keys} is as it was{origin}: changed {plan.Changed} keys, deleted {plan.Deleted}");
+    }
+
+    private void Preview(ReplacementPlan plan)
+    {
+        Terminal.Line(Describe(plan));
+        (string, List<string>, long)[] kinds = [("change", plan.FirstChanged, plan.Changed), ("delete", plan.FirstDeleted, plan.Deleted)];
+        foreach (var (verb, first, count) in kinds)
+        {
+            first.ForEach(key => Terminal.Line($"  {verb} {Terminal.OneLine(key)}"));
+            if (count > first.Count)
+            {
+                Terminal.Line(Text($"  {verb} {count - first.Count} more"));
+            }
+        }
+
+        if (plan.ChangesQueues)
+        {
+            Terminal.Error("warning: these keys are in a queue. Jobs that were finished since will run again, and later jobs are deleted");
+        }
     }
 
     private string Describe(ReplacementPlan plan) =>
         Text($"{Keys}: {plan.Changed} keys to change, {plan.Deleted} to delete, {plan.Unchanged} are as they were")
         + (plan.Expired > 0 ? Text($"; {plan.Expired} have expired since, and do not return") : "")
+        + (plan.Outlived > 0 ? Text($"; {plan.Outlived} keep their present time to live, because their earlier one is over") : "")
         + (plan.Spared > 0 ? Text($"; {plan.Spared} stay, because they belong to sessions or are left out of the changes") : "");
 
     private async Task<bool> ConfirmAsync(CancellationToken cancellation)

@@ -16,6 +16,8 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
     // A list rounds times to live, and the clocks of this machine and of the nodes differ.
     private const long DeadlineToleranceMilliseconds = 5000;
 
+    private const int MaxNamedKeys = 10;
+
     private readonly FileStream writes = BackupFile.CreateTemporary();
 
     /// <summary>The keys as they are now, in the format of <c>keva export</c>. Only complete once the comparison has ended.</summary>
@@ -30,6 +32,15 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
 
     /// <summary>How many keys do not return, because they have expired since.</summary>
     public long Expired { get; private set; }
+
+    /// <summary>How many of the changed keys live longer than they were to. They may have been renewed, so they must stay.</summary>
+    public long Outlived { get; private set; }
+
+    public List<string> FirstChanged { get; } = [];
+
+    public List<string> FirstDeleted { get; } = [];
+
+    public bool ChangesQueues { get; private set; }
 
     /// <summary>How many keys stay as they are, because they belong to a session, or because the backup leaves them out.</summary>
     public long Spared { get; private set; }
@@ -73,7 +84,7 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
         }
     }
 
-    /// <summary>The writes, each with the time to live that is left now. A key that has expired meanwhile is deleted.</summary>
+    /// <summary>The writes, each with the time to live that is left now. If the earlier one is over, a key keeps its present one.</summary>
     public IEnumerable<ImportedEntry> ReadWrites()
     {
         writes.Position = 0;
@@ -81,8 +92,10 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
         for (var left = Count; left > 0; left--)
         {
             var (key, value) = (plan.ReadBytes(plan.ReadInt32()), plan.ReadBytes(plan.ReadInt32()));
-            var (revision, endsAt, isDeletion) = (plan.ReadInt64(), plan.ReadInt64(), plan.ReadBoolean());
-            var timeLeft = endsAt - clock.GetUtcNow().ToUnixTimeMilliseconds();
+            var (revision, earlier, present, isDeletion) = (plan.ReadInt64(), plan.ReadInt64(), plan.ReadInt64(), plan.ReadBoolean());
+            var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
+            var endsAt = earlier == 0 || earlier > now || revision == 0 ? earlier : present;
+            var timeLeft = endsAt - now;
             var timeToLive = endsAt == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"{timeLeft}ms");
             yield return ImportedEntry.Create(key, value, timeToLive) with
             {
@@ -103,11 +116,12 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
     private async IAsyncEnumerable<KevaKey> ListAsync(KevaClient cluster, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var range = new KevaRange { Prefix = selection.Prefix, WithValues = true };
+        range = selection.IsOneKey ? range with { Limit = 1 } : range;
         do
         {
             var page = await cluster.ListPageAsync(range, cancellation);
             var lines = new ExportLines();
-            foreach (var key in page.Keys)
+            foreach (var key in page.Keys.Where(key => !selection.IsOneKey || key.Key == selection.Prefix))
             {
                 if (!key.IsOfSession && key.TimeToLive != TimeSpan.Zero)
                 {
@@ -120,7 +134,7 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
             Present.Write(lines.Written);
             range = range.NextRange(page);
         }
-        while (range.After is not null);
+        while (range.After is not null && !selection.IsOneKey);
     }
 
     private void Plan(BinaryWriter plan, BackupKey? earlier, KevaKey? present)
@@ -131,26 +145,40 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
             return;
         }
 
-        Expired += earlier is { HasExpired: true } ? 1 : 0;
-        if (earlier is { HasExpired: false } wanted)
+        if (earlier is { } wanted && (present is not null || !wanted.HasExpired))
         {
             Changed++;
-            Write(plan, NameOf(wanted), wanted, present?.Revision ?? 0);
+            Outlived += wanted.HasExpired ? 1 : 0;
+            Note(FirstChanged, wanted.Entry.Key);
+            Write(plan, NameOf(wanted), wanted, present);
         }
         else if (present is not null)
         {
             Deleted++;
-            Write(plan, present.Bytes ?? Encoding.UTF8.GetBytes(present.Key), wanted: null, present.Revision);
+            Note(FirstDeleted, present.Key);
+            Write(plan, present.Bytes ?? Encoding.UTF8.GetBytes(present.Key), wanted: null, present);
         }
+        else
+        {
+            Expired++;
+        }
+    }
+
+    private void Note(List<string> first, string key)
+    {
+        first.AddRange(first.Count < MaxNamedKeys ? [key] : []);
+        ChangesQueues |= key.StartsWith("queue/", StringComparison.Ordinal);
     }
 
     // A key that was renewed since keeps its later deadline.
     private bool IsAsItWas(BackupKey earlier, KevaKey present) =>
-        present.Value.Span.SequenceEqual(earlier.Entry.Value) && (present.TimeToLive is { } left
-            ? earlier.EndsAt != 0 && (clock.GetUtcNow() + left).ToUnixTimeMilliseconds() >= earlier.EndsAt - DeadlineToleranceMilliseconds
-            : earlier.EndsAt == 0);
+        present.Value.Span.SequenceEqual(earlier.Entry.Value) && (present.TimeToLive is null
+            ? earlier.EndsAt == 0 || earlier.HasExpired
+            : earlier.EndsAt != 0 && DeadlineOf(present) >= earlier.EndsAt - DeadlineToleranceMilliseconds);
 
-    private static void Write(BinaryWriter plan, byte[] key, BackupKey? wanted, long revision)
+    private long DeadlineOf(KevaKey? key) => (clock.GetUtcNow() + key?.TimeToLive)?.ToUnixTimeMilliseconds() ?? 0;
+
+    private void Write(BinaryWriter plan, byte[] key, BackupKey? wanted, KevaKey? present)
     {
         foreach (var bytes in (ReadOnlySpan<byte[]>)[key, wanted?.Entry.Value ?? []])
         {
@@ -158,8 +186,9 @@ internal sealed class ReplacementPlan(KeySelection selection, TimeProvider clock
             plan.Write(bytes);
         }
 
-        plan.Write(revision);
+        plan.Write(present?.Revision ?? 0);
         plan.Write(wanted?.EndsAt ?? 0);
+        plan.Write(DeadlineOf(present));
         plan.Write(wanted is null);
     }
 }

@@ -30,7 +30,8 @@ internal static class RestoreCommand
         these keys.
 
         With --prefix and --replace, the command makes the keys with that prefix what they were: it also overwrites and deletes keys. It
-        shows how many, asks, and first saves the present keys to a file. Stop the programs that write these keys before.
+        shows which, asks, and first saves the present keys to a file. Stop the programs that write these keys before. --key does the same
+        for one key.
 
         With --until, the command takes a backup directory instead of a file, and restores any moment that the directory has (see
         'keva backup list').
@@ -77,7 +78,11 @@ internal static class RestoreCommand
             return Task.FromResult(ExitCode.Usage);
         }
 
-        var input = new BackupInput(path, until, parsed.GetValue(options.Moment.Cluster));
+        var input = new BackupInput(path, until, parsed.GetValue(options.Moment.Cluster))
+        {
+            // A file for the present keys can be used only once.
+            Command = CommandText.Of(parsed, options.Moment.Until, options.Moment.Cluster, options.Save),
+        };
         var force = parsed.GetValue(options.Yes);
         if (parsed.GetValue(options.Directory) is { } directory)
         {
@@ -87,17 +92,14 @@ internal static class RestoreCommand
                 cancellation);
         }
 
-        var group = parsed.GetValue(options.Space);
-        var keys = parsed.GetValue(options.Prefix) is { } prefix ? new KeySelection(prefix) : KeySelection.OfGroup(group);
+        var (group, save) = (parsed.GetValue(options.Space), parsed.GetValue(options.Save));
+        var keys = parsed.GetValue(options.Key) is { } key ? new KeySelection(key, IsOneKey: true)
+            : parsed.GetValue(options.Prefix) is { } prefix ? new KeySelection(prefix)
+            : KeySelection.OfGroup(group);
         return node.RunAsync(parsed, (cluster, _) => new RestorePipeline(input, cluster, force).RunAsync(Into(cluster), cancellation));
 
         RestoreDestination Into(NodeConnection cluster) =>
-            parsed.GetValue(options.Replace) ? new PrefixReplacement(cluster, input, force)
-            {
-                Keys = keys,
-                SavePath = parsed.GetValue(options.Save),
-                NodeArguments = node.ArgumentsOf(parsed),
-            }
+            options.Replaces(parsed) ? new PrefixReplacement(cluster, input, force) { Keys = keys, SavePath = save }
             : parsed.GetValue(options.Missing) ? new MissingKeysRestore(cluster) { Keys = keys, Group = group }
             : group is null ? new RestoreIntoCluster(cluster, force)
             : new SpaceRestore(cluster, group, force);

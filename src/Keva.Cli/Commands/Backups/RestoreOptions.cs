@@ -14,9 +14,10 @@ internal sealed class RestoreOptions
     {
         Version.CustomParser = ParseVersion;
         Prefix.Validators.Add(ValidatePrefix);
-        Needs(Replace, Prefix, "--replace needs --prefix");
-        Needs(Save, Replace, "--save needs --replace");
-        Needs(Moment.Cluster, Moment.Until, "--cluster needs --until");
+        Key.Validators.Add(ValidateKey);
+        Needs(Replace, "--replace needs --prefix or --key", Prefix, Key);
+        Needs(Save, "--save needs --replace or --key", Replace, Key);
+        Needs(Moment.Cluster, "--cluster needs --until", Moment.Until);
     }
 
     public Argument<string[]> File { get; } = new("file")
@@ -74,6 +75,12 @@ internal sealed class RestoreOptions
         Description = "with --missing or --replace: restore only the keys that have this prefix",
     };
 
+    public Option<string?> Key { get; } = new("--key")
+    {
+        HelpName = "key",
+        Description = "make only this key what it was; with --missing, only bring it back",
+    };
+
     public Option<string?> Save { get; } = new("--save")
     {
         HelpName = "file",
@@ -90,15 +97,17 @@ internal sealed class RestoreOptions
     {
         command.Add(File);
         Option[] all =
-            [Moment.Until, Moment.Cluster, Directory, Identity, Without, Version, Space, Spread, Missing, Replace, Prefix, Save, Yes];
+            [Moment.Until, Moment.Cluster, Directory, Identity, Without, Version, Space, Spread, Missing, Replace, Prefix, Key, Save, Yes];
         Array.ForEach(all, command.Add);
     }
+
+    public bool Replaces(ParseResult parsed) => parsed.GetValue(Replace) || (parsed.GetValue(Key) is not null && !parsed.GetValue(Missing));
 
     /// <summary>Returns null if the options name exactly one valid destination.</summary>
     public string? FindMistake(ParseResult parsed)
     {
         var directory = parsed.GetValue(Directory);
-        var isForKeys = parsed.GetValue(Space) is not null || parsed.GetValue(Missing) || parsed.GetValue(Replace);
+        var isForKeys = parsed.GetValue(Space) is not null || parsed.GetValue(Missing) || Replaces(parsed);
         bool[] destinations = [directory is not null, parsed.GetValue(Spread), isForKeys];
         if (destinations.Count(isGiven => isGiven) != 1 || (directory is null && parsed.GetRequiredValue(Without) is [_, ..]))
         {
@@ -112,9 +121,9 @@ internal sealed class RestoreOptions
             : null;
     }
 
-    private static void Needs(Option option, Option other, string error) => option.Validators.Add(given =>
+    private static void Needs(Option option, string error, params Option[] others) => option.Validators.Add(given =>
     {
-        if (!given.Implicit && given.GetResult(other) is null or { Implicit: true })
+        if (!given.Implicit && others.All(other => given.GetResult(other) is null or { Implicit: true }))
         {
             given.AddError(error);
         }
@@ -131,6 +140,18 @@ internal sealed class RestoreOptions
             given.AddError(given.GetValue(Missing)
                 ? "--prefix is empty. To restore all missing keys, leave the option out"
                 : "--prefix is empty. To replace all keys, restore a new cluster");
+        }
+    }
+
+    private void ValidateKey(OptionResult given)
+    {
+        if ((given.GetResult(Prefix) ?? given.GetResult(Space)) is not null || (given.GetValue(Missing) && given.GetValue(Replace)))
+        {
+            given.AddError("--key cannot be combined with --prefix or --space, and takes only one of --missing and --replace");
+        }
+        else if (given.Tokens is [{ Value: "" }])
+        {
+            given.AddError("--key is empty");
         }
     }
 

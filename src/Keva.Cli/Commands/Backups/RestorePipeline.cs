@@ -16,6 +16,13 @@ internal abstract class RestoreDestination(RestoreForm form)
     /// <summary>What a failure at this point leaves behind; null as long as nothing has changed.</summary>
     public string? Unfinished { get; protected set; }
 
+    /// <summary>The command that finishes an interrupted restore.</summary>
+    public virtual string Finishing(BackupInput input) => input.Repetition;
+
+    /// <summary>The ids of the clusters whose files come first; none if any cluster's files are as good.</summary>
+    public virtual Task<IReadOnlyList<string>> FindClusterIdsAsync(CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
+
     /// <summary>Returns the report for the user.</summary>
     /// <exception cref="IOException">The restore is refused, or a file fails.</exception>
     /// <exception cref="KevaException">The cluster refuses the keys.</exception>
@@ -51,9 +58,10 @@ internal sealed class RestorePipeline(BackupInput input, NodeConnection? connect
         catch (Exception exception) when (Explain(exception, destination, stop.Token) is var (problem, exitCode))
         {
             Terminal.Error(problem);
+            MomentOptions.PrintAlternatives(exception, input.Command);
             if (destination.Unfinished is { } state)
             {
-                Terminal.Error($"{state}. {input.Repetition}");
+                Terminal.Error(Terminal.OneLine($"{state}. To finish, run: {destination.Finishing(input)}"));
             }
 
             return exitCode;
@@ -63,13 +71,13 @@ internal sealed class RestorePipeline(BackupInput input, NodeConnection? connect
     /// <summary>Returns null for an unexpected exception.</summary>
     private (string Problem, int ExitCode)? Explain(Exception error, RestoreDestination destination, CancellationToken stop)
     {
-        var effect = destination.Unfinished is null ? ". Nothing was restored" : "";
+        var effect = destination.Unfinished is null ? "nothing was restored: " : "";
         return error switch
         {
             KevaException failure => (RequestFailure.Explain(failure, connection!.Node), RequestFailure.ExitCodeOf(failure)),
-            OperationCanceledException when stop.IsCancellationRequested => ($"stopped{effect}", ExitCode.Failure),
+            OperationCanceledException when stop.IsCancellationRequested => ($"{effect}the command was stopped", ExitCode.Failure),
             IOException or UnauthorizedAccessException =>
-                (error.Message.TrimEnd('.') + effect, (error as RestoreRefusedException)?.ExitCode ?? ExitCode.Failure),
+                (effect + error.Message, (error as RestoreRefusedException)?.ExitCode ?? ExitCode.Failure),
             _ => null,
         };
     }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Keva.Cli.Commands.Backups;
 using Keva.Cli.Commands.Gossip;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
@@ -22,7 +23,7 @@ internal sealed class RepairText(string? backupPath)
         [
             Columns.Align([["group", "source", "keys", "age", "you lose"], .. plan.Sources.Select(CellsOf)]),
             DescribeForeignBackup(plan),
-            plan.Losses.Count == 0 ? "" : FormatList("You also lose:", plan.Losses.Select(Describe)),
+            FormatList("You also lose:", plan.Losses.Select(Describe).Concat(plan.LeftOut.Select(BackupGaps.DescribeLeftOut))),
             FormatList("Keva will:", plan.Steps.Where(step => step is not RepairStep.Manual).Select(Describe)),
             plan.Steps.Count == 0 ? "nothing needs a repair" : FormatManualSteps(plan.Steps),
         ];

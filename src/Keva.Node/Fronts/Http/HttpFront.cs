@@ -6,6 +6,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Gossip.Http;
 using Keva.Node.Platform.Telemetry;
+using Keva.Node.Recovery.Following;
 using Keva.Node.Service;
 using Keva.Node.Service.Access;
 using Microsoft.Extensions.Logging;
@@ -16,17 +17,23 @@ namespace Keva.Node.Fronts.Http;
 internal static class HttpFront
 {
     public static KevaHttpServer Create(
-        KevaHttpOptions options, ServiceLayer layer, AccessControl access, NodeTelemetry telemetry, ILoggerFactory loggers)
+        KevaHttpOptions options,
+        ServiceLayer layer,
+        AccessControl access,
+        NodeTelemetry telemetry,
+        Func<IBackupFiles?> backups,
+        ILoggerFactory loggers)
     {
         var requests = new RequestsUnderWay();
         var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         var services = layer.ForNonBlockingFront(requests) with { Routing = routing };
         var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, options.Settings.LeaderWait, access.Logger);
-        var routes = CreateRoutes(services, access, telemetry, loggers.CreateLogger("Keva"));
+        var routes = CreateRoutes(services, access, telemetry, backups, loggers.CreateLogger("Keva"));
         return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard);
     }
 
-    private static HttpRoute[] CreateRoutes(Services services, AccessControl access, NodeTelemetry telemetry, ILogger logger)
+    private static HttpRoute[] CreateRoutes(
+        Services services, AccessControl access, NodeTelemetry telemetry, Func<IBackupFiles?> backups, ILogger logger)
     {
         var operations = services.Operations;
         var views = operations.Views;
@@ -44,6 +51,7 @@ internal static class HttpFront
             .. new RestoreEndpoint(operations.Recovery, operations.Restore, operations.MissingKeys).Routes,
             new ClusterEventsEndpoint(operations.Events).Route,
             new BackupEndpoint(operations.Backups.OpenAsync, operations.BackupSlot, services.Keys, clock, logger).Route,
+            .. new FollowersEndpoint(backups, operations.Followers).Routes,
             .. GossipRoutes.Of(operations.Gossip),
             new MetricsEndpoint(telemetry.Metrics, logger).Route,
             new WarningsEndpoint(telemetry.NodeName, telemetry.WarningRegistry, () => telemetry.Backup).Route,

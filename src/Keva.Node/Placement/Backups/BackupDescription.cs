@@ -73,6 +73,10 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         Rules = layout?.Rules.All.Select(BackupRule.Of).ToArray(),
     };
 
+    /// <summary>Whether no prefix in <see cref="Without"/> can have keys in this space or part.</summary>
+    internal bool HasAllKeysOf(string group) => (Without ?? []).All(prefix => !BackupSpace.IsPartName(group)
+        && !group.StartsWith(prefix, StringComparison.Ordinal) && !prefix.StartsWith(group, StringComparison.Ordinal));
+
     internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.BackupDescription);
 
     /// <summary>Returns null if the bytes are not a description.</summary>

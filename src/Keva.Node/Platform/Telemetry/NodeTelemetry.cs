@@ -262,6 +262,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new DamagedCheckpointRule(),
         new FailingBackupRule(),
         new StoppedChangesRule(),
+        new StoppedCopyRule(),
         new MailboxRule(settings.MailboxDepth),
         new LaggingPeerRule(settings.PeerLagEntries),
         new QuarantineRule(),

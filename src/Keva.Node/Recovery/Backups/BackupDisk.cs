@@ -14,6 +14,9 @@ internal interface IBackupDisk
     /// <summary>Creates a file that only its owner may read. Fails if the file exists.</summary>
     Stream Create(string name);
 
+    /// <summary>Opens or creates a private file for writing at this position. What the file has beyond it is cut off.</summary>
+    Stream Append(string name, long position);
+
     Stream OpenRead(string name);
 
     /// <summary>Makes the content of a file from <see cref="Create"/> durable.</summary>
@@ -46,15 +49,26 @@ internal sealed class BackupDisk(string path) : IBackupDisk
         },
     ];
 
-    public Stream Create(string name)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
+    public Stream Create(string name) => OpenWrite(name, FileMode.CreateNew);
 
-        return new FileStream(PathOf(name), options);
+    public Stream Append(string name, long position)
+    {
+        var file = OpenWrite(name, FileMode.OpenOrCreate);
+        try
+        {
+            if (file.Length > position)
+            {
+                file.SetLength(position);
+            }
+
+            file.Position = position;
+            return file;
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
     }
 
     // A node may write, rename or delete the file meanwhile.
@@ -70,6 +84,17 @@ internal sealed class BackupDisk(string path) : IBackupDisk
     public void Delete(string name) => File.Delete(PathOf(name));
 
     public long? FindFreeBytes() => DiskSpace.FreeBytesFor(PathOf("any"));
+
+    private FileStream OpenWrite(string name, FileMode mode)
+    {
+        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        return new FileStream(PathOf(name), options);
+    }
 
     private string PathOf(string name) => System.IO.Path.Combine(path, name);
 }

@@ -67,6 +67,7 @@ internal sealed class Chain(ChangeSource source, ChangeCollector collector, Chai
     {
         var begun = now();
         (target, targetBegun) = (null, begun - Interval);
+        writer.Moments.IsMomentDue = true;
         for (var pause = TimeSpan.Zero; !(CurrentAt >= begun) && now() - begun < MaxCloseTime; pause = LagPause)
         {
             await alarm.WaitAsync(pause);
@@ -87,7 +88,7 @@ internal sealed class Chain(ChangeSource source, ChangeCollector collector, Chai
         target = Delay is null || failure is not null || now() - targetReached >= 2 * Interval ? null : target;
         if (Delay is null)
         {
-            writer.AddMoment(collector.Complete);
+            writer.OnReached(collector.Complete, now() - targetBegun);
         }
 
         return Delay is null;

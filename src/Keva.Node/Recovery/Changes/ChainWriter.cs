@@ -18,8 +18,6 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
     private ArrayBufferWriter<byte> frame = new();
     private long? openedAt;
     private long bytesLeft;
-    private long writtenRevision;
-    private bool hasNewChanges;
 
     // Only the directory's thread uses these fields.
     private Stream? file;
@@ -28,25 +26,22 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
     /// <summary>The open file, or else the next one.</summary>
     public ChangeFileName Name { get; private set; } = first;
 
-    /// <summary>The last moment, or else the revision at which the chain has begun.</summary>
-    public long Revision { get; set; }
+    /// <summary>The last moment that is durable.</summary>
+    public long SavedRevision { get; private set; }
+
+    /// <summary>The number of the file that has that moment, or of a later one.</summary>
+    public long SavedFile { get; private set; }
+
+    public MomentKeeper Moments { get; } = new(clock);
 
     public void Add(in Change change)
     {
         change.AppendTo(frame);
-        hasNewChanges = true;
+        Moments.HasNewChanges = true;
     }
 
-    /// <summary>Records a moment, unless it equals the last one. So an idle cluster writes nothing.</summary>
-    public void AddMoment(long revision)
-    {
-        if (revision > Revision || (revision == Revision && hasNewChanges))
-        {
-            // Rounded up, so that no write of the moment has begun after the moment's time.
-            new Change(ChangeKind.Moment, revision) { EndsAt = clock.GetUtcNow().ToUnixTimeMilliseconds() + 1 }.AppendTo(frame);
-            (Revision, hasNewChanges) = (revision, false);
-        }
-    }
+    /// <summary>Records a moment, unless the last moment says the same.</summary>
+    public void OnReached(long revision, TimeSpan age) => Moments.OnReached(revision, age)?.ToChange().AppendTo(frame);
 
     public Task FlushIfFullAsync() => frame.WrittenCount >= FrameBytes ? FlushAsync() : Task.CompletedTask;
 
@@ -67,14 +62,15 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
 
         if (openedAt is null)
         {
-            bytesLeft = await makeRoom(ChangeFormat.FileOverhead + size) - ChangeFormat.FileOverhead;
+            var overhead = ChangeFormat.FileOverhead + ChangeFormat.EndMark.Length;
+            bytesLeft = await makeRoom(overhead + size) - overhead;
             openedAt = clock.GetTimestamp();
         }
 
-        var (name, before) = (Name, writtenRevision);
+        var (name, before) = (Name, SavedRevision);
         await directory.CallAsync(() => Append(name, before, content.Span), CancellationToken.None);
         bytesLeft -= size;
-        writtenRevision = Revision;
+        (SavedFile, SavedRevision) = (name.Number, Moments.Revision);
         frame.ResetWrittenCount();
         frame = frame.Capacity > 8 * FrameBytes ? new ArrayBufferWriter<byte>() : frame;
     }
@@ -84,6 +80,7 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
     {
         await FinishAsync();
         Name = Name with { Backup = number };
+        Moments.IsMomentDue = true;
     }
 
     public async Task FinishAsync()
@@ -121,7 +118,9 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
 
     private void Close(ChangeFileName name)
     {
-        file!.Dispose();
+        file!.Write(ChangeFormat.EndMark);
+        directory.Disk.Sync(file);
+        file.Dispose();
         file = null;
         ChangeFolder.Finish(directory.Disk, name);
     }

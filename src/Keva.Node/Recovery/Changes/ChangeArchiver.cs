@@ -24,6 +24,7 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
     private readonly long startedAt = clock.GetTimestamp();
     private ChangeFolder? folder;
     private Chain? chain;
+    private DateTimeOffset? chainBegin;
     private TimeSpan keepFeedsAt;
     private TimeSpan listAt;
     private volatile Report report = new();
@@ -38,12 +39,15 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
         {
             var last = report;
             var delay = Now - last.HealthyAt > MaxDelay ? last.Delay ?? "the directory or a Raft group is slow" : null;
-            return new ChangeStatusModel(
-                (long?)(Now - last.SavedAt)?.TotalSeconds,
-                last.Oldest is { } oldest ? (long)Math.Max(0, (clock.GetUtcNow() - oldest).TotalSeconds) : null,
-                last.Failure ?? delay);
+            var age = (long?)(Now - last.SavedAt)?.TotalSeconds;
+            return new ChangeStatusModel(age, SecondsSince(last.Oldest), last.Failure ?? delay, SecondsSince(last.UnbrokenSince));
         }
     }
+
+    /// <summary>Null if no chain has worked since the node's start.</summary>
+    public SavedChangesModel? Saved => report is { Saved: { } saved, SavedAt: { } at }
+        ? saved with { AgeMs = (long)Math.Ceiling((Now - at).TotalMilliseconds) }
+        : null;
 
     private TimeSpan Now => clock.GetElapsedTime(startedAt);
 
@@ -131,7 +135,7 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
             listAt = Now + MaxDelay;
             await folder.RefreshAsync(open: chain?.Writer.Name);
             listAt = TimeSpan.MaxValue;
-            report = report with { Oldest = folder.FindOldest(chain?.FirstBackup) };
+            NoteReach();
         }
 
         var pause = chain is null ? Chain.Interval : await chain.StepAsync();
@@ -144,12 +148,24 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
         var next = report with { WantsBackup = chain is null || folder!.WantsBackup, Delay = chain is null ? report.Delay : chain.Delay };
         if (chain is { CurrentAt: { } current })
         {
+            var writer = chain.Writer;
+            var saved = new SavedChangesModel(ChainLink.IdOf(writer.Name.Chain), writer.SavedFile, writer.SavedRevision, AgeMs: 0);
             next = next with { HealthyAt = current };
-            next = chain.FirstBackup is null ? next : next with { SavedAt = current, Failure = null };
+            next = chain.FirstBackup is null ? next : next with { SavedAt = current, Saved = saved, Failure = null };
         }
 
-        report = next;
+        var gapEnd = clock.GetUtcNow() - chain?.Writer.Moments.SinceGap;
+        report = next with { UnbrokenSince = chain?.FirstBackup is null ? null : gapEnd > chainBegin ? gapEnd : chainBegin };
     }
+
+    private void NoteReach()
+    {
+        chainBegin = chain?.FirstBackup is { } first ? folder!.FindOldestFrom(first) : null;
+        report = report with { Oldest = folder!.FindOldest(chain?.FirstBackup) };
+    }
+
+    private long? SecondsSince(DateTimeOffset? time) =>
+        time is { } then ? (long)Math.Max(0, (clock.GetUtcNow() - then).TotalSeconds) : null;
 
     private ChangeFolder OpenFolder(ClusterView view) => new(
         directory,
@@ -175,14 +191,14 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
         var first = new ChangeFileName(folder!.Owner, backup, ports.NewChainId(), Number: 1, IsFinished: false);
         var writer = new ChainWriter(directory, first, MakeRoomAsync, clock);
         var collector = new ChangeCollector(source, writer, new LeftOutPrefixes(settings.ChangesWithout), () => Now);
-        writer.Revision = await collector.BeginAsync();
+        writer.Moments.Revision = await collector.BeginAsync();
         return new Chain(source, collector, writer, alarm, () => Now);
     }
 
     private async Task<long> MakeRoomAsync(long bytes)
     {
         var room = await folder!.MakeRoomAsync(bytes);
-        report = report with { Oldest = folder.FindOldest(chain?.FirstBackup) };
+        NoteReach();
         return room;
     }
 
@@ -200,7 +216,7 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
             report = report with { Delay = problem, Failure = hasFailed ? problem : null, WantsBackup = true };
             if (chain is not null)
             {
-                BackupLog.ChainEnded(logger, chain.Writer.Revision, problem);
+                BackupLog.ChainEnded(logger, chain.Writer.Moments.Revision, problem);
                 chain.Writer.Abandon();
                 (chain, listAt) = (null, TimeSpan.Zero);
             }
@@ -218,7 +234,12 @@ internal sealed class ChangeArchiver(BackupSettings settings, BackupPorts ports,
         /// <summary>Like <see cref="SavedAt"/>, but it also advances during a chain's first backup. Null until the node is ready.</summary>
         public TimeSpan? HealthyAt { get; init; }
 
+        /// <summary>The files that a restore to <see cref="SavedAt"/> needs.</summary>
+        public SavedChangesModel? Saved { get; init; }
+
         public DateTimeOffset? Oldest { get; init; }
+
+        public DateTimeOffset? UnbrokenSince { get; init; }
 
         /// <summary>Why the last chain has ended; null once another chain works.</summary>
         public string? Failure { get; init; }

@@ -18,6 +18,15 @@ internal sealed class ChangeFileReader(Stream stream, string name)
     /// <summary>The hash of the last frame so far.</summary>
     public UInt128 Hash { get; private set; }
 
+    /// <summary>Where the last verified frame ends, or else the end mark.</summary>
+    public long Verified { get; private set; }
+
+    /// <summary>After the last frame: whether the file ends with <see cref="ChangeFormat.EndMark"/>.</summary>
+    public bool HasEndMark { get; private set; }
+
+    /// <summary>After the last frame: whether a part of another frame follows.</summary>
+    public bool IsTorn => Verified < length;
+
     /// <summary>Call this first, and only once. Returns null if the file ends before its first frame does.</summary>
     /// <exception cref="BackupException">The file is damaged, or no change file that this program can read.</exception>
     public ChangeFileHeader? Begin()
@@ -49,6 +58,10 @@ internal sealed class ChangeFileReader(Stream stream, string name)
         return header;
     }
 
+    /// <summary>Instead of <see cref="Begin"/>: continues where an earlier reader of this file has stopped.</summary>
+    public void Resume(ulong chainId, long verified, UInt128 hash) =>
+        (chain, Verified, Hash, stream.Position) = (chainId, verified, hash, verified);
+
     /// <summary>Returns the next <see cref="Change"/>s, which are valid until the next call; null at the end.</summary>
     /// <exception cref="BackupException">A frame is damaged, and is not the last one.</exception>
     public ReadOnlyMemory<byte>? Read()
@@ -64,6 +77,8 @@ internal sealed class ChangeFileReader(Stream stream, string name)
         var header = ReadUpTo(ChangeFormat.FrameHeaderSize).Span;
         if (header.Length < ChangeFormat.FrameHeaderSize)
         {
+            HasEndMark |= header.SequenceEqual(ChangeFormat.EndMark);
+            Verified = HasEndMark ? length : Verified;
             return null;
         }
 
@@ -77,7 +92,7 @@ internal sealed class ChangeFileReader(Stream stream, string name)
             && ChangeFormat.HashOf(Hash, frame.Span[..size]) is var hash
             && hash == BinaryPrimitives.ReadUInt128LittleEndian(frame.Span[size..]))
         {
-            Hash = hash;
+            (Hash, Verified) = (hash, stream.Position);
             return frame[..size];
         }
 

@@ -35,9 +35,13 @@ internal sealed class ChangeFolder(BackupDirectory directory, string owner, long
     {
         var oldestFile = Files.Changes.Keys.Where(file => file.Backup > prunedThrough).MinBy(file => file.Backup);
         var fromFiles = oldestFile is null ? long.MaxValue : ChangeRetention.BackupOf(oldestFile, Files.Backups.Keys);
-        var from = Math.Max(prunedThrough + 1, Math.Min(fromFiles, chainFrom ?? long.MaxValue));
-        return Files.Backups.Keys.Where(backup => backup.IsComplete && backup.Number >= from).MinBy(backup => backup.Number)?.Time;
+        return FindOldestFrom(Math.Min(fromFiles, chainFrom ?? long.MaxValue));
     }
+
+    /// <summary>Like <see cref="FindOldest"/>, among the backups from this number on.</summary>
+    public DateTimeOffset? FindOldestFrom(long number) => Files.Backups.Keys
+        .Where(backup => backup.IsComplete && backup.Number >= Math.Max(prunedThrough + 1, number))
+        .MinBy(backup => backup.Number)?.Time;
 
     /// <summary>Returns how large a new file may become.</summary>
     /// <exception cref="IOException">There is no room for that many bytes, or the directory fails.</exception>

@@ -51,6 +51,9 @@ internal static class ChangeFormat
     /// <inheritdoc cref="BackupFormat.Magic"/>
     public static ReadOnlySpan<byte> Magic => [0x89, (byte)'K', (byte)'c', (byte)'h', (byte)'g', 0x0d, 0x0a, 0x1a];
 
+    /// <summary>Ends a file that its node has closed. Release 1.1.0 takes these few bytes for a torn frame, and ignores them.</summary>
+    public static ReadOnlySpan<byte> EndMark => "Kend"u8;
+
     /// <summary>Writes the beginning of a file, and returns the hash of its first frame.</summary>
     public static UInt128 Begin(Stream file, ChangeFileHeader header)
     {

@@ -11,6 +11,9 @@ internal sealed record StoredBackup(string File, long Bytes, BackupDescription D
 {
     public bool IsComplete => !Description.Groups.Any(group => group.IsMissing);
 
+    /// <summary>A node counts its backups, whatever its clock says. Null for a file with another name.</summary>
+    public long? Number { get; } = BackupName.Parse(File, $"{Description.Node}-{Description.ClusterId}")?.Number;
+
     // Rounded up to the precision with which times are printed.
     public Moment Moment { get; } = new(
         Description.Revision,
@@ -41,7 +44,11 @@ internal sealed record BackupCatalog(IReadOnlyList<ClusterFiles> Clusters, IRead
     public static async Task<BackupCatalog> ReadAsync(IBackupDisk disk, CancellationToken cancellation)
     {
         var files = disk.List(prefix: "").OrderBy(file => file.Name, StringComparer.Ordinal).ToArray();
-        var changes = files.Select(file => ChangeFileName.Parse(file.Name)).OfType<ChangeFileName>().ToArray();
+
+        // A copy may have a change file twice: finished, and as it was while the node wrote it. Either may have been cut short.
+        var changes = files.OrderByDescending(file => file.Bytes).Select(file => ChangeFileName.Parse(file.Name)).OfType<ChangeFileName>()
+            .DistinctBy(file => (file.ClusterId, file.Chain, file.Number))
+            .ToArray();
         List<StoredBackup> backups = [];
         List<string> unreadable = [];
         foreach (var (name, bytes) in files.Where(file => Path.GetExtension(file.Name) is BackupName.Complete or BackupName.Partial))
@@ -68,7 +75,8 @@ internal sealed record BackupCatalog(IReadOnlyList<ClusterFiles> Clusters, IRead
         return new BackupCatalog([.. clusters.OrderBy(files => files.Backups.Min(one => (DateTimeOffset?)one.Moment.Time))], unreadable);
     }
 
-    private static async Task<StoredBackup> ReadBackupAsync(IBackupDisk disk, string name, long bytes, CancellationToken cancellation)
+    /// <exception cref="IOException">The file is no backup, or cannot be read.</exception>
+    public static async Task<StoredBackup> ReadBackupAsync(IBackupDisk disk, string name, long bytes, CancellationToken cancellation)
     {
         await using var file = disk.OpenRead(name);
         using var reader = new BackupReader(file, name);

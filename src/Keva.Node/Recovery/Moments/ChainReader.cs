@@ -2,7 +2,6 @@ using Keva.Node.Copies;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Recovery.Backups;
 using Keva.Node.Recovery.Changes;
-using Keva.Store.Backups;
 
 namespace Keva.Node.Recovery.Moments;
 
@@ -24,12 +23,9 @@ internal sealed class ChainReader : IDisposable
         this.disk = disk;
         var link = backup.Description.Chain;
         nextNumber = link?.File ?? 0;
-
-        // A copy may have a file twice: finished, and as it was while the node wrote it.
         files = new Queue<ChangeFileName>(cluster.Changes
             .Where(file => ChainLink.IdOf(file.Chain) == link?.Id && file.Number >= nextNumber)
-            .OrderBy(file => file.Number).ThenBy(file => !file.IsFinished)
-            .DistinctBy(file => file.Number));
+            .OrderBy(file => file.Number));
     }
 
     /// <summary>Why the chain cannot be read to its end; null if it can.</summary>
@@ -37,21 +33,6 @@ internal sealed class ChainReader : IDisposable
 
     /// <summary>How many frames were read.</summary>
     public long Frames { get; private set; }
-
-    /// <summary>The moment with which the frame ends; null if it has none.</summary>
-    public static Moment? MomentIn(ReadOnlySpan<byte> frame)
-    {
-        Moment? moment = null;
-        while (Change.TryRead(ref frame, out var change))
-        {
-            if (change.Kind == ChangeKind.Moment)
-            {
-                moment = new Moment(change.Revision, DateTimeOffset.FromUnixTimeMilliseconds(change.EndsAt));
-            }
-        }
-
-        return moment;
-    }
 
     /// <summary>Returns the next frame, which is valid until the next call; null at the end, or at the <see cref="Damage"/>.</summary>
     public ReadOnlyMemory<byte>? Read()
@@ -79,6 +60,13 @@ internal sealed class ChainReader : IDisposable
 
         return null;
     }
+
+    /// <summary>At the end: the last file, if it has its final name, but has lost its end. A crash of its node does that, too.</summary>
+    /// <param name="expectsEndMark">False for the files of release 1.1.0, which have none.</param>
+    public ChangeFileName? FindCutFile(bool expectsEndMark) =>
+        Damage is null && current is { IsFinished: true } && (reader is null || reader.IsTorn || (expectsEndMark && !reader.HasEndMark))
+            ? current
+            : null;
 
     /// <summary>After <see cref="Damage"/>: a revision that the chain is known to have reached in its later files; 0 for none.</summary>
     public long FindRevisionBeyond()

@@ -12,8 +12,11 @@ namespace Keva.Node.Recovery.Moments;
 internal static class ClusterChoice
 {
     /// <param name="id">The id that the user has named; null for none.</param>
+    /// <param name="own">The id of the cluster that gets the keys, and then its former ids, newest first. Their files come first.</param>
+    /// <param name="target">Chooses among the files of these ids.</param>
     /// <exception cref="BackupException">There is no such cluster, or the user must choose.</exception>
-    public static ClusterFiles Choose(IBackupDisk disk, BackupCatalog catalog, string? id)
+    public static ClusterFiles Choose(
+        IBackupDisk disk, BackupCatalog catalog, string? id, IReadOnlyList<string>? own = null, RestoreTarget? target = null)
     {
         if (catalog.Clusters.Count == 0)
         {
@@ -32,7 +35,11 @@ internal static class ClusterChoice
             return only;
         }
 
-        return catalog.Clusters.Where(cluster => MayHaveKeys(disk, cluster)).ToArray() switch
+        var candidates = catalog.Clusters.Where(cluster => MayHaveKeys(disk, cluster)).ToArray();
+        var preferred = (own ?? []).SelectMany(ownId => candidates.Where(cluster => cluster.Id == ownId))
+            .OrderBy(cluster => !cluster.Backups.Any(backup => target?.Includes(backup.Moment) != false))
+            .FirstOrDefault();
+        return preferred ?? candidates switch
         {
             [var one] => one,
             [] => throw Ask($"no cluster in {disk.Path} has keys", catalog.Clusters),

@@ -65,7 +65,7 @@ internal sealed class KeyPast(IBackupDisk disk, ClusterFiles cluster, byte[] key
                     yield return value;
                 }
 
-                reached[chain] = ChainReader.MomentIn(frame.Span)?.Revision ?? reached.GetValueOrDefault(chain);
+                reached[chain] = MomentRecord.In(frame.Span)?.Revision ?? reached.GetValueOrDefault(chain);
             }
 
             if (changes is { Damage: { } damage, Frames: > 0 })

@@ -1,158 +1,246 @@
-using Keva.Node.Copies;
 using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
 
 namespace Keva.Node.Recovery.Moments;
 
-/// <summary>How to get the state at a moment: from this backup, and this many frames of its chain.</summary>
-internal sealed record RestorePoint(ClusterFiles Cluster, StoredBackup Backup, Moment Moment, long Frames)
+/// <summary>Every revision from <paramref name="From"/> to <paramref name="To"/> can be restored.</summary>
+/// <param name="Damage">Why the span ends although its chain continues; null if it ends with the chain.</param>
+/// <param name="Gaps">The times that cannot be restored, because the node could not save changes then.</param>
+internal sealed record RestorableSpan(
+    StoredBackup First, Moment From, Moment To, string? Damage, IReadOnlyList<(DateTimeOffset From, DateTimeOffset To)> Gaps);
+
+/// <summary>A state that the user may restore instead of a refused one.</summary>
+internal sealed record Alternative(string Description, RestoreTarget Target);
+
+/// <summary>The files do not prove the wanted state.</summary>
+internal sealed class UnrestorableException(string clusterId, string message, IEnumerable<Alternative> alternatives) : IOException(message)
 {
-    /// <summary>The damage that the search has met in other files.</summary>
-    public IReadOnlyList<string> Warnings { get; init; } = [];
+    public string ClusterId => clusterId;
+
+    public IReadOnlyList<Alternative> Alternatives { get; } = [.. alternatives];
 }
 
-/// <summary>Every moment from <paramref name="From"/> to <paramref name="To"/> can be restored.</summary>
-/// <param name="Damage">Why the span ends although its chain continues; null if it ends with the chain.</param>
-internal sealed record RestorableSpan(StoredBackup First, Moment From, Moment To, string? Damage);
-
-/// <summary>Finds out which moments the files of one cluster have, and chooses among the chains of its nodes.</summary>
+/// <summary>Finds the state that a target names in the files of one cluster. It never guesses: without a proof, it refuses.</summary>
 /// <param name="onFrame">Called for each frame that was read, with its size. It may throw to stop the search.</param>
 internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Action<int> onFrame)
 {
-    // No other chain can be much closer to a time than this.
-    private static readonly TimeSpan CloseEnough = TimeSpan.FromSeconds(1);
+    private const string RolledBack = "revisions fall in these files while time rises, so the cluster's data was rolled back";
 
-    private IEnumerable<StoredBackup> Complete => cluster.Backups.Where(backup => backup.IsComplete);
+    // A change file has less than this.
+    private static readonly TimeSpan MaxFileTime = TimeSpan.FromMinutes(1);
 
-    /// <summary>The complete backups of each chain. A backup without changes is a chain of its own.</summary>
-    private IEnumerable<StoredBackup[]> Chains => Complete
-        .GroupBy(backup => backup.Description.Chain?.Id ?? backup.File, StringComparer.Ordinal)
-        .Select(chain => chain.ToArray());
+    private readonly SavedChain[] chains = SavedChain.AllOf(disk, cluster, onFrame);
 
-    /// <exception cref="BackupException">The files lack that moment. The message names the nearest moments.</exception>
-    public RestorePoint Find(RestoreTarget target)
+    /// <exception cref="UnrestorableException">The files lack that state, or contradict each other.</exception>
+    public RestorePoint Find(RestoreTarget target) => target switch
     {
-        List<Scan> scans = [];
-        var starts = Chains.Select(chain => chain.LastOrDefault(backup => target.Includes(backup.Moment))).OfType<StoredBackup>();
-        foreach (var start in starts.OrderByDescending(backup => backup.Moment.Revision))
+        _ when chains.Length == 0 => throw new UnrestorableException(
+            cluster.Id,
+            $"{target} cannot be restored. The directory has no complete backup of the cluster {cluster.Id}"
+            + (cluster.Backups is [.., var partial] ? $". Name its newest partial backup instead: {PathOf(partial)}" : ""),
+            []),
+        { Revision: { } revision, Time: { } time } => FindExactly(revision, time) ?? throw Refusal(target, []),
+        { Revision: { } revision } => FindRevision(revision, target),
+        { Time: { } time } => FindTime(time, target),
+        _ => FindLatest(),
+    };
+
+    /// <summary>Reads all change files.</summary>
+    public IEnumerable<RestorableSpan> ListSpans() => chains.SelectMany(SpansOf).OrderBy(span => span.From.Time);
+
+    private static IEnumerable<RestorableSpan> SpansOf(SavedChain chain)
+    {
+        var backups = chain.Backups;
+        for (var next = 0; next < backups.Count;)
         {
-            scans.Add(ScanFrom(start, target));
-            if (scans[^1] is { HasPassed: true } found && !(target.Time - found.Point.Moment.Time > CloseEnough))
+            var first = backups[next++];
+            List<(DateTimeOffset, DateTimeOffset)> gaps = [];
+            SavedState last = null!;
+            foreach (var state in chain.Read(first))
+            {
+                if (state is { IsVague: false, Next.Time: var until } && until - state.CurrentUntil > MomentRecord.MaxLag)
+                {
+                    gaps.Add((state.CurrentUntil + MomentRecord.MaxLag, until));
+                }
+
+                last = state;
+            }
+
+            var end = last.Moment;
+            for (; next < backups.Count && backups[next].Moment.Revision <= end.Revision; next++)
+            {
+                end = backups[next].Moment.Revision == end.Revision && backups[next].Moment.Time > end.Time ? backups[next].Moment : end;
+            }
+
+            // A node deletes all changes of a backup to make room. That is no damage.
+            var damage = last.Point.Frames > 0 || next == backups.Count ? last.Damage : null;
+            yield return new RestorableSpan(first, first.Moment, end, damage, gaps);
+        }
+    }
+
+    private static string[] DamageOf(IEnumerable<SavedState> states) =>
+        [.. states.Select(state => state.Damage).OfType<string>().Distinct(StringComparer.Ordinal)];
+
+    private static Alternative Offer(RestorePoint point) => new($"{point.Moment}, from {point.Backup.Description.Node}", point.Name);
+
+    /// <summary>
+    /// Returns the state before the revision, and then the states that may bring the revision's renewals. A renewal takes no revision, and
+    /// another group's renewal may come a moment later than the next revision does.
+    /// </summary>
+    private static (SavedState? Before, List<SavedState> From) ReadAround(SavedChain chain, StoredBackup start, long revision)
+    {
+        var (before, from) = ((SavedState?)null, new List<SavedState>());
+        foreach (var state in chain.Read(start))
+        {
+            if (state.Moment.Revision < revision)
+            {
+                before = state;
+                continue;
+            }
+
+            from.Add(state);
+            if (state.Moment.Revision > revision && from.Count > 1)
             {
                 break;
             }
         }
 
-        var best = scans.OrderBy(scan => (scan.Point.Moment.Revision, scan.Damage is null, scan.Point.Moment.Time)).LastOrDefault();
-        string[] damage = [.. scans.Select(scan => scan.Damage).OfType<string>()];
-        return best is not null && Answers(best, scans, target)
-            ? best.Point with { Warnings = damage }
-            : throw Refusal(target, best?.Point.Moment, damage);
+        return (before, from);
     }
 
-    /// <summary>Reads all change files.</summary>
-    public IEnumerable<RestorableSpan> ListSpans() => Chains.SelectMany(SpansOf).OrderBy(span => span.From.Time);
-
-    private IEnumerable<RestorableSpan> SpansOf(StoredBackup[] chain)
+    private static RestorePoint PointOf(long revision, SavedState first, SavedState last) => last.Point with
     {
-        for (var next = 0; next < chain.Length;)
-        {
-            var first = chain[next++];
-            var scan = ScanFrom(first, RestoreTarget.Latest);
-            var end = scan.Point.Moment;
-            for (; next < chain.Length && chain[next].Moment.Revision <= end.Revision; next++)
-            {
-                end = chain[next].Moment.Revision == end.Revision && chain[next].Moment.Time > end.Time ? chain[next].Moment : end;
-            }
+        Moment = first.Moment with { Revision = revision },
+        Name = new RestoreTarget(revision, last.Moment.Time),
+    };
 
-            // A node deletes all changes of a backup to make room. That is no damage.
-            yield return new RestorableSpan(first, first.Moment, end, scan.Point.Frames > 0 || next == chain.Length ? scan.Damage : null);
+    private RestorePoint FindLatest()
+    {
+        List<RestorePoint> points = [];
+        foreach (var ends in Rollbacks.Split(chains, needsOneClock: false).Select(history => history.ConvertAll(chain => chain.End)))
+        {
+            var best = ends.MaxBy(end => (end.Moment.Revision, end.Damage is null, end.Moment.Time))!;
+            points.Add(best.Damage is null && ends.TrueForAll(end => end.RevisionBeyond <= best.Moment.Revision)
+                ? best.Point with { Warnings = [.. DamageOf(ends), .. FindUnused(best, ends)] }
+                : throw Refusal(RestoreTarget.Latest, ends));
         }
+
+        return Only(points, RestoreTarget.Latest);
     }
 
-    private bool Answers(Scan best, List<Scan> scans, RestoreTarget target)
+    /// <summary>Names the files that may have, or may have had, something newer than the latest state.</summary>
+    private IEnumerable<string> FindUnused(SavedState latest, List<SavedState> ends)
     {
-        var moment = best.Point.Moment;
-        if (target == RestoreTarget.Latest)
+        // After a crash, a node's next chain continues where the cut file ends.
+        foreach (var end in ends.GroupBy(end => end.Node, StringComparer.Ordinal).Select(own => own.MaxBy(end => end.Moment.Revision)!))
         {
-            return best.Damage is null && scans.TrueForAll(scan => scan.RevisionBeyond <= moment.Revision);
-        }
-
-        // An idle cluster writes no changes, but a later backup with the same revision shows that it was idle.
-        return scans.Exists(scan => scan.HasPassed)
-            || Complete.Any(backup => backup.Moment.Revision == moment.Revision && backup.Moment.Time >= target.Time);
-    }
-
-    private Scan ScanFrom(StoredBackup start, RestoreTarget target)
-    {
-        var point = new RestorePoint(cluster, start, start.Moment, Frames: 0);
-        if (target.Revision == start.Moment.Revision)
-        {
-            return new Scan(point, HasPassed: true);
-        }
-
-        using var chain = new ChainReader(disk, cluster, start);
-        while (NextMoment(chain, start) is { } moment)
-        {
-            if (moment.Revision >= target.Revision)
+            if (end.CutFile is { } cut && latest.Moment.Time - end.Moment.Time < MaxFileTime)
             {
-                // Another group's renewal that was answered before this revision was written may come with the next moment.
-                var frames = chain.Frames;
-                frames = NextMoment(chain, start) is null ? frames : chain.Frames;
-                return new Scan(point with { Moment = moment with { Revision = target.Revision.Value }, Frames = frames }, HasPassed: true);
-            }
-
-            if (moment.Time > target.Time)
-            {
-                return new Scan(point, HasPassed: true);
-            }
-
-            point = point with { Moment = moment, Frames = chain.Frames };
-        }
-
-        return new Scan(point, HasPassed: point.Moment.Time == target.Time)
-        {
-            Damage = chain.Damage,
-            RevisionBeyond = chain.Damage is null ? 0 : chain.FindRevisionBeyond(),
-        };
-    }
-
-    /// <summary>Skips the moments from the time in which the backup was being opened.</summary>
-    private Moment? NextMoment(ChainReader chain, StoredBackup start)
-    {
-        while (chain.Read() is { } frame)
-        {
-            onFrame(frame.Length);
-            if (ChainReader.MomentIn(frame.Span) is { } moment && moment.Revision >= start.Moment.Revision)
-            {
-                return moment;
+                yield return $"{cut} was cut short, in a crash or while it was copied. It may have had up to a minute of later changes";
             }
         }
 
-        return null;
+        if (cluster.Backups.LastOrDefault(backup => !backup.IsComplete && backup.Moment.Revision > latest.Moment.Revision) is { } partial)
+        {
+            yield return $"a newer backup has {partial.Moment}, but is not used, because it lacks a space or a part. "
+                + $"To restore that backup, name it instead of the directory: {PathOf(partial)}";
+        }
     }
 
-    private BackupException Refusal(RestoreTarget target, Moment? before, string[] damage)
+    private RestorePoint FindTime(DateTimeOffset time, RestoreTarget target)
     {
-        var after = Complete.Select(backup => backup.Moment).FirstOrDefault(moment => !target.Includes(moment));
-        var cause = damage is [var first, ..] ? $": {first}" : "";
-        var nearest = (before, after) switch
+        var searches = Rollbacks.Split(chains, needsOneClock: true).ConvertAll(history => new TimeSearch(history, time));
+        List<RestorePoint> points = [];
+        foreach (var search in searches)
         {
-            (null, null) => $"The directory has no complete backup of the cluster {cluster.Id}",
+            if (search.FindAnswer() is { } point)
+            {
+                var damage = DamageOf(search.Readings.Where(state => time - state.Moment.Time < MaxFileTime));
+                points.Add(!search.IsContradictory
+                    ? point with { Warnings = [.. point.Warnings, .. damage] }
+                    : throw new UnrestorableException(
+                        cluster.Id,
+                        $"{target} is ambiguous: the nodes' clocks differed, or a clock was set back. Choose a state",
+                        search.Rivals.Select(state => Offer(state.Point))));
+            }
+        }
+
+        return points.Count > 0 ? Only(points, target) : throw Refusal(target, [.. searches.SelectMany(search => search.Readings)]);
+    }
+
+    private RestorePoint FindRevision(long revision, RestoreTarget target)
+    {
+        List<SavedState> earlier = [];
+        List<RestorePoint> points = [];
+        foreach (var history in Rollbacks.Split(chains, needsOneClock: false))
+        {
+            (SavedState First, SavedState Last)? best = null;
+            foreach (var chain in history.AsEnumerable().Reverse().TakeWhile(_ => !(best?.Last.Moment.Revision > revision)))
+            {
+                if (chain.End.Moment.Revision < revision)
+                {
+                    earlier.Add(chain.End);
+                }
+                else if (chain.Backups.LastOrDefault(backup => backup.Moment.Revision <= revision) is { } start)
+                {
+                    var (before, from) = ReadAround(chain, start, revision);
+                    earlier.AddRange(from.Count == 0 ? [before!] : []);
+                    best = from is [.., var last] && (last.Moment.Revision > revision || !(best?.Last.Moment.Time > last.Moment.Time))
+                        ? (from[0], last)
+                        : best;
+                }
+            }
+
+            points.AddRange(best is { } found ? [PointOf(revision, found.First, found.Last)] : []);
+        }
+
+        return points.Count > 0 ? Only(points, target) : throw Refusal(target, earlier);
+    }
+
+    private RestorePoint? FindExactly(long revision, DateTimeOffset time) => (
+        from chain in chains
+        let first = Math.Max(0, chain.Backups.Count(backup => backup.Moment.Revision < revision) - 1)
+        from start in chain.Backups.Skip(first).Where(backup => backup.Moment.Revision <= revision).Reverse()
+        let states = ReadAround(chain, start, revision).From
+        let named = states.FindLast(state => state.Moment.Time == time)
+        where named is not null
+        select PointOf(revision, named.Moment.Revision == revision ? named : states[0], named)).FirstOrDefault();
+
+    /// <param name="earlier">The last states before the target.</param>
+    private UnrestorableException Refusal(RestoreTarget target, List<SavedState> earlier)
+    {
+        if (target is { Revision: { } revision, Time: not null })
+        {
+            return new(cluster.Id, $"these files lack {target}", [new("that revision from another node", new RestoreTarget(revision))]);
+        }
+
+        var before = target.Time is null ? earlier.MaxBy(state => state.Moment.Revision) : earlier.MaxBy(state => state.Moment.Time);
+        var later = chains.SelectMany(chain => chain.Backups).Select(backup => backup.Moment)
+            .Concat(earlier.Select(state => state.Next).OfType<Moment>())
+            .Where(moment => !target.Includes(moment));
+        var after = target.Time is null ? later.MinBy(moment => moment.Revision) : later.MinBy(moment => moment.Time);
+        var damage = DamageOf(earlier);
+        var cause = damage is [var first, ..] ? $": {first}"
+            : before?.Next is not null ? $": {before.Node} could not save changes then, or its clock jumped"
+            : "";
+        var nearest = (before?.Moment, after) switch
+        {
             (null, _) => $"The oldest moment is {after}",
-            (_, null) when damage.Length > 0 => $"The last good moment is {before}",
-            (_, null) => $"The newest moment is {before}. The cluster may have been idle since: --until latest takes that moment",
-            _ => $"The nearest moments are {before}, and {after}",
+            (var last, null) when damage.Length > 0 => $"The last good moment is {last}",
+            (var last, null) => $"The newest moment is {last}. The cluster may have been idle since",
+            var (last, _) => $"The nearest moments are {last}, and {after}",
         };
-        return new BackupException($"{target} cannot be restored{cause}. {nearest}");
+        Moment?[] offered = [before?.Moment, after];
+        return new(
+            cluster.Id,
+            $"{target} cannot be restored{cause}. {nearest}",
+            offered.OfType<Moment>().Select(moment => new Alternative(moment.ToString(), RestoreTarget.Exactly(moment))));
     }
 
-    /// <param name="Point">The last moment that the target includes.</param>
-    /// <param name="HasPassed">Whether the chain reaches the target.</param>
-    private sealed record Scan(RestorePoint Point, bool HasPassed)
-    {
-        public string? Damage { get; init; }
+    /// <param name="points">The answer of each history.</param>
+    private RestorePoint Only(List<RestorePoint> points, RestoreTarget target) => points is [var only]
+        ? only
+        : throw new UnrestorableException(cluster.Id, $"{target} is ambiguous: {RolledBack}. Choose a history", points.Select(Offer));
 
-        /// <inheritdoc cref="ChainReader.FindRevisionBeyond"/>
-        public long RevisionBeyond { get; init; }
-    }
+    private string PathOf(StoredBackup backup) => Path.Combine(disk.Path, backup.File);
 }

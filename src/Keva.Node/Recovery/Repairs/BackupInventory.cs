@@ -11,6 +11,9 @@ internal sealed record BackupInventory(BackupDescription Description, IReadOnlyD
     /// <summary>Whether the operator has named the id of a foreign backup, so that it replaces the replicas of lost groups.</summary>
     public bool IsPreferred { get; init; }
 
+    /// <summary>If the backup was built from changes: the prefixes whose keys it lacks.</summary>
+    public IReadOnlyList<string> LeftOut => Description.Without ?? [];
+
     /// <summary>Reads and checks the whole backup.</summary>
     /// <exception cref="IOException">The backup is incomplete or damaged.</exception>
     public static async Task<BackupInventory> ReadAsync(BackupReader backup, RepairPlanner planner, CancellationToken cancellation)
@@ -57,11 +60,12 @@ internal sealed record BackupInventory(BackupDescription Description, IReadOnlyD
 
     /// <summary>Whether the backup is a better source for the space or part than a usable replica in the node's cluster.</summary>
     public bool Replaces(SurvivingNode node, StoredGroupModel group, ReplicaModel replica) =>
-        IsForeignTo(node) ? IsPreferred : CompareWith(group, replica) > 0;
+        !LeftOut.Any(prefix => !BackupSpace.IsPartName(group.Name) && group.Name.StartsWith(prefix, StringComparison.Ordinal))
+        && (IsForeignTo(node) ? IsPreferred : CompareWith(group, replica) > 0);
 
     /// <summary>Whether the backup certainly has all writes of a replica in the node's cluster.</summary>
     public bool Covers(SurvivingNode node, StoredGroupModel group, ReplicaModel replica) =>
-        !IsForeignTo(node) && CompareWith(group, replica) >= 0;
+        !IsForeignTo(node) && Description.HasAllKeysOf(group.Name) && CompareWith(group, replica) >= 0;
 
     /// <summary>Positive if the backup has a later state of the space or part, 0 if it has the same one, and otherwise negative.</summary>
     private int CompareWith(StoredGroupModel group, ReplicaModel replica) => Find(group.Name) switch

@@ -11,6 +11,9 @@ internal sealed record RepairPlan(IReadOnlyList<GroupSource> Sources, IReadOnlyL
 {
     /// <summary>The backup, if it is not known to be of the survivors' cluster.</summary>
     public BackupDescription? ForeignBackup { get; init; }
+
+    /// <summary>The prefixes whose keys the backup lacks, if it is a source.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
 }
 
 internal enum SourceKind

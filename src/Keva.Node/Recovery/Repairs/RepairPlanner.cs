@@ -62,6 +62,7 @@ internal sealed class RepairPlanner
     public RepairPlan Plan(BackupInventory? backup)
     {
         var plan = PlanWithoutLeftOut(backup);
+        plan = plan.Sources.Any(source => source.Kind == SourceKind.Backup) ? plan with { LeftOut = backup!.LeftOut } : plan;
 
         // No other step may come first: a recovery would end the quarantine, and the next run would use the node's replicas.
         return leftOut.Count == 0 ? plan : plan with { Steps = [.. leftOut.Select(node => new RepairStep.LeaveOut(node))] };

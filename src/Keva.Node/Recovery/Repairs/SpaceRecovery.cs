@@ -177,7 +177,8 @@ internal sealed class SpaceRecovery(
     {
         var isOwn = backup.ClusterId == cluster.View.ClusterId
             || (await FormerClusters.ReadAsync(cluster)).Contains(backup.ClusterId, StringComparer.Ordinal);
-        if (lost is { Best: null } || (isOwn && saved is not null && lost?.IsCoveredBy(saved.Group, saved.Applied) == true))
+        if (lost is { Best: null }
+            || (isOwn && saved is not null && backup.HasAllKeysOf(saved.Prefix) && lost?.IsCoveredBy(saved.Group, saved.Applied) == true))
         {
             return null;
         }

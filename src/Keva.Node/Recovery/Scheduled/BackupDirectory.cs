@@ -4,7 +4,27 @@ using Keva.Node.Recovery.Changes;
 namespace Keva.Node.Recovery.Scheduled;
 
 /// <summary>The files of one node and one cluster in a backup directory, each with its size.</summary>
-internal sealed record OwnFiles(IReadOnlyDictionary<BackupName, long> Backups, IReadOnlyDictionary<ChangeFileName, long> Changes);
+internal sealed record OwnFiles(IReadOnlyDictionary<BackupName, long> Backups, IReadOnlyDictionary<ChangeFileName, long> Changes)
+{
+    /// <summary>Leaves out every name that the owner could not have written.</summary>
+    public static OwnFiles Of(IEnumerable<(string Name, long Bytes)> files, string owner)
+    {
+        var (backups, changes) = (new Dictionary<BackupName, long>(), new Dictionary<ChangeFileName, long>());
+        foreach (var (name, bytes) in files)
+        {
+            if (BackupName.Parse(name, owner) is { } backup)
+            {
+                backups[backup] = bytes;
+            }
+            else if (ChangeFileName.Parse(name) is { } file && file.Owner == owner)
+            {
+                changes[file] = bytes;
+            }
+        }
+
+        return new OwnFiles(backups, changes);
+    }
+}
 
 /// <summary>
 /// The directory for scheduled backups. It may be a network mount that hangs, and a system call cannot be cancelled. So all calls run on
@@ -28,20 +48,7 @@ internal sealed class BackupDirectory(IBackupDisk disk, Action<Action> post, Tim
     {
         IReadOnlyList<(string Name, long Bytes)> files = [];
         await CallAsync(() => files = disk.List(owner), cancellation);
-        var (backups, changes) = (new Dictionary<BackupName, long>(), new Dictionary<ChangeFileName, long>());
-        foreach (var (name, bytes) in files)
-        {
-            if (BackupName.Parse(name, owner) is { } backup)
-            {
-                backups[backup] = bytes;
-            }
-            else if (ChangeFileName.Parse(name) is { } file && file.Owner == owner)
-            {
-                changes[file] = bytes;
-            }
-        }
-
-        return new OwnFiles(backups, changes);
+        return OwnFiles.Of(files, owner);
     }
 
     public async Task DeleteAsync<T>(IEnumerable<T> names, CancellationToken cancellation)

@@ -1,3 +1,5 @@
+using Keva.Node.Recovery.Changes;
+
 namespace Keva.Node.Recovery.Scheduled;
 
 /// <summary>Decides which of a node's backups to delete.</summary>
@@ -19,30 +21,34 @@ internal static class BackupRetention
 
     /// <summary>
     /// Like the other overload, for a node that also writes backups out of turn. These may take only a quarter of the places. Otherwise a
-    /// node that restarts again and again would replace a day of backups within minutes.
+    /// node that restarts again and again would replace a day of backups within minutes. Of the backups that are close together, the one
+    /// with the fewest changes goes first. So the changes just before such a crash loop stay.
     /// </summary>
-    public static IReadOnlyList<BackupName> Expired(IEnumerable<BackupName> files, int keep, TimeSpan interval)
+    public static IReadOnlyList<BackupName> Expired(OwnFiles files, int keep, TimeSpan interval)
     {
-        List<BackupName> left = [.. files.Where(name => name.Extension != BackupName.Unfinished).OrderBy(name => name.Number)];
+        List<BackupName> left = [.. files.Backups.Keys.Where(name => name.Extension != BackupName.Unfinished).OrderBy(name => name.Number)];
         List<BackupName> crowding = [];
-        while (left.Count > keep && FindCrowded(left, interval) is var crowded && crowded.Length > Math.Max(1, keep / 4))
+        while (left.Count > keep && FindClosePairs(left, interval) is var pairs && pairs.Length > keep / 4)
         {
-            crowding.Add(crowded[0]);
-            left.Remove(crowded[0]);
+            var close = pairs.Select(pair => pair.Later).Union(pairs.Select(pair => pair.Earlier));
+            crowding.Add(close.Except([left.Last(name => name.IsComplete)]).MinBy(LossOf)!);
+            left.Remove(crowding[^1]);
         }
 
         return [.. crowding, .. Expired(left, keep)];
+
+        // A change file covers up to a minute.
+        (int Files, long Bytes) LossOf(BackupName backup)
+        {
+            var lost = ChangeRetention.DeletedWith([.. crowding, backup], files);
+            return (lost.Count, lost.Sum(file => files.Changes[file]));
+        }
     }
 
-    /// <summary>The complete backups, except the newest, that came soon after the one before.</summary>
-    private static BackupName[] FindCrowded(List<BackupName> oldestFirst, TimeSpan interval)
+    /// <summary>The complete backups that came soon after each other.</summary>
+    private static (BackupName Earlier, BackupName Later)[] FindClosePairs(List<BackupName> oldestFirst, TimeSpan interval)
     {
-        var complete = oldestFirst.Where(name => name.IsComplete).SkipLast(1).ToArray();
-        return
-        [
-            .. complete.Zip(complete.Skip(1))
-                .Where(pair => (pair.Second.Time - pair.First.Time).Duration() < interval * 0.75)
-                .Select(pair => pair.Second),
-        ];
+        var complete = oldestFirst.Where(name => name.IsComplete).ToArray();
+        return [.. complete.Zip(complete.Skip(1)).Where(pair => (pair.Second.Time - pair.First.Time).Duration() < interval * 0.75)];
     }
 }

@@ -108,6 +108,9 @@ internal sealed record BackupSchedule(BackupSettings Settings)
         return this with { RetryAt = now + delay, RetryDelay = delay, Problem = isTransient && !IsRetrying ? null : problem };
     }
 
+    public SavedBackupModel? SavedAt(TimeSpan now) =>
+        LastComplete is { } last ? new SavedBackupModel(last.Name.ToString(), (long)Math.Ceiling((now - last.At).TotalMilliseconds)) : null;
+
     public BackupStatusModel StatusAt(TimeSpan now)
     {
         var age = now - LastComplete?.At;

@@ -7,6 +7,7 @@ using Keva.Node.Placement.Backups;
 using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Node.Recovery.Backups;
 using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Following;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Recovery.Scheduled;
@@ -27,6 +28,12 @@ internal sealed record BackupPorts(
     /// <summary>Null if the node cannot write changes.</summary>
     public ChangeSource? Changes { get; init; }
 
+    /// <summary>Null if the node cannot read the store.</summary>
+    public FollowerRegistry? Followers { get; init; }
+
+    /// <summary>Says whether the backup directory is on the file system of the working directory. May block.</summary>
+    public Func<bool> SharesDisk { get; init; } = static () => false;
+
     public Func<ulong> NewChainId { get; init; } = static () => throw new NotSupportedException("a chain needs a random id");
 }
 
@@ -41,17 +48,23 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
     private readonly CancellationTokenSource stopping = new();
     private readonly long startedAt = clock.GetTimestamp();
     private volatile BackupSchedule schedule = new(settings);
+    private volatile bool sharesDisk;
     private Task running = Task.CompletedTask;
     private Task? stopped;
 
-    public BackupStatusModel Status => schedule.StatusAt(Now) with { Changes = changes?.Status };
+    public BackupStatusModel Status =>
+        schedule.StatusAt(Now) with { Changes = changes?.Status, SharesDisk = sharesDisk, Followers = ports.Followers?.Current };
+
+    /// <summary>The node's files, for followers. They get a thread of their own, so that they cannot delay a backup.</summary>
+    public BackupFiles Files => LazyInitializer.EnsureInitialized(ref field, () => new BackupFiles(ports.OpenDirectory(), Describe));
 
     private TimeSpan Now => clock.GetElapsedTime(startedAt);
 
     public void Start() => running = Task.Run(RunAsync, CancellationToken.None);
 
     /// <summary>Ends only after <see cref="StopAsync"/>.</summary>
-    public Task RunAsync() => Task.WhenAll(BackUpRegularlyAsync(), changes?.RunAsync() ?? Task.CompletedTask);
+    public Task RunAsync() => Task.WhenAll(
+        BackUpRegularlyAsync(), changes?.RunAsync() ?? Task.CompletedTask, ports.Followers?.RunAsync(stopping.Token) ?? Task.CompletedTask);
 
     /// <summary>Abandons a backup in progress, and saves the last changes. Waits only briefly, because the directory may hang.</summary>
     public Task StopAsync() => stopped ??= StopOnceAsync();
@@ -72,6 +85,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
             if (schedule.IsListingDue(Now))
             {
                 var files = await directory.ListAsync(BackupName.OwnerOf(view), giveWay.Token);
+                await directory.CallAsync(() => sharesDisk = ports.SharesDisk(), giveWay.Token);
                 schedule = schedule.OnListed([.. files.Backups.Keys], Now, clock.GetUtcNow());
             }
 
@@ -100,6 +114,10 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         view.Members.Count(member => string.CompareOrdinal(member.Name, view.SelfName) < 0),
         view.Members.Count(member => member.Name != view.SelfName) + 1);
 
+    private BackupFilesModel? Describe() => ports.View() is { ClusterId: { } id } view
+        ? new(view.SelfName, id, (long)settings.Interval.TotalSeconds, settings.Changes, schedule.SavedAt(Now), changes?.Saved, Files: [])
+        : null;
+
     private async Task StopOnceAsync()
     {
         await stopping.CancelAsync();
@@ -126,6 +144,9 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         // Use the directory first: if it is missing or hangs, no group need write a checkpoint.
         var earlier = await directory.ListAsync(BackupName.OwnerOf(view), cancellation);
         await directory.DeleteAsync(earlier.Backups.Keys.Where(file => file.Extension == BackupName.Unfinished), cancellation);
+
+        // A disk may have been mounted since.
+        await directory.CallAsync(() => sharesDisk = ports.SharesDisk(), cancellation);
 
         var begun = Now;
         var number = BackupRetention.NextNumber(earlier.Backups.Keys);
@@ -211,7 +232,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
     {
         var files = await directory.ListAsync(newest.Owner, cancellation);
         var beyond = settings.Changes
-            ? BackupRetention.Expired(files.Backups.Keys, settings.Keep, settings.Interval)
+            ? BackupRetention.Expired(files, settings.Keep, settings.Interval)
             : BackupRetention.Expired(files.Backups.Keys, settings.Keep);
         BackupName[] expired = [.. beyond.Where(name => name.Number != newest.Number)];
         await directory.DeleteAsync(ChangeRetention.DeletedWith(expired, files), cancellation);

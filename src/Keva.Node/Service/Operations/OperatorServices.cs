@@ -7,6 +7,7 @@ using Keva.Node.Placement.Replicas;
 using Keva.Node.Platform.Gossip;
 using Keva.Node.Recovery.Backups;
 using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Following;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Restores;
 using Keva.Node.Routing;
@@ -58,6 +59,7 @@ internal sealed class OperatorServices
             Revisions = new BackupRevision(groups, Directory, clock),
         };
         Changes = new ChangeSource(setup.Feeds, groups, Directory, Views, actors, clock);
+        Followers = new FollowerRegistry(groups.Main, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
     }
@@ -70,6 +72,8 @@ internal sealed class OperatorServices
     public IActorRef NodeActor => setup.NodeActor;
 
     public ChangeSource Changes { get; }
+
+    public FollowerRegistry Followers { get; }
 
     public ClusterUpgrade Upgrade { get; }
 

@@ -30,7 +30,7 @@ internal static class ChangeTargets
         {
             Covers = ["ChangeFileName.Parse"],
         },
-        new FuzzTarget("moment", ReadMoment, () => ["1h 30.5m ago"u8.ToArray(), "2027-01-05T14:03:07.412+01:00"u8.ToArray()])
+        new FuzzTarget("moment", ReadMoment, () => ["1h 30.5m ago"u8.ToArray(), "7@2027-01-05T14:03:07.412+01:00"u8.ToArray()])
         {
             Covers = ["RestoreTarget.Parse"],
         },
@@ -47,7 +47,7 @@ internal static class ChangeTargets
         var groups = new GroupList([new ListedGroup("a/", new GroupPosition(1, 5, 2), HasManyReplicas: false, IsInUse: true)], layout);
         new Change(ChangeKind.Groups, 9) { Value = groups.Encode() }.AppendTo(changes);
         new GroupPosition(1, 6, 2).ToChange(9).AppendTo(changes);
-        new Change(ChangeKind.Moment, 9) { EndsAt = 10_000 }.AppendTo(changes);
+        new Change(ChangeKind.Moment, 9) { EndsAt = 10_000, Version = 9_900, CreateRevision = 9_400 }.AppendTo(changes);
         return changes.WrittenSpan.ToArray();
     }
 
@@ -67,7 +67,7 @@ internal static class ChangeTargets
             return FuzzOutcome.Refused("malformed");
         }
 
-        ChainReader.MomentIn(input);
+        MomentRecord.In(input);
         ReadOnlySpan<byte> rest = input;
         while (Change.TryRead(ref rest, out var change))
         {

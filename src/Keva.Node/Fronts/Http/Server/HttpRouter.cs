@@ -37,6 +37,7 @@ internal sealed class HttpRouter
         cors = new MemberCors(members);
         var page = new DashboardPage(members);
         var health = new HealthEndpoint(service);
+        var described = new ClusterEndpoint(service, options);
         HttpRoute[] own =
         [
             new(
@@ -49,7 +50,8 @@ internal sealed class HttpRouter
             .. new SessionsEndpoint().Routes,
             .. new LocksEndpoint(options, logger).Routes,
             new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),
-            new("/v1/cluster", RouteAccess.Clients, ("GET", new ClusterEndpoint(service, options).HandleAsync)),
+            new("/v1/cluster", RouteAccess.Clients, ("GET", described.HandleAsync)),
+            new("/v1/cluster/ids", RouteAccess.Clients, ("GET", described.HandleIdsAsync)),
             new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),
             new("/health/ready", RouteAccess.Anyone, ("GET", health.HandleReadyAsync)),
             new OpenApiEndpoint().Route,

@@ -28,6 +28,12 @@ internal static class BackupInstruments
             () => IfKnown(status()?.Changes?.ReachSeconds),
             "s",
             "How far back this node's backups and change files can restore. Missing without backup.changes.");
+        meter.CreateObservableGauge(
+            "keva_backup_copy_age_seconds",
+            () => (status()?.Followers ?? []).Where(follower => follower.AgeSeconds is not null)
+                .Select(one => new Measurement<long>(one.AgeSeconds!.Value, KeyValuePair.Create("follower", (object?)one.Name))),
+            "s",
+            "The age of each follower's copy of the backups. Missing without backup.directory, and until the follower has a copy.");
     }
 
     private static IEnumerable<Measurement<long>> IfKnown(long? value) => value is { } known ? [new Measurement<long>(known)] : [];

@@ -55,11 +55,36 @@ public sealed class ChangeRetentionTests
         for (var number = 25; number < 100; number++)
         {
             files.Add(Backup(number, (24 * Hour) + TimeSpan.FromSeconds(15 * number)));
-            files = [.. files.Except(BackupRetention.Expired(files, keep: 24, Hour))];
+            var all = new OwnFiles(files.ToDictionary(file => file, _ => 400L), new Dictionary<ChangeFileName, long>());
+            files = [.. files.Except(BackupRetention.Expired(all, keep: 24, Hour))];
         }
 
         Assert.Equal((24, 99), (files.Count, files[^1].Number));
         Assert.InRange(files.Count(file => file.Number <= 24), 17, 18);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(5)]
+    [InlineData(24)]
+    public void A_crash_loop_keeps_the_changes_just_before_it(int keep)
+    {
+        // The node restarts soon after its last regular backup, runs for 40 minutes, and then crashes every 15 s.
+        var (backups, changes) = (new Dictionary<BackupName, long>(), new Dictionary<ChangeFileName, long>());
+        for (var number = 1; number < 100; number++)
+        {
+            var minutes = number switch { <= 24 => 60.0 * number, 25 => (60 * 24) + 5, _ => (60 * 24) + 45 + (number / 4.0) };
+            backups[Backup(number, TimeSpan.FromMinutes(minutes))] = 400;
+            var expired = BackupRetention.Expired(new OwnFiles(backups, changes), keep, Hour);
+            ChangeRetention.DeletedWith(expired, new OwnFiles(backups, changes)).ToList().ForEach(file => changes.Remove(file));
+            expired.ToList().ForEach(backup => backups.Remove(backup));
+            foreach (var place in Enumerable.Range(100 * number, number switch { < 24 => 72, 24 => 6, 25 => 48, _ => 1 }))
+            {
+                changes[new ChangeFileName("a-00aa", number, (ulong)Math.Max(24, number), place, IsFinished: true)] = 100;
+            }
+        }
+
+        Assert.Equal((keep, 48), (backups.Count, changes.Keys.Count(file => file.Backup == 25)));
     }
 
     [Fact]

@@ -161,7 +161,7 @@ public sealed class MomentFinderTests : IDisposable
     }
 
     private async Task<string> RefusalAsync(RestoreTarget target) =>
-        (await Assert.ThrowsAsync<BackupException>(() => FindAsync(directory.Path, target))).Message;
+        (await Assert.ThrowsAnyAsync<IOException>(() => FindAsync(directory.Path, target))).Message;
 
     private async Task<RestorableSpan[]> SpansAsync() =>
         [.. new MomentFinder(new BackupDisk(directory.Path), await ReadAsync(directory.Path), static _ => { }).ListSpans()];
@@ -181,7 +181,7 @@ public sealed class MomentFinderTests : IDisposable
                 var built = await BuildAsync(directory.Path, point);
                 Assert.Equal(await SampleBackup.ReadAsync(chain.States[found.Value]), await SampleBackup.ReadAsync(built));
             }
-            catch (BackupException)
+            catch (Exception refusal) when (refusal is BackupException or UnrestorableException)
             {
                 found = null;
             }

@@ -28,6 +28,9 @@ public sealed class RestoreTargetTests
     [InlineData("2027-01-05 14:03 -05:30", "2027-01-05T19:33:00Z")]
     [InlineData("2027-01-05 14:03+0200", "2027-01-05T12:03:00Z")]
     [InlineData("2026-10-25 02:30 utc+01", "2026-10-25T01:30:00Z")]
+    [InlineData("2027-01-05 14:03 UTC+1", "2027-01-05T13:03:00Z")]
+    [InlineData("2027-01-05T14:03:07.412345678Z", "2027-01-05T14:03:07.4123456Z")]
+    [InlineData("20270105T140307Z", "2027-01-05T14:03:07Z")]
     public void A_time_is_read_as_people_type_it(string text, string expected) =>
         Assert.Equal(new RestoreTarget(Time: DateTimeOffset.Parse(expected, CultureInfo.InvariantCulture)), Parse(text));
 
@@ -58,6 +61,19 @@ public sealed class RestoreTargetTests
     [Fact]
     public void A_printed_time_is_read_as_the_same_time() =>
         Assert.Equal(Now.AddMilliseconds(7), Parse(Moment.TextOf(Now.AddMilliseconds(7))).Time);
+
+    [Fact]
+    public void Each_kind_of_target_is_read_back_from_its_argument() => Assert.All(
+        new RestoreTarget[] { RestoreTarget.Latest, new(7), new(Time: Now), new(7, Now.AddMilliseconds(7)) },
+        target => Assert.Equal(target, Parse(target.Argument)));
+
+    [Fact]
+    public void Without_a_known_zone_only_a_local_time_is_refused()
+    {
+        Assert.Throws<FormatException>(() => RestoreTarget.Parse("2027-01-05 14:00", Now, zone: null));
+        Assert.Equal(Now, RestoreTarget.Parse("2027-01-05 14:00 UTC", Now, zone: null).Time);
+        Assert.Equal(Now.AddMinutes(-1), RestoreTarget.Parse("1m", Now, zone: null).Time);
+    }
 
     private static RestoreTarget Parse(string text) => RestoreTarget.Parse(text, Now, Zone);
 

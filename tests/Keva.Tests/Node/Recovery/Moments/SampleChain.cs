@@ -40,6 +40,12 @@ internal sealed class SampleChain : IChangeSink
 
     public string[] Without { get; init; } = [];
 
+    /// <summary>Whether the moments say how long each state was current. Those of release 1.1.0 do not.</summary>
+    public bool HasProofs { get; init; }
+
+    /// <summary>Until when the last moment is known to have been current.</summary>
+    public DateTimeOffset? CurrentUntil { get; set; }
+
     /// <summary>A backup of the store after each revision.</summary>
     public Dictionary<long, byte[]> States { get; } = [];
 
@@ -81,7 +87,8 @@ internal sealed class SampleChain : IChangeSink
     {
         Now += TimeSpan.FromSeconds(1);
         new GroupPosition(0, state.AppliedIndex, 1).ToChange(Revision).AppendTo(frame);
-        new Change(ChangeKind.Moment, Revision) { EndsAt = Now.ToUnixTimeMilliseconds() }.AppendTo(frame);
+        new MomentRecord(Revision, Now, HasProofs ? Now : null, HasProofs ? CurrentUntil : null).ToChange().AppendTo(frame);
+        CurrentUntil = Now;
         using var file = new FileStream(Path, FileMode.Append);
         hash = file.Length > 0 ? hash : ChangeFormat.Begin(file, new ChangeFileHeader(name.Chain, name.Number, savedRevision, hash));
         hash = ChangeFormat.WriteFrame(file, name.Chain, hash, frame.WrittenSpan);
@@ -98,14 +105,23 @@ internal sealed class SampleChain : IChangeSink
         return path;
     }
 
+    /// <summary>Writes one key and one moment in each second.</summary>
+    public SampleChain Work(int seconds, string value = "")
+    {
+        Enumerable.Range(0, seconds).ToList().ForEach(_ => Run(Set("a", value)).Save());
+        return this;
+    }
+
     /// <summary>Returns the path of the backup.</summary>
-    public string BackUp()
+    /// <param name="groups">The backup's spaces.</param>
+    public string BackUp(params BackupSpace[] groups)
     {
         FinishFile();
         frame.ResetWrittenCount();
         name = name with { Backup = name.Backup + 1 };
         var description = new BackupDescription("demo", cluster, node, Now.UtcDateTime, Revision, "1.1.0")
         {
+            Spaces = groups.Length > 0 ? groups : null,
             Main = new(1, state.AppliedIndex),
             Chain = new ChainLink(ChainLink.IdOf(name.Chain), name.Number, Without) { OpenedAt = Now.UtcDateTime },
         };

@@ -3,12 +3,14 @@ using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Health;
+using Keva.Node.Recovery.Repairs;
 using Keva.Node.Security.Tls;
+using Keva.Node.Service.Operations;
 
 namespace Keva.Node.Fronts.Http.Routes.Cluster;
 
 /// <summary><c>GET /v1/cluster</c>: returns the cluster as this node sees it. Works without a leader, too.</summary>
-internal sealed class ClusterEndpoint(IKeyValueService service, KevaHttpOptions options)
+internal sealed class ClusterEndpoint(IKeyValueStore service, KevaHttpOptions options)
 {
     public ValueTask HandleAsync(HttpExchange exchange)
     {
@@ -20,6 +22,23 @@ internal sealed class ClusterEndpoint(IKeyValueService service, KevaHttpOptions 
         exchange.ResponseHeaders.CacheControl = KevaHeaders.NoCache;
         var view = service.View;
         return exchange.SendJsonAsync(ToModel(view, view.EvaluateSpaces()), ApiJson.Default.ClusterModel);
+    }
+
+    /// <summary><c>GET /v1/cluster/ids</c>. The former ids are in the store, on which the cluster's state must not depend.</summary>
+    public async ValueTask<KevaFailure?> HandleIdsAsync(HttpExchange exchange)
+    {
+        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
+        {
+            return failure;
+        }
+
+        if (service.View.ClusterId is not { } id)
+        {
+            return ClusterService.NotInCluster;
+        }
+
+        await exchange.SendJsonAsync(new ClusterIdsModel(id, await FormerClusters.ReadAsync(service)), ApiJson.Default.ClusterIdsModel);
+        return null;
     }
 
     public static ClusterMemberModel ToModel(MemberView member) => new(

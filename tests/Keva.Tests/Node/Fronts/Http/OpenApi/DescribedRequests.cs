@@ -65,6 +65,10 @@ internal static class DescribedRequests
         new("GET", "/v1/storage/keys?delimiter=/", 200),
         new("GET", "/v1/storage/keys?limit=0", 400),
         new("GET", "/v1/backup", 200),
+        new("GET", "/v1/backup/files", 412),
+        new("GET", "/v1/backup/files/any.backup?offset=x", 400),
+        new("PUT", "/v1/backup/reports/vault", 400, "{}"),
+        new("DELETE", "/v1/backup/followers/vault", 404),
         new("DELETE", "/v1/storage/keys?prefix=", 400),
         new("DELETE", "/v1/storage/keys?prefix=tmp/", 200),
         new("DELETE", LongKey, 413),
@@ -155,6 +159,7 @@ internal static class DescribedRequests
     private static IEnumerable<DescribedRequest> ForCluster =>
     [
         new("GET", "/v1/cluster", 200),
+        new("GET", "/v1/cluster/ids", 200),
         new("GET", "/v1/cluster?verbose=1", 400),
         new("GET", "/v1/cluster/events?since=0", 200),
         new("GET", "/v1/cluster/events?since=x", 400),

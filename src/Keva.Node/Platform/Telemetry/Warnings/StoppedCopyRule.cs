@@ -1,0 +1,24 @@
+using Keva.Node.Base.Text;
+using Keva.Node.Telemetry.Warnings;
+
+namespace Keva.Node.Platform.Telemetry.Warnings;
+
+/// <summary>Warns if a follower's copy of the backups is too old, or if the follower reports a failure.</summary>
+internal sealed class StoppedCopyRule : IWarningRule
+{
+    public string Code => "copy_stopped";
+
+    public Finding? Evaluate(NodeMeasurements measurements)
+    {
+        string[] problems =
+        [
+            .. from follower in measurements.Backup?.Followers ?? []
+               where follower.Problem is not null
+               let state = follower.AgeSeconds is { } age ? $"is {AgeText.Format(age)} old" : "is missing"
+               select $"The copy on {follower.Name} {state}: {follower.Problem}.",
+        ];
+        return problems.Length == 0 ? null : new Finding(
+            string.Join(' ', problems),
+            "Read the log of keva backup follow on that machine. If that follower is gone for good, run keva backup retire NAME.");
+    }
+}

@@ -1,0 +1,84 @@
+using Keva.Node.Copies;
+using Keva.Node.Recovery.Moments;
+using Keva.Node.Recovery.Scheduled;
+
+namespace Keva.Node.Recovery.Following;
+
+/// <summary>A backup on its way to the follower. It gets its name only when it is durable and checked.</summary>
+/// <param name="resumeAt">How many bytes an earlier attempt has left.</param>
+internal sealed class BackupCopy(BackupName name, long bytes, long resumeAt) : IDisposable
+{
+    private readonly string unfinished = (name with { Extension = BackupName.Unfinished }).ToString();
+    private long length = resumeAt;
+    private Stream? file;
+    private BackupReader? reader;
+
+    public BackupName Name => name;
+
+    /// <summary>Whether the bytes come from more than one attempt. A crash may then have damaged them here.</summary>
+    public bool IsResumed { get; } = resumeAt > 0;
+
+    public string Progress => FormattableString.Invariant(
+        $"{(reader is null ? "copying" : "checking")} {name}: {100 * (reader?.Length ?? length) / Math.Max(1, bytes)} %");
+
+    /// <summary>Returns null if more turns are needed.</summary>
+    /// <exception cref="BackupException">The copy is damaged, and was deleted.</exception>
+    public async Task<StoredBackup?> ContinueAsync(Download download)
+    {
+        if (length < bytes || bytes == 0)
+        {
+            length = await download.AppendAsync(name.ToString(), unfinished, length, bytes);
+        }
+
+        try
+        {
+            if (length < bytes || !await CheckAsync(download))
+            {
+                return null;
+            }
+        }
+        catch (BackupException)
+        {
+            Dispose();
+            download.Disk.Delete(unfinished);
+            throw;
+        }
+
+        Dispose();
+        using (var whole = download.Disk.Append(unfinished, length))
+        {
+            download.Disk.Sync(whole);
+        }
+
+        download.Disk.Rename(unfinished, name.ToString());
+        download.Disk.SyncName(name.ToString());
+        return await BackupCatalog.ReadBackupAsync(download.Disk, name.ToString(), bytes, download.Cancellation);
+    }
+
+    public void Dispose()
+    {
+        reader?.Dispose();
+        file?.Dispose();
+        (reader, file) = (null, null);
+    }
+
+    private async Task<bool> CheckAsync(Download download)
+    {
+        if (reader is null)
+        {
+            file = download.Disk.OpenRead(unfinished);
+            reader = new BackupReader(file, name.ToString());
+            await reader.BeginAsync(download.Cancellation);
+        }
+
+        while (await reader.ReadAsync(download.Cancellation) is not null)
+        {
+            if (download.IsOver)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

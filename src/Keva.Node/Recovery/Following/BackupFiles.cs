@@ -1,0 +1,68 @@
+using Keva.Api;
+using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Scheduled;
+
+namespace Keva.Node.Recovery.Following;
+
+/// <summary>The backups and change files of one node. Each method throws an <see cref="IOException"/> if the node cannot answer.</summary>
+internal interface IBackupFiles
+{
+    /// <param name="from">Leaves out the backups with a lower number, and their change files.</param>
+    Task<BackupFilesModel> ListAsync(long from, CancellationToken cancellation);
+
+    /// <summary>Returns how many bytes were read; null if the node has no such file.</summary>
+    Task<int?> ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellation);
+}
+
+/// <summary>Gives followers the files that this node has written for its present cluster, and no other file.</summary>
+/// <param name="describe">Returns the node's state without its files; null while the node belongs to no cluster.</param>
+internal sealed class BackupFiles(BackupDirectory directory, Func<BackupFilesModel?> describe) : IBackupFiles
+{
+    public const int MaxChunkBytes = 1 << 20;
+
+    public static string OwnerOf(BackupFilesModel node) => $"{node.Node}-{node.ClusterId}";
+
+    public async Task<BackupFilesModel> ListAsync(long from, CancellationToken cancellation)
+    {
+        // The state comes first, so that the files have at least what it says.
+        var state = Describe();
+        var own = await directory.ListAsync(OwnerOf(state), cancellation);
+        var backups = own.Backups.Where(file => file.Key.Number >= from && file.Key.Extension != BackupName.Unfinished);
+        var changes = own.Changes.Where(file => file.Key.Backup >= from);
+        var files = backups.Select(file => new BackupFileModel(file.Key.ToString(), file.Value))
+            .Concat(changes.Select(file => new BackupFileModel(file.Key.ToString(), file.Value)));
+        return state with { Files = [.. files.OrderBy(file => file.Name, StringComparer.Ordinal)] };
+    }
+
+    public async Task<int?> ReadAsync(string name, long offset, Memory<byte> buffer, CancellationToken cancellation)
+    {
+        // The node may have given an open change file its final name since the follower's list.
+        var owner = OwnerOf(Describe());
+        string[] names = ChangeFileName.Parse(name) is { } changes && changes.Owner == owner
+            ? [name, (changes with { IsFinished = true }).ToString()]
+            : BackupName.Parse(name, owner) is { Extension: not BackupName.Unfinished } ? [name] : [];
+        int? count = null;
+        if (names.Length > 0)
+        {
+            await directory.CallAsync(() => count = TryRead(names[0]) ?? TryRead(names[^1]), cancellation);
+        }
+
+        return count;
+
+        int? TryRead(string file)
+        {
+            try
+            {
+                using var stream = directory.Disk.OpenRead(file);
+                stream.Position = Math.Min(offset, stream.Length);
+                return stream.ReadAtLeast(buffer.Span, buffer.Length, throwOnEndOfStream: false);
+            }
+            catch (FileNotFoundException)
+            {
+                return null;
+            }
+        }
+    }
+
+    private BackupFilesModel Describe() => describe() ?? throw new IOException("this node is not yet part of a cluster");
+}

@@ -1,0 +1,105 @@
+using Keva.Node.Copies;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
+
+namespace Keva.Node.Recovery.Following;
+
+/// <summary>The copy of one change file. It grows as the original does, and a restore can read it at any time.</summary>
+/// <param name="length">The length of the local file, if there is one.</param>
+internal sealed class ChangeFileCopy(ChangeFileName name, long length)
+{
+    private (long Length, UInt128 Hash) verified;
+    private bool isChecked = name.IsFinished;
+
+    /// <summary>The name of the local file.</summary>
+    public ChangeFileName Name { get; private set; } = name;
+
+    public long Length { get; private set; } = length;
+
+    /// <summary>Whether the original is finished, and the copy has all of it.</summary>
+    public bool IsWhole { get; private set; } = name.IsFinished;
+
+    /// <summary>Why the rest of the original is useless; null unless it is.</summary>
+    public string? Damage { get; private set; }
+
+    /// <summary>Whether the copy has all that the node has listed.</summary>
+    public bool Has(long bytes) => IsWhole || (isChecked && Length >= bytes);
+
+    public bool Needs(ChangeFileName original, long bytes) => Damage is null && !IsWhole && (original.IsFinished || !Has(bytes));
+
+    public async Task ContinueAsync(Download download, ChangeFileName original, long bytes)
+    {
+        // After a crash, the end of the local file may be anything.
+        if (!isChecked && Length > 0)
+        {
+            TryVerify(download.Disk);
+            CutToVerified(download.Disk);
+        }
+
+        isChecked = true;
+        if (Length < bytes)
+        {
+            Length = await download.AppendAsync(original.ToString(), Name.ToString(), Length, bytes);
+        }
+
+        var damage = Length > 0 ? TryVerify(download.Disk) : null;
+        if (damage is not null || (original.IsFinished && Length >= bytes))
+        {
+            // A node that has crashed leaves a torn frame. An open file may still be put right.
+            CutToVerified(download.Disk);
+            (IsWhole, Damage) = (damage is null, original.IsFinished ? damage : null);
+        }
+
+        if (damage is not null && !original.IsFinished)
+        {
+            throw new BackupException(damage);
+        }
+    }
+
+    /// <summary>Gives a whole copy its final name.</summary>
+    public void Finish(IBackupDisk disk)
+    {
+        ChangeFolder.Finish(disk, Name);
+        Name = Name with { IsFinished = true };
+    }
+
+    /// <summary>Returns the damage, if any.</summary>
+    private string? TryVerify(IBackupDisk disk)
+    {
+        using var file = disk.OpenRead(Name.ToString());
+        var reader = new ChangeFileReader(file, Name.ToString());
+        try
+        {
+            if (verified.Length > 0)
+            {
+                reader.Resume(Name.Chain, verified.Length, verified.Hash);
+            }
+            else if (reader.Begin() is not { } header)
+            {
+                return null;
+            }
+            else if ((header.Chain, header.Number) != (Name.Chain, Name.Number))
+            {
+                return $"{Name} has the content of another change file";
+            }
+
+            do
+            {
+                verified = (reader.Verified, reader.Hash);
+            }
+            while (reader.Read() is not null);
+            verified = (reader.Verified, reader.Hash);
+            return null;
+        }
+        catch (BackupException damage)
+        {
+            return damage.Message;
+        }
+    }
+
+    private void CutToVerified(IBackupDisk disk)
+    {
+        using var file = disk.Append(Name.ToString(), Length = verified.Length);
+        disk.Sync(file);
+    }
+}

@@ -1,0 +1,111 @@
+using Keva.Node.Copies;
+using Keva.Node.Placement.Backups;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Moments;
+using Keva.Node.Recovery.Scheduled;
+
+namespace Keva.Node.Recovery.Following;
+
+/// <summary>How much a follower keeps of each node.</summary>
+internal sealed record CopyLimits(int Keep, long MaxChangeBytes);
+
+/// <summary>
+/// The files that a follower has of one node and one cluster. They are deleted only to make room for newer copies, and never because the
+/// node lacks them.
+/// </summary>
+internal sealed class CopiedFiles(IBackupDisk disk, CopyLimits limits)
+{
+    public Dictionary<BackupName, StoredBackup> Backups { get; } = [];
+
+    /// <summary>The backups on their way, each with the bytes that have arrived.</summary>
+    public Dictionary<BackupName, long> Unfinished { get; } = [];
+
+    public Dictionary<(ulong Chain, long Number), ChangeFileCopy> Changes { get; } = [];
+
+    public static async Task<CopiedFiles> ReadAsync(IBackupDisk disk, string owner, CopyLimits limits, CancellationToken cancellation)
+    {
+        var (copied, found) = (new CopiedFiles(disk, limits), OwnFiles.Of(disk.List(owner), owner));
+        foreach (var (name, bytes) in found.Changes.OrderBy(file => file.Value))
+        {
+            copied.Changes[(name.Chain, name.Number)] = new ChangeFileCopy(name, bytes);
+        }
+
+        foreach (var (name, bytes) in found.Backups)
+        {
+            if (name.Extension == BackupName.Unfinished)
+            {
+                copied.Unfinished[name] = bytes;
+            }
+            else if (await TryReadAsync(disk, name, bytes, cancellation) is { } backup)
+            {
+                copied.Backups[name] = backup;
+            }
+        }
+
+        return copied;
+    }
+
+    /// <summary>The last backup that this change file continues; null if there is none.</summary>
+    public BackupName? FindBackupOf(string chain, long file) => Backups
+        .Where(backup => backup.Value.Description.Chain is { } link && link.Id == chain && link.File <= file)
+        .OrderBy(backup => backup.Value.Description.Chain!.File)
+        .LastOrDefault().Key;
+
+    public BackupName? FindBackupOf(ChangeFileName file) => FindBackupOf(ChainLink.IdOf(file.Chain), file.Number);
+
+    /// <summary>Whether this older backup would stay.</summary>
+    public bool HasRoomFor(BackupName backup) => Backups.Count < limits.Keep || Backups.Keys.Any(other => other.Time < backup.Time);
+
+    public bool HasRoomFor(long changeBytes) => Changes.Values.Sum(file => file.Length) + changeBytes <= limits.MaxChangeBytes;
+
+    /// <summary>Applies a node's own rules to the copies. Returns the names of the deleted files.</summary>
+    /// <param name="newest">This backup stays, whatever its time says.</param>
+    /// <param name="isLive">Whether a change file may still get its backup.</param>
+    public List<string> Prune(TimeSpan interval, BackupName? newest, Func<ChangeFileName, bool> isLive)
+    {
+        // The numbers of a replaced node begin anew, so the copies get numbers of their own.
+        var ranks = Backups.Keys.OrderBy(name => (name == newest, name.Time, name.Number)).Index()
+            .ToDictionary(one => one.Item, one => one.Item with { Number = one.Index + 1 });
+        var expired = BackupRetention.Expired(Renumbered(), limits.Keep, interval);
+        List<string> deleted = [];
+        foreach (var name in ranks.Keys.Where(name => expired.Contains(ranks[name]) && name != newest))
+        {
+            Delete(name.ToString());
+            Backups.Remove(name);
+        }
+
+        foreach (var file in ChangeRetention.Plan(Renumbered(), wantedBytes: 1, limits.MaxChangeBytes, disk.FindFreeBytes()).Expired)
+        {
+            Delete(Changes[(file.Chain, file.Number)].Name.ToString());
+            Changes.Remove((file.Chain, file.Number));
+        }
+
+        return deleted;
+
+        void Delete(string name)
+        {
+            disk.Delete(name);
+            deleted.Add(name);
+        }
+
+        OwnFiles Renumbered() => new(
+            Backups.ToDictionary(backup => ranks[backup.Key], backup => backup.Value.Bytes),
+            Changes.Values.Select(file => (file.Name, file.Length, Rank: FindBackupOf(file.Name) is { } backup ? ranks[backup].Number : 0))
+                .Where(file => file.Rank > 0 || !isLive(file.Name))
+                .ToDictionary(file => file.Name with { Backup = file.Rank }, file => file.Length));
+    }
+
+    /// <summary>A damaged backup counts as missing, so it is copied again.</summary>
+    private static async Task<StoredBackup?> TryReadAsync(IBackupDisk disk, BackupName name, long bytes, CancellationToken cancellation)
+    {
+        try
+        {
+            return await BackupCatalog.ReadBackupAsync(disk, name.ToString(), bytes, cancellation);
+        }
+        catch (BackupException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,51 @@
+namespace Keva.Node.Recovery.Moments;
+
+/// <summary>
+/// Finds out whether a cluster's data was rolled back, as when machines return to a snapshot. Revisions then fall while time rises, and the
+/// chains before and after tell different histories.
+/// </summary>
+internal static class Rollbacks
+{
+    /// <summary>Clocks that differ by less than this count as synchronized.</summary>
+    public static readonly TimeSpan MaxSkew = TimeSpan.FromSeconds(2);
+
+    /// <summary>Splits the chains into histories, oldest first.</summary>
+    /// <param name="needsOneClock">Whether a fall counts only in one node's own files. Between two nodes, a clock may be wrong.</param>
+    public static List<List<SavedChain>> Split(IReadOnlyList<SavedChain> chains, bool needsOneClock)
+    {
+        List<List<SavedChain>> histories = [];
+        var dated = chains.Select(chain => (Chain: chain, Begun: BeginningOf(chain, chains)));
+        foreach (var (chain, begun) in dated.OrderBy(one => (one.Begun, one.Chain.First.Moment.Revision)))
+        {
+            if (histories is not [.., var last] || FallsAfter(last, chain, begun, needsOneClock))
+            {
+                histories.Add([]);
+            }
+
+            histories[^1].Add(chain);
+        }
+
+        return histories;
+    }
+
+    /// <summary>A clock may have been ahead. But a chain precedes its node's later backups, if their revisions agree.</summary>
+    private static DateTimeOffset BeginningOf(SavedChain chain, IReadOnlyList<SavedChain> all) => all.SelectMany(other => other.Backups)
+        .Where(backup => backup.Description.Node == chain.Node && backup.Number > chain.First.Number)
+        .Where(backup => backup.Moment.Revision >= chain.First.Moment.Revision)
+        .Select(backup => backup.Description.TakenAt)
+        .Append(chain.First.Description.TakenAt)
+        .Min();
+
+    /// <summary>A clock may have been behind.</summary>
+    private static DateTimeOffset EndOf(SavedChain chain) =>
+        chain.Backups.Select(one => one.Moment.Time).Append(chain.End.Moment.Time).Max();
+
+    private static bool FallsAfter(List<SavedChain> earlier, SavedChain chain, DateTimeOffset begun, bool needsOneClock)
+    {
+        // A rollback ends the chains of all nodes.
+        var comparesNodes = !needsOneClock && earlier.Max(EndOf) + MaxSkew is var end && end < begun && end < chain.End.Moment.Time;
+        return earlier.Exists(other => (comparesNodes || other.Node == chain.Node)
+            && other.End.Moment.Time < begun && other.End.Moment.Revision > chain.First.Moment.Revision
+            && (comparesNodes || other.First.Description.Chain is not null));
+    }
+}

@@ -1,0 +1,103 @@
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
+
+namespace Keva.Node.Recovery.Moments;
+
+/// <summary>How to get the state at a moment: from this backup, and this many frames of its chain.</summary>
+internal sealed record RestorePoint(ClusterFiles Cluster, StoredBackup Backup, Moment Moment, long Frames)
+{
+    /// <summary>The target that gives exactly this state again, with the same renewals, whatever files are added.</summary>
+    public RestoreTarget Name { get => field ?? RestoreTarget.Exactly(Moment); init; }
+
+    /// <summary>What the user must know about this state, and about the files that the search has met.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}
+
+/// <summary>A state in a chain, and what the chain proves about it.</summary>
+/// <param name="CurrentUntil">The state has every write that was answered before this time.</param>
+/// <param name="IsVague">Whether that time is only a guess, as with the files of release 1.1.0.</param>
+internal sealed record SavedState(RestorePoint Point, DateTimeOffset CurrentUntil, bool IsVague)
+{
+    public Moment Moment => Point.Moment;
+
+    public string Node => Point.Backup.Description.Node;
+
+    /// <summary>Null for the last state that can be read.</summary>
+    public Moment? Next { get; init; }
+
+    /// <summary>Of the last state: why the chain cannot be read further; null if it ends here.</summary>
+    public string? Damage { get; init; }
+
+    /// <inheritdoc cref="ChainReader.FindRevisionBeyond"/>
+    public long RevisionBeyond { get; init; }
+
+    /// <inheritdoc cref="ChainReader.FindCutFile"/>
+    public ChangeFileName? CutFile { get; init; }
+
+    /// <summary>Whether the state has no write that began after the time, and every write that was answered shortly before.</summary>
+    public bool Proves(DateTimeOffset time) => !IsVague && Moment.Time <= time && time - CurrentUntil <= MomentRecord.MaxLag;
+}
+
+/// <summary>The complete backups of one chain, with their changes. A backup without changes is a chain of its own.</summary>
+/// <param name="backups">In the order of the chain.</param>
+/// <param name="onFrame">Called for each frame that was read, with its size. It may throw to stop the search.</param>
+internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredBackup[] backups, Action<int> onFrame)
+{
+    private SavedState? end;
+
+    public IReadOnlyList<StoredBackup> Backups => backups;
+
+    public StoredBackup First => backups[0];
+
+    public string Node => First.Description.Node;
+
+    /// <summary>The last state after the last backup.</summary>
+    public SavedState End => end ?? Read(backups[^1]).Last();
+
+    public static SavedChain[] AllOf(IBackupDisk disk, ClusterFiles cluster, Action<int> onFrame) =>
+    [
+        .. cluster.Backups.Where(backup => backup.IsComplete)
+            .OrderBy(backup => (backup.Moment.Revision, backup.Description.Chain?.File))
+            .GroupBy(backup => backup.Description.Chain?.Id ?? backup.File, StringComparer.Ordinal)
+            .Select(chain => new SavedChain(disk, cluster, [.. chain], onFrame)),
+    ];
+
+    /// <summary>Returns the backup's own state, and then all later states of the chain.</summary>
+    public IEnumerable<SavedState> Read(StoredBackup start)
+    {
+        using var reader = new ChainReader(disk, cluster, start);
+        var point = new RestorePoint(cluster, start, start.Moment, Frames: 0);
+        var state = new SavedState(point, start.Description.TakenAt, IsVague: start.Description.Chain is null);
+        var hasProofs = false;
+        while (reader.Read() is { } frame)
+        {
+            onFrame(frame.Length);
+            var record = MomentRecord.In(frame.Span);
+            hasProofs |= record?.CurrentAt is not null;
+
+            // Skip the moments from the time in which the backup was being opened.
+            if (record?.Revision >= start.Moment.Revision)
+            {
+                var next = new Moment(record.Revision, record.Time);
+                yield return state with { Next = next, CurrentUntil = Prolong(state, record), IsVague = !hasProofs };
+                var current = record.CurrentAt ?? DateTimeOffset.FromUnixTimeSeconds(record.Time.ToUnixTimeSeconds() - 1);
+                state = new SavedState(new(cluster, start, next, reader.Frames), current, IsVague: !hasProofs);
+            }
+        }
+
+        state = state with
+        {
+            Damage = reader.Damage,
+            RevisionBeyond = reader.Damage is null ? 0 : reader.FindRevisionBeyond(),
+            CutFile = reader.FindCutFile(expectsEndMark: hasProofs),
+        };
+        end = start == backups[^1] ? state : end;
+        yield return state;
+    }
+
+    /// <summary>The moment before a backup may stem from another setting of the clock than the backup does.</summary>
+    private static DateTimeOffset Prolong(SavedState state, MomentRecord next) =>
+        next.PreviousUntil is { } until && until > state.CurrentUntil && (state.Point.Frames > 0 || until <= next.Time)
+            ? until
+            : state.CurrentUntil;
+}

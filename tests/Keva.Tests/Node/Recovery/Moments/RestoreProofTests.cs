@@ -1,0 +1,180 @@
+using Keva.Node.Placement.Backups;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Moments;
+using Keva.Tests.Journal.Support;
+using static Keva.Tests.Node.Recovery.Moments.SampleChain;
+
+namespace Keva.Tests.Node.Recovery.Moments;
+
+/// <summary>A restore to a time needs a proof. Each chain begins at revision 0, and gets one revision in each second.</summary>
+public sealed class RestoreProofTests : IDisposable
+{
+    private readonly TemporaryDirectory directory = new();
+    private ulong chains;
+
+    public void Dispose() => directory.Dispose();
+
+    [Fact]
+    public async Task A_time_within_a_stall_is_refused_with_the_moments_around_it()
+    {
+        var chain = Begin().Work(5);
+        chain.Now += TimeSpan.FromSeconds(25);
+        chain.Work(5);
+
+        Assert.Equal(5, await RevisionAtAsync(6.9));
+        Assert.Equal([5, 6], await OffersAsync(At(20)));
+        var span = Assert.Single(new MomentFinder(new BackupDisk(directory.Path), await ReadAsync(directory.Path), _ => { }).ListSpans());
+        Assert.Equal([(Start.AddSeconds(7), Start.AddSeconds(31))], span.Gaps);
+    }
+
+    [Fact]
+    public async Task A_time_within_an_idle_stretch_is_restored_without_a_warning()
+    {
+        var chain = Begin().Work(5);
+        chain.CurrentUntil = chain.Now += TimeSpan.FromHours(1);
+        chain.Work(1);
+
+        var point = await FindAsync(directory.Path, At(1800));
+
+        Assert.Equal((5, 0), (point.Moment.Revision, point.Warnings.Count));
+    }
+
+    [Fact]
+    public async Task Another_node_covers_a_stall()
+    {
+        var stalled = Begin().Work(5);
+        Enumerable.Range(0, 24).ToList().ForEach(_ => stalled.Run(Set("a", "")).Now += TimeSpan.FromSeconds(1));
+        stalled.Work(1);
+        Begin("host2").Work(30);
+
+        Assert.Equal(20, await RevisionAtAsync(20.5));
+    }
+
+    [Fact]
+    public async Task The_files_of_the_last_release_restore_a_silent_stretch_and_say_that_they_cannot_explain_it()
+    {
+        var chain = new SampleChain(directory.Path);
+        chain.BackUp();
+        chain.Work(5).Now += TimeSpan.FromSeconds(25);
+        chain.Work(1);
+
+        var point = await FindAsync(directory.Path, At(20));
+
+        Assert.Equal(5, point.Moment.Revision);
+        Assert.Matches("15 s older .* idle", Assert.Single(point.Warnings));
+    }
+
+    [Fact]
+    public async Task After_a_rollback_each_time_has_its_own_history_and_the_user_chooses_the_latest()
+    {
+        Begin().Work(20, "abandoned");
+        Begin(at: 60).Work(5, "new");
+
+        Assert.Equal((10, 3), (await RevisionAtAsync(10.5), await RevisionAtAsync(63.5)));
+        Assert.Equal([20, 5], await OffersAsync(RestoreTarget.Latest));
+        Assert.Equal([3, 3], await OffersAsync(new RestoreTarget(3)));
+    }
+
+    [Fact]
+    public async Task A_node_with_a_slow_clock_makes_a_time_ambiguous_but_no_revision()
+    {
+        Begin().Work(40);
+        Begin("host2", at: -20).Work(40);
+
+        Assert.Equal([10, 30], (await OffersAsync(At(10.5))).Order());
+        Assert.Equal(40, (await FindAsync(directory.Path, RestoreTarget.Latest)).Moment.Revision);
+        Assert.Equal(7, (await FindAsync(directory.Path, new RestoreTarget(7))).Moment.Revision);
+    }
+
+    [Fact]
+    public async Task A_clock_that_jumps_ahead_briefly_hides_no_later_moment()
+    {
+        var chain = Begin().Work(5);
+        chain.Now += TimeSpan.FromHours(1);
+        chain.Work(2).Now -= TimeSpan.FromHours(1);
+        chain.CurrentUntil = chain.Now + TimeSpan.FromHours(1);
+        chain.Work(20);
+
+        Assert.Equal(15, await RevisionAtAsync(15.5));
+    }
+
+    [Fact]
+    public async Task A_time_is_ambiguous_if_the_clock_was_set_back_and_the_files_end_before_it_came_again()
+    {
+        var chain = Begin().Work(20);
+        chain.Now -= TimeSpan.FromSeconds(15);
+        chain.Work(2);
+
+        Assert.Equal([15], await OffersAsync(At(15.5)));
+        Assert.Equal(22, (await FindAsync(directory.Path, RestoreTarget.Latest)).Moment.Revision);
+    }
+
+    [Theory]
+    [InlineData(11)]
+    [InlineData(20)]
+    public async Task A_time_that_a_clock_has_shown_twice_is_ambiguous(int setBackAt)
+    {
+        var chain = Begin().Work(setBackAt);
+        chain.Now = Start.AddSeconds(3);
+        chain.Work(30);
+
+        Assert.Equal([10, setBackAt + 7], await OffersAsync(At(10.5)));
+    }
+
+    [Fact]
+    public async Task The_latest_state_names_a_newer_partial_backup()
+    {
+        var chain = Begin().Work(2);
+        var partial = chain.Run(Set("b", "1")).BackUp(new BackupSpace("shop/", 1, 0, 0, IsMissing: true));
+
+        var point = await FindAsync(directory.Path, RestoreTarget.Latest);
+
+        Assert.Equal(2, point.Moment.Revision);
+        Assert.Contains(point.Warnings, warning => warning.Contains(partial, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_latest_state_names_a_finished_file_that_was_cut_between_two_frames()
+    {
+        var cut = Begin().Work(2).FinishFile();
+
+        var point = await FindAsync(directory.Path, RestoreTarget.Latest);
+
+        Assert.Contains(Path.GetFileName(cut), Assert.Single(point.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_idle_cluster_gets_no_moment_and_the_next_one_proves_the_idle_time()
+    {
+        var clock = new ManualTime();
+        var keeper = new MomentKeeper(clock);
+        Assert.NotNull(keeper.OnReached(1, TimeSpan.Zero));
+        clock.Skip(TimeSpan.FromMinutes(5));
+        var idleUntil = clock.GetUtcNow();
+        Assert.Null(keeper.OnReached(1, TimeSpan.Zero));
+        clock.Skip(TimeSpan.FromMinutes(5));
+
+        Assert.Equal(idleUntil, keeper.OnReached(2, TimeSpan.Zero)!.PreviousUntil!.Value, TimeSpan.FromSeconds(10));
+        Assert.NotNull(keeper.SinceGap);
+    }
+
+    private static RestoreTarget At(double seconds) => new(Time: Start.AddSeconds(seconds));
+
+    private SampleChain Begin(string node = "host1", int at = 0)
+    {
+        var chain = new SampleChain(directory.Path, node, chain: ++chains) { HasProofs = true, Now = Start.AddSeconds(at) };
+        chain.BackUp();
+        return chain;
+    }
+
+    private async Task<long> RevisionAtAsync(double seconds) => (await FindAsync(directory.Path, At(seconds))).Moment.Revision;
+
+    /// <summary>The target must be refused. Returns the revisions that the offered commands restore.</summary>
+    private async Task<List<long>> OffersAsync(RestoreTarget target)
+    {
+        var refusal = await Assert.ThrowsAsync<UnrestorableException>(() => FindAsync(directory.Path, target));
+        var points = await Task.WhenAll(refusal.Alternatives.Select(offer => FindAsync(directory.Path, offer.Target)));
+        return [.. points.Select(point => point.Moment.Revision)];
+    }
+}

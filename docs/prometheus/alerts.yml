@@ -229,6 +229,15 @@ groups:
           summary: "No node saves the cluster's changes, so a restore cannot reach the last minutes"
           action: "keva cluster status says why. Most often, a Raft group does not serve, or the backup directory is full."
 
+      # The cluster keeps each follower's last report, also through restarts. A node that is cut off misses reports, so all must agree.
+      - alert: KevaCopyStopped
+        expr: min(keva_warning_active{code="copy_stopped"} and on (instance) keva_backup_interval_seconds) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A copy of the backups on another machine is too old, or its upload fails"
+          action: "keva cluster status names the follower. Read its log. If it is gone for good, run keva backup retire NAME."
+
       # Each node reports all queues, so the rules for queues take the maximum over the nodes.
       - alert: KevaDeadLetters
         expr: max by (job, queue) (keva_queue_dead_jobs) > 0

@@ -43,6 +43,12 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Sends requests to this node.</summary>
     public Requester Requester { get; }
 
+    /// <summary>The given addresses, and those of the members that <see cref="CheckAsync"/> has found.</summary>
+    public IEnumerable<Uri> Urls => cluster.Ring.All.Select(node => node.Url).Distinct();
+
+    /// <summary>The cluster at the given addresses; null until <see cref="CheckAsync"/> has found it.</summary>
+    public string? ClusterId => cluster.Ring.Cluster.Id;
+
     /// <summary>Reads keys from this node.</summary>
     public KevaClient Keys { get; }
 
@@ -74,8 +80,11 @@ internal sealed class NodeConnection : IDisposable
     /// </summary>
     /// <param name="url">The address of the node.</param>
     /// <param name="timeout">How long a request may take.</param>
-    public KevaClient ForNode(Uri url, TimeSpan timeout) =>
-        new(ForCluster(timeout, asksOnce: true).ForNodes([url], cluster.Ring.Given.Contains(url) ? null : cluster.Ring.Cluster.Id));
+    public KevaClient ForNode(Uri url, TimeSpan timeout) => new(RequesterFor(url, timeout));
+
+    /// <summary>Like <see cref="ForNode"/>. At an address that the user has not given, only the same cluster gets requests.</summary>
+    public Requester RequesterFor(Uri url, TimeSpan timeout) =>
+        ForCluster(timeout, asksOnce: true).ForNodes([url], cluster.Ring.Given.Contains(url) ? null : cluster.Ring.Cluster.Id);
 
     /// <summary>
     /// Prepares a long-running command that must continue if the chosen node fails. If none of the given nodes answers now, this method

@@ -46,7 +46,8 @@ internal sealed record StatusOutput(
     IEnumerable<string> Advice,
     IEnumerable<string> MayStop,
     IReadOnlyList<NodeWarning> Warnings,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] SpreadOutput? Spread);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] SpreadOutput? Spread,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] CopyStatus? Copy);
 
 internal sealed record QuorumOutput(int Voters, int Up, int Needed, int Survives, bool HasQuorum, string Sentence);
 

@@ -24,7 +24,7 @@ internal static class Examples
     public static readonly string[] ForSpaces = ["keva space move", "keva space delete"];
 
     /// <summary>These need a directory with backups and changes.</summary>
-    public static readonly string[] ForChanges = ["/backup/keva"];
+    public static readonly string[] ForChanges = ["/backup/keva", "keva backup follow", "keva backup retire"];
 
     /// <summary>These need a lock that is held.</summary>
     public static readonly string[] ForHeldLocks = ["keva locks revoke"];
@@ -46,7 +46,7 @@ internal static class Examples
     public static string[]? Kind((Command Command, string Line) example)
     {
         var path = HelpText.PathOf(example.Command);
-        if (example.Line.Contains(ForChanges[0], StringComparison.Ordinal))
+        if (Array.Exists(ForChanges, text => example.Line.Contains(text, StringComparison.Ordinal)))
         {
             return ForChanges;
         }

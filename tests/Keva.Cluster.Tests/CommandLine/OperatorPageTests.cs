@@ -19,6 +19,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
     {
         ["From a seed list"] = "the command needs three machines; SeedListTests and FormationTests cover it",
         ["Spread keys"] = "the command needs a second, empty cluster; SpreadBackupTests runs it",
+        ["Copies elsewhere"] = "the nodes have lost their backup settings by then; FollowerTests runs the command",
         ["With systemd"] = UnderSystemd,
         ["Going back with systemd"] = UnderSystemd,
         ["TLS for a running cluster"] = UnderLoad,

@@ -110,6 +110,21 @@ public sealed class AlertTests(ITestOutputHelper output)
                   - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
                     eval_time: 25m
                     exp_samples: [{ labels: '{alertname="KevaChangesStopped"}', value: 1 }]
+              - name: a copy has stopped if all nodes with backups say so
+                interval: 1m
+                input_series:
+                  - { series: 'keva_backup_interval_seconds{instance="a"}', values: 600+0x40 }
+                  - { series: 'keva_backup_interval_seconds{instance="b"}', values: 600+0x40 }
+                  - { series: 'keva_warning_active{instance="a",code="copy_stopped"}', values: 1+0x40 }
+                  - { series: 'keva_warning_active{instance="b",code="copy_stopped"}', values: 0+0x20 1+0x20 }
+                  - { series: 'keva_warning_active{instance="c",code="copy_stopped"}', values: 0+0x40 }
+                promql_expr_test:
+                  - expr: ALERTS{alertname="KevaCopyStopped"}
+                    eval_time: 20m
+                    exp_samples: []
+                  - expr: group by (alertname) (ALERTS{alertname="KevaCopyStopped",alertstate="firing"})
+                    eval_time: 23m
+                    exp_samples: [{ labels: '{alertname="KevaCopyStopped"}', value: 1 }]
               - name: no node has ever completed a backup
                 interval: 1m
                 input_series: [{ series: 'keva_backup_interval_seconds{instance="a"}', values: 600+0x40 }]

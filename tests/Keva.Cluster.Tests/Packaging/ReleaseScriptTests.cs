@@ -60,7 +60,9 @@ public sealed class ReleaseScriptTests : IDisposable
                 "keva.nupkg: OK",
             ],
             (await repository.LinesOfAsync("cd ../files; LC_ALL=C sha256sum -c SHA256SUMS")).Order(StringComparer.Ordinal));
-        Assert.Equal(["644 LICENSE", $"644 {Notices}", "755 keva", "644 keva.service"], await FilesOfAsync("keva-1.2.0-linux-x64"));
+        Assert.Equal(
+            ["644 LICENSE", $"644 {Notices}", "755 keva", "644 keva-backup-follow.service", "644 keva.service"],
+            await FilesOfAsync("keva-1.2.0-linux-x64"));
         Assert.Equal(["644 LICENSE", "644 keva.dbg"], await FilesOfAsync("keva-1.2.0-linux-x64-symbols"));
         Assert.Equal(["644 LICENSE", $"644 {Notices}", "755 keva"], await FilesOfAsync("keva-1.2.0-osx-arm64"));
         await using var windows = await ZipFile.OpenReadAsync(repository.PathBeside("files/keva-1.2.0-win-x64.zip"));

@@ -79,7 +79,7 @@ public sealed class StagedReleaseTests : IDisposable
         }
 
         Assert.Equal((to.Program, UnitFile.ForNode(to.Unit, "db4", "db1:3700")), (Program, await File.ReadAllTextAsync(UnitPath)));
-        Assert.Equal(["LICENSE", "keva", "keva.service"], ListTarget());
+        Assert.Equal(["LICENSE", "keva", "keva-backup-follow.service", "keva.service"], ListTarget());
         Assert.Equal(from.Program, await running.ReadToEndAsync());
     }
 

@@ -19,7 +19,7 @@ public sealed class InstallScriptTests(ITestOutputHelper output)
 
         Assert.Equal("ca.pem db1.pem install.sh keva.service\n", await RunAsync(servers, "echo $(ls db1)"));
         Assert.Equal("ca.pem db1.key db1.pem environment keva.toml\n", await RunAsync(servers, "echo $(ls /etc/keva)"));
-        Assert.Equal("LICENSE keva keva.service\n", await RunAsync(servers, "echo $(ls -A /opt/keva)"));
+        Assert.Equal("LICENSE keva keva-backup-follow.service keva.service\n", await RunAsync(servers, "echo $(LC_ALL=C ls -A /opt/keva)"));
     }
 
     [FactOnHosts]

@@ -8,6 +8,8 @@ namespace Keva.Cluster.Tests.Setup;
 /// <summary>Writes archives with the layout of scripts/release.</summary>
 internal static class TestArchive
 {
+    private const string FollowerUnit = "keva-backup-follow.service";
+
     public static string TodaysUnit => File.ReadAllText(Repository.PathOf("deploy", "keva.service"));
 
     public static async Task<string> UnitOfAsync(string commit) =>
@@ -47,7 +49,7 @@ internal static class TestArchive
         entry.Mode |= UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
         archive.WriteEntry(entry);
         archive.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, $"{release}/keva.service") { DataStream = StreamOf(unit) });
-        foreach (var other in libraries.Append(Repository.PathOf("LICENSE")))
+        foreach (var other in libraries.Append(Repository.PathOf("LICENSE")).Append(Repository.PathOf("deploy", FollowerUnit)))
         {
             archive.WriteEntry(other, $"{release}/{Path.GetFileName(other)}");
         }

@@ -30,7 +30,7 @@ internal sealed class TutorialStory(TestServers servers)
     {
         blocks = new(await PageCodeBlock.ReadAllAsync("TUTORIAL.md"));
         TestArchive.Write(servers.Workstation, Release);
-        foreach (var name in Founders.Append("db4"))
+        foreach (var name in Founders.Append("db4").Append("vault"))
         {
             addresses[name] = await servers.AddAsync(name);
             await servers.RunAsync($"printf '%s\\n' {Settings} | ssh root@{name} 'mkdir -p /etc/keva && cat >/etc/keva/environment'");
@@ -48,6 +48,8 @@ internal sealed class TutorialStory(TestServers servers)
         await RunNextAsync("--allow metrics");
         await WaitForAccessAsync("prod/operator/metrics.token", "3800/metrics");
         await Eventually.BecomesTrueAsync(SavesChangesAsync, "db1 saves changes");
+        await RunNextAsync("keva-backup-follow");
+        await WaitForSuccessAsync("keva cluster status | grep 's old on '");
 
         await LoseAllDataAsync();
         await RestoreAsync();

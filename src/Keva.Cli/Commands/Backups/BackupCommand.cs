@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Net.Sockets;
+using Keva.Cli.Commands.Following;
 using Keva.Cli.Files;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
@@ -63,6 +64,8 @@ internal static class BackupCommand
         backup.Subcommands.Add(BackupListCommand.Create());
         backup.Subcommands.Add(BackupBuildCommand.Create());
         backup.Subcommands.Add(BackupHistoryCommand.Create());
+        backup.Subcommands.Add(FollowCommand.Create());
+        backup.Subcommands.Add(RetireCommand.Create());
         return backup;
     }
 

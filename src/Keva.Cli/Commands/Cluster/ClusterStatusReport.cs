@@ -178,11 +178,19 @@ internal sealed class ClusterStatusReport
 
             var age = newest.Backup!.Changes!.AgeSeconds;
             var saved = age is null ? "none saved yet" : $"saved {AgeText.Format(age.Value)} ago by {newest.Name}";
-            return savers.Max(member => member.Backup!.Changes!.ReachSeconds) is { } reach
-                ? $"{saved}; a restore can go back {AgeText.Format(reach)}"
-                : saved;
+            if (savers.Max(member => member.Backup!.Changes!.ReachSeconds) is not { } reach)
+            {
+                return saved;
+            }
+
+            // Several nodes may cover each other's gaps, but only a restore can tell.
+            var unbroken = savers.Max(member => member.Backup!.Changes!.UnbrokenSeconds);
+            var gaps = reach - unbroken > 10 ? $", perhaps with gaps before the last {AgeText.Format(unbroken!.Value)}" : "";
+            return $"{saved}; a restore can go back {AgeText.Format(reach)}{gaps}";
         }
     }
+
+    public CopyStatus? Copy => CopyStatus.Of(Members);
 
     /// <summary>Whether <see cref="Advice"/> deals with members or groups that do not serve.</summary>
     public bool HasProblems => advice.Problems.Any();
@@ -239,7 +247,8 @@ internal sealed class ClusterStatusReport
         Advice: Advice,
         MayStop: MayStop,
         Warnings: Warnings,
-        Spread: Spread is null ? null : SpreadOutput.Of(Spread));
+        Spread: Spread is null ? null : SpreadOutput.Of(Spread),
+        Copy: Copy);
 
     private MemberStatusLine LineOf(ClusterMemberModel member, MemberAnswer? answer)
     {

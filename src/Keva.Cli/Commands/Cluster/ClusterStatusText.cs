@@ -85,6 +85,12 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
             yield return ("changes", changes, hasStopped ? TerminalTable.Warning : Style.Plain);
         }
 
+        if (report.Copy is { Sentence: { } copy, Followers: var followers })
+        {
+            var isSafe = followers.Count > 0 && followers.All(follower => follower.Problem is null);
+            yield return ("copy", copy, isSafe ? Style.Plain : TerminalTable.Warning);
+        }
+
         if (report.Spread?.Move is { } move)
         {
             yield return ("moving", SpreadText.Describe(move), move.Obstacle is null ? Style.Plain : TerminalTable.Warning);
@@ -141,7 +147,9 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
 
         // Every node warns about all spaces, and the report already has the advice of that warning.
         var warnings = report.Warnings.Where(warning => warning.Code != "space_at_risk" || report.AreSpacesWhole);
-        foreach (var same in warnings.GroupBy(warning => (warning.Text, warning.Hint)))
+
+        // Each node names a slightly different age of the same copy.
+        foreach (var same in warnings.GroupBy(warning => (warning.Code == "copy_stopped" ? "" : warning.Text, warning.Hint)))
         {
             var nodes = string.Join(", ", same.Select(warning => warning.Node)) + (same.Count() == 1 ? " warns" : " warn");
             var since = same.First().Since is { } time
@@ -149,7 +157,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
                 : "";
             var isAdvised = report.HasProblems && same.First().Code is "member_down" or "quorum_at_risk";
             var hint = same.Key.Hint is null || isAdvised ? "" : $". {same.Key.Hint}";
-            yield return ($"{nodes}: {same.Key.Text.TrimEnd('.')}{since}{hint}", TerminalTable.Warning);
+            yield return ($"{nodes}: {same.First().Text.TrimEnd('.')}{since}{hint}", TerminalTable.Warning);
         }
     }
 

@@ -29,3 +29,21 @@ export function savedChangesOf(members) {
     reach: reaches.length > 0 ? span(Math.max(...reaches) * 1000) : nothing,
   };
 }
+
+/** @typedef {{ name: string, age_seconds?: number }} Follower */
+/** @typedef {{ own: ?{ backup?: { followers?: Follower[] } } }} Member */
+
+/**
+ * Describes the newest copy that a follower keeps on another machine.
+ * @param {Member[]} members
+ * @returns {?string} null unless a member writes backups, and knows followers
+ */
+export function copyOf(members) {
+  const known = members.map(({ own }) => own?.backup?.followers).filter((followers) => followers !== undefined);
+  const ages = known.flat().map((follower) => follower.age_seconds).filter((age) => age !== undefined);
+  if (ages.length > 0) {
+    return `${span(Math.min(...ages) * 1000)} old`;
+  }
+
+  return known.length > 0 ? 'none' : null;
+}

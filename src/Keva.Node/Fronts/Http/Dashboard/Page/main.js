@@ -1,7 +1,7 @@
 // Assembles the page and passes incoming pictures to the parts that display them.
 
 import { hasToken, openAccess, refusal } from './access.js';
-import { lastBackupOf, savedChangesOf } from './backups.js';
+import { copyOf, lastBackupOf, savedChangesOf } from './backups.js';
 import { Chart } from './chart.js';
 import { clusterOf } from './cluster.js';
 import { Connections } from './connections.js';
@@ -174,6 +174,9 @@ function showFigures(cluster) {
   byId('figure-reach-item').hidden = !changes.isOn;
   setText(byId('figure-changes'), changes.age);
   setText(byId('figure-reach'), changes.reach);
+  const copy = copyOf(cluster.members);
+  byId('figure-copy-item').hidden = copy === null;
+  setText(byId('figure-copy'), copy ?? nothing);
 }
 
 /** The sum over all Raft groups. If the size of a space is unknown, the sum is only a lower bound. */

@@ -1,0 +1,50 @@
+using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Scheduled;
+
+namespace Keva.Cli.Commands.Following;
+
+/// <summary>
+/// Claims a directory for one follower. A follower cuts and deletes files there, so it must never share the directory with another follower
+/// or with a node.
+/// </summary>
+internal static class CopyDirectory
+{
+    private const string Marker = ".keva-follower";
+
+    /// <summary>Creates the directory, if it is missing. The claim ends with the returned object, or with the process.</summary>
+    /// <exception cref="IOException">Another program writes into the directory.</exception>
+    public static IDisposable Open(string path)
+    {
+        // A missing parent may be a disk that is not mounted.
+        var parent = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)));
+        if (parent is not null && !Directory.Exists(parent))
+        {
+            throw new IOException($"there is no directory {parent}");
+        }
+
+        var directory = OperatingSystem.IsWindows()
+            ? Directory.CreateDirectory(path)
+            : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        var marker = Path.Join(path, Marker);
+        if (!File.Exists(marker) && directory.EnumerateFiles().Any(file => IsBackupOrChange(file.Name)))
+        {
+            throw new IOException(
+                $"{path} has backups that no follower has copied, and the follower could delete them. Name an empty directory. "
+                + $"If this is a copy, and no node writes there, create the file {marker}");
+        }
+
+        try
+        {
+            // On Unix, only FileShare.None takes a lock, and that lock does not hinder an upload.
+            return new FileStream(
+                marker, FileMode.OpenOrCreate, FileAccess.Write, OperatingSystem.IsWindows() ? FileShare.Read : FileShare.None);
+        }
+        catch (IOException exception) when (File.Exists(marker))
+        {
+            throw new IOException($"another follower seems to use {path}: {exception.Message}", exception);
+        }
+    }
+
+    private static bool IsBackupOrChange(string name) =>
+        name.EndsWith(BackupName.Complete, StringComparison.Ordinal) || ChangeFileName.Parse(name) is not null;
+}

@@ -1,0 +1,61 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Keva.Cli.Commands.UserCommands;
+using Keva.Node.Recovery.Following;
+
+namespace Keva.Cli.Commands.Following;
+
+/// <summary>Runs the user's upload command, and knows how far the uploaded copy reaches.</summary>
+internal sealed class Upload(string command, string directory, BackupFollower follower) : IDisposable
+{
+    // A command that hangs must not keep the follower from deleting old files.
+    private static readonly TimeSpan MaxHold = TimeSpan.FromMinutes(5);
+
+    private readonly CommandWatchdog watchdog = new();
+    private (string ClusterId, long Version)? uploaded;
+
+    /// <summary>Null until the command has succeeded.</summary>
+    public SafePoint? Safe { get; private set; }
+
+    /// <summary>Runs the command, unless it would find nothing new.</summary>
+    /// <exception cref="IOException">The command has failed.</exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        // In this order, the files of the version have at least what the safe point says.
+        var (safe, version) = (follower.Safe, follower.Version);
+        if (safe is not null && uploaded != (safe.ClusterId, version))
+        {
+            follower.HoldsFiles = true;
+            var running = RunCommandAsync(stop);
+            await running.WaitAsync(MaxHold, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            follower.HoldsFiles = false;
+            await running;
+            uploaded = (safe.ClusterId, version);
+        }
+
+        Safe = safe;
+    }
+
+    public void Dispose() => watchdog.Dispose();
+
+    private async Task RunCommandAsync(CancellationToken stop)
+    {
+        var start = OperatingSystem.IsWindows() ? new ProcessStartInfo("cmd.exe", $"/s /c \"{command}\"") : new("/bin/sh", ["-c", command]);
+        (start.WorkingDirectory, start.RedirectStandardInput) = (directory, true);
+        try
+        {
+            using var run = new UserCommand(start, watchdog);
+            run.Process.StandardInput.Close();
+            await run.WaitAsync(new CommandLimits(stop) { WasCutShort = _ => stop.IsCancellationRequested });
+            stop.ThrowIfCancellationRequested();
+            if (run.Process.ExitCode != 0)
+            {
+                throw new IOException(FormattableString.Invariant($"the upload command has failed with exit code {run.Process.ExitCode}"));
+            }
+        }
+        catch (Win32Exception failure)
+        {
+            throw new IOException($"the upload command cannot be started: {failure.Message}", failure);
+        }
+    }
+}

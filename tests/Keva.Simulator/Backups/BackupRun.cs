@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Api;
 using Keva.Node.Copies;
+using Keva.Node.Recovery.Moments;
 using Keva.Node.Routing;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Faults;
@@ -18,11 +19,13 @@ namespace Keva.Simulator.Backups;
 
 /// <summary>
 /// Nodes write scheduled backups and changes, while keys move, nodes and the directory fail, and a space is deleted, restored or rebuilt.
-/// In the end all nodes lose power under load, and the <see cref="RestoreJudge"/> reads the directory.
+/// A follower copies the files. In the end all nodes lose power under load, and the judges read both directories. In some seeds, the nodes
+/// then return to an earlier state of their disks.
 /// </summary>
 internal sealed class BackupRun
 {
     private static readonly byte[] SpaceName = Encoding.UTF8.GetBytes(SpacePrefix);
+    private static readonly TimeSpan MaxCopyDelay = TimeSpan.FromSeconds(4);
 
     private readonly SimulatedCluster cluster;
     private readonly BackupPlan plan;
@@ -32,6 +35,7 @@ internal sealed class BackupRun
     private readonly SingleNodeFaults nodes;
     private readonly BackupClients clients;
     private readonly BackupWriters writers;
+    private readonly SimulatedFollower follower;
     private int running;
 
     public BackupRun(SimulatedCluster cluster, BackupPlan plan, SeededRandom random)
@@ -42,6 +46,7 @@ internal sealed class BackupRun
         nodes = new SingleNodeFaults(cluster, terminal, random.Fork());
         clients = new BackupClients(cluster, caller, random.Fork());
         writers = new BackupWriters(cluster, plan, random.Fork());
+        follower = new SimulatedFollower(cluster, writers, random.Fork());
     }
 
     private Space? PresentSpace => nodes.AnyNode.Spaces.Table.Named(SpacePrefix);
@@ -55,16 +60,24 @@ internal sealed class BackupRun
         cluster.World.Execute(nodes.AnyNode.TryUpgrade);
         terminal.Await("the upgrade", () => cluster.Running.All(node => node.Views.Current.CommandVersion == CommandVersions.Latest));
         Start(clients.WriteAsync, clients.WriteAsync, clients.RenewAsync, clients.DeleteManyAsync, clients.DownloadAsync);
+        follower.Start();
         AwaitCurrentChanges();
+        Action[] steps = [Move, Move, Move, ChangeSpace, ChangeSpace, Repair, DisturbNode, DisturbNode, DisturbDirectory];
+        Action[] hardSteps = [StallWriter, StepClock, LoopWriter, LoseMajority, CrashFollower];
         for (var step = 0; step < plan.Steps; step++)
         {
-            random.Pick<Action>([Move, Move, Move, ChangeSpace, ChangeSpace, Repair, DisturbNode, DisturbNode, DisturbDirectory])();
+            random.Pick(random.Chance(0.3) ? hardSteps : steps)();
             cluster.World.AdvanceBy(random.Spread(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5)));
         }
 
         terminal.Await("the move ends", () => cluster.Running.All(node => node.Spaces.Table.Layout.IsSettled));
-        CheckIdleCluster();
-        LoseAllNodes();
+        var idleFrom = CheckIdleCluster();
+        var (copiedAt, rollBack) = (cluster.World.Now, cluster.Machines.Select(machine => machine.CopyDisk()).ToList());
+        LoseAllNodes(idleFrom);
+        if (random.Chance(0.3))
+        {
+            RollBack(rollBack, copiedAt);
+        }
     }
 
     private void AwaitCurrentChanges() => Require(
@@ -72,7 +85,8 @@ internal sealed class BackupRun
         "backups: the changes begin again after a fault",
         $"{string.Join("; ", writers.Statuses.Select(status => status?.ToString()))}");
 
-    private void CheckIdleCluster()
+    /// <summary>Returns since when the cluster has been idle and healthy.</summary>
+    private TimeSpan CheckIdleCluster()
     {
         caller.IsOver = true;
         terminal.Await("the clients have ended", () => running == 0);
@@ -80,42 +94,73 @@ internal sealed class BackupRun
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(8));
         AwaitCurrentChanges();
 
+        var from = cluster.World.Now;
+        Require(
+            cluster.World.RunUntil(() => follower.SafeUntil > from, TimeSpan.FromMinutes(1)),
+            "backups: the follower catches up",
+            $"its copy reaches {follower.SafeUntil}");
+
         // Sessions end late after an election, and replicas may still move. Both take revisions.
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            var before = writers.ChangeBytes;
+            var before = writers.CountFrames();
             cluster.World.AdvanceBy(TimeSpan.FromSeconds(3));
-            if (writers.ChangeBytes <= before)
+
+            // Each backup begins a new file, with one moment that proves the idle time before it.
+            if (writers.CountFrames().All(file => file.Value <= before.GetValueOrDefault(file.Key, 1)))
             {
-                return;
+                return from;
             }
         }
 
         Require(false, "backups: an idle cluster writes no changes", $"the change files keep growing");
+        return from;
     }
 
     private static bool IsAtRest(SpaceTable table) => table.All.All(space => space.IsSettled && table.Layout.Groups.Contains(space.Name));
 
-    private void LoseAllNodes()
+    private void LoseAllNodes(TimeSpan idleFrom)
     {
-        caller.IsOver = false;
-        var from = cluster.World.Now;
-        Start(clients.WriteAsync, clients.RenewAsync, clients.DownloadAsync);
-        cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(6)));
-        var lostAt = cluster.World.Now;
-        var clocks = writers.Processes.Select(process => (process.Name, Time: process.Host.TimeProvider.GetUtcNow())).ToArray();
-        caller.IsOver = true;
-        cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Crash));
-        cluster.World.AdvanceBy(TimeSpan.FromSeconds(1));
-
+        var lostAt = WriteUntilAllCrash(random.Between(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(6)));
         var judge = new RestoreJudge(cluster, writers.Disk, clients, random.Fork());
         judge.CompareBackups();
         judge.CheckMoments();
-        judge.CheckRenewals(clocks[0].Time);
-        foreach (var (writer, time) in clocks)
-        {
-            judge.CheckTimes(writer, at => time - (lostAt - at), from, lostAt);
-        }
+        judge.CheckRenewals(writers.Clocks.Readings[^1].Time);
+        var times = new TimeJudge(cluster, judge, clients, writers.Clocks, random.Fork());
+        times.CheckHealthy(idleFrom, lostAt, keepsAll: plan.Settings is { Keep: > 2, ChangesMaxBytes: > 1_000_000 });
+        times.CheckAll();
+
+        var safeUntil = follower.SafeUntil;
+        Require(safeUntil >= lostAt - MaxCopyDelay, "backups: a copy is seconds old", $"it reaches {safeUntil} at {lostAt}");
+        CheckCopy(safeUntil);
+    }
+
+    /// <summary>All machines return to a snapshot of their disks. The backup directory keeps the abandoned history.</summary>
+    private void RollBack(List<Action> disks, TimeSpan copiedAt)
+    {
+        var abandoned = writers.Disk.List("").Select(file => file.Name).ToHashSet(StringComparer.Ordinal);
+        var rolledBackAt = cluster.World.Now;
+        cluster.ChecksRules = false;
+        disks.ForEach(rollBack => rollBack());
+        cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Start));
+        terminal.Await("all nodes are ready", nodes.AreAllReady);
+        AwaitCurrentChanges();
+        WriteUntilAllCrash(random.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(8)));
+        var judge = new RestoreJudge(cluster, writers.Disk, clients, random.Fork());
+        new TimeJudge(cluster, judge, clients, writers.Clocks, random.Fork()).CheckRollback(copiedAt, rolledBackAt, abandoned);
+    }
+
+    /// <summary>Returns the time of the crash.</summary>
+    private TimeSpan WriteUntilAllCrash(TimeSpan duration)
+    {
+        caller.IsOver = false;
+        Start(clients.WriteAsync, clients.RenewAsync, clients.DownloadAsync);
+        cluster.World.AdvanceBy(duration);
+        var lostAt = cluster.World.Now;
+        caller.IsOver = true;
+        cluster.World.Execute(() => cluster.Machines.ToList().ForEach(cluster.Crash));
+        cluster.World.AdvanceBy(TimeSpan.FromSeconds(1));
+        return lostAt;
     }
 
     private void Move() => random.Pick<Func<bool>>(
@@ -193,6 +238,68 @@ internal sealed class BackupRun
     }
 
     private void DisturbNode() => random.Pick<Action>([nodes.DisturbOneNode, nodes.DisturbOneNode, nodes.IsolateOneNode])();
+
+    private void StallWriter()
+    {
+        var process = random.Pick(writers.Processes.ToArray());
+        cluster.World.Execute(process.Host.Pause);
+        cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(15)));
+        cluster.World.Execute(process.Resume);
+        terminal.Await("all nodes are ready", nodes.AreAllReady);
+    }
+
+    private void StepClock()
+    {
+        var host = random.Pick(writers.Processes.ToArray()).Host;
+        host.ClockOffset = TimeSpan.FromSeconds(random.Pick([-120, -20, -8, 8, 20, 120]));
+        cluster.Log($"the clock of {host.Name} is off by {host.ClockOffset}");
+        cluster.World.AdvanceBy(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12)));
+        host.ClockOffset = TimeSpan.Zero;
+    }
+
+    private void LoopWriter()
+    {
+        var machine = random.Pick(writers.Processes.ToArray()).Machine;
+        for (var round = 0; round < 4; round++)
+        {
+            Restart([machine], TimeSpan.FromMilliseconds(200));
+            cluster.World.AdvanceBy(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(3)));
+        }
+    }
+
+    /// <summary>The first writer keeps running, if it is not alone.</summary>
+    private void LoseMajority() =>
+        Restart([.. cluster.Machines.TakeLast((plan.Nodes / 2) + 1)], random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)));
+
+    private void Restart(List<SimulatedMachine> machines, TimeSpan outage)
+    {
+        cluster.World.Execute(() => machines.ForEach(cluster.Crash));
+        cluster.World.AdvanceBy(outage);
+        cluster.World.Execute(() => machines.ForEach(cluster.Start));
+        terminal.Await("all nodes are ready", nodes.AreAllReady);
+        terminal.Await("all writers run", () => writers.Processes.Count(process => !process.IsEnded) == plan.Writers);
+    }
+
+    private void CrashFollower()
+    {
+        CheckCopy(follower.SafeUntil);
+        cluster.World.AdvanceBy(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(10)));
+        follower.Start();
+    }
+
+    /// <summary>Cuts the follower's power. Its disk must then have all writes that were answered before the time.</summary>
+    private void CheckCopy(TimeSpan? safeUntil)
+    {
+        follower.Crash();
+        follower.CheckBounds();
+        if (safeUntil is { } before)
+        {
+            var judge = new RestoreJudge(cluster, follower.Disk, clients, random.Fork());
+            var latest = judge.TryFind(judge.Files, RestoreTarget.Latest);
+            Require(latest is not null, "backups: a copy can be restored", $"{judge.LastRefusal}");
+            judge.CheckAnswered(latest!, before, writers.Clocks.Readings[^1].Time);
+        }
+    }
 
     private void DisturbDirectory()
     {

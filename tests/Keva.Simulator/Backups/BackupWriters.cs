@@ -1,6 +1,7 @@
 using Keva.Api;
 using Keva.Node.Hosting;
 using Keva.Node.Recovery.Changes;
+using Keva.Node.Recovery.Following;
 using Keva.Node.Recovery.Scheduled;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Plans;
@@ -20,6 +21,8 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
 
     public SimulatedBackupDisk Disk { get; } = new();
 
+    public WriterClocks Clocks { get; } = new();
+
     /// <summary>The longest time that a call of the directory takes.</summary>
     public TimeSpan MaxDelay { get; set; } = TimeSpan.FromMilliseconds(5);
 
@@ -32,12 +35,39 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
 
     public bool AreCurrent => writers.Count == plan.Writers && Statuses.All(status => status is { AgeSeconds: <= 1, Problem: null });
 
-    public long ChangeBytes => Disk.List("").Where(file => ChangeFileName.Parse(file.Name) is not null).Sum(file => file.Bytes);
-
     public void Start()
     {
         Disk.Changed = () => cluster.Guard(CheckBounds);
         Poll();
+    }
+
+    /// <summary>How many frames each change file has.</summary>
+    public Dictionary<(ulong Chain, long File), int> CountFrames()
+    {
+        Dictionary<(ulong, long), int> counts = [];
+        foreach (var name in Disk.List("").Select(file => ChangeFileName.Parse(file.Name)).OfType<ChangeFileName>())
+        {
+            using var file = Disk.OpenRead(name.ToString());
+            var reader = new ChangeFileReader(file, name.ToString());
+            for (var isOpen = reader.Begin() is not null; isOpen && reader.Read() is not null;)
+            {
+                counts[(name.Chain, name.Number)] = counts.GetValueOrDefault((name.Chain, name.Number)) + 1;
+            }
+        }
+
+        return counts;
+    }
+
+    /// <summary>Returns false if the machine's node cannot answer a follower now.</summary>
+    public bool TryServe(SimulatedMachine machine, Func<IBackupFiles, Task> serve)
+    {
+        if (machine.Process is not { Host.IsPaused: false } process || writers.GetValueOrDefault(process)?.Scheduler is not { } scheduler)
+        {
+            return false;
+        }
+
+        new ProcessContext(process).Post(_ => _ = serve(scheduler.Files), state: null);
+        return true;
     }
 
     private void Poll()
@@ -60,6 +90,7 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
             }
         }
 
+        cluster.Machines.Take(plan.Writers).ToList().ForEach(machine => Clocks.Read(machine, cluster.World.Now));
         cluster.After(PollInterval, Poll);
     }
 

@@ -13,15 +13,17 @@ namespace Keva.Simulator.Backups;
 /// </summary>
 internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk disk, BackupClients clients, SeededRandom random)
 {
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
 
-    private readonly ClusterFiles files = BackupCatalog.ReadAsync(disk, default).GetAwaiter().GetResult().Clusters.Single();
+    public ClusterFiles Files { get; } = BackupCatalog.ReadAsync(disk, default).GetAwaiter().GetResult().Clusters.Single();
 
-    private StoredBackup[] Starts => [.. files.Backups.Where(backup => backup is { IsComplete: true, Description.Chain: not null })];
+    public string? LastRefusal { get; private set; }
+
+    private StoredBackup[] Starts => [.. Files.Backups.Where(backup => backup is { IsComplete: true, Description.Chain: not null })];
 
     public void CompareBackups()
     {
-        var scheduled = files.Backups.Where(backup => backup.IsComplete).Select(backup => disk.OpenRead(backup.File));
+        var scheduled = Files.Backups.Where(backup => backup.IsComplete).Select(backup => disk.OpenRead(backup.File));
         foreach (var later in clients.Downloads.Select(bytes => new MemoryStream(bytes)).Concat(scheduled).Select(BackupContent.Read))
         {
             // Of each chain, any earlier backup.
@@ -29,14 +31,14 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
             var chains = Starts.Where(start => start.Moment.Revision < target.Revision).GroupBy(start => start.Description.Chain!.Id);
             foreach (var start in chains.Select(chain => random.Pick(chain.ToArray())))
             {
-                if (TryFind(files with { Backups = [start] }, target) is { } point)
+                if (TryFind(Files with { Backups = [start] }, target) is { } point)
                 {
                     Compare(Build(point), later, start);
                 }
             }
         }
 
-        foreach (var span in new MomentFinder(disk, files, static _ => { }).ListSpans())
+        foreach (var span in new MomentFinder(disk, Files, static _ => { }).ListSpans())
         {
             Require(span.Damage is null || span.To == span.From, "backups: a crash damages no chain", $"{span.First.File}: {span.Damage}");
         }
@@ -47,7 +49,7 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
     {
         foreach (var start in Starts.DistinctBy(backup => backup.Description.Chain!.Id))
         {
-            using var chain = new ChainReader(disk, files, start);
+            using var chain = new ChainReader(disk, Files, start);
             var complete = 0L;
             while (chain.Read() is { } frame)
             {
@@ -71,42 +73,48 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
     {
         foreach (var write in clients.Writes.Where(_ => random.Chance(20.0 / clients.Writes.Count)))
         {
-            if (TryFind(files, new RestoreTarget(Revision: write.Revision)) is { } point)
+            // The revision before the write has the renewals up to that write, too.
+            if (TryFind(Files, new RestoreTarget(Revision: write.Revision - random.Below(2))) is { } point)
             {
                 CheckRenewals(Build(point), answeredBefore: write.Begun, now);
             }
         }
     }
 
-    /// <summary>Checks restores by time and of the latest state, for a time in which the cluster was healthy.</summary>
-    /// <param name="clockAt">What the writer's clock has shown at a time of the simulation.</param>
-    public void CheckTimes(string writer, Func<TimeSpan, DateTimeOffset> clockAt, TimeSpan from, TimeSpan lostAt)
+    public ClusterFiles FilesOf(string node) => Files with { Backups = [.. Files.Backups.Where(one => one.Description.Node == node)] };
+
+    /// <summary>The printed command must give the state that the preview has shown.</summary>
+    public void CheckName(RestorePoint point)
     {
-        var own = files with { Backups = [.. files.Backups.Where(backup => backup.Description.Node == writer)] };
-        var latest = TryFind(own, RestoreTarget.Latest);
-        Require(latest is not null, "backups: the latest state can be restored", $"{writer} has none");
-        CheckAnswered(latest!, lostAt - MaxDelay, clockAt(lostAt));
-
-        for (var at = from; at < lostAt - MaxDelay; at += random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)))
-        {
-            if (TryFind(own, new RestoreTarget(Time: clockAt(at))) is not { } point)
-            {
-                // The newest backup may have replaced the earlier changes.
-                Require(clockAt(at) < latest!.Backup.Moment.Time, "backups: a healthy cluster leaves no gap", $"{writer} lacks {at}");
-                continue;
-            }
-
-            var early = clients.Writes.Find(write => write.Begun > at && write.Revision <= point.Moment.Revision);
-            Require(early is null, "backups: a time includes no later write", $"{at} gives {point.Moment}, which has {early}");
-            CheckAnswered(point, at - MaxDelay, clockAt(at));
-        }
+        const string Rule = "backups: a printed moment gives the same state";
+        var again = TryFind(Files, RestoreTarget.Parse(point.Name.Argument, default, zone: null));
+        Require(again is not null, Rule, $"{point.Name}: {LastRefusal}");
+        var (shown, restored) = (Build(point).Keys, Build(again!).Keys);
+        var other = shown.Keys.Union(restored.Keys).FirstOrDefault(key => shown.GetValueOrDefault(key) != restored.GetValueOrDefault(key));
+        Require(other is null, Rule, $"{point.Name} has another {other} from {again!.Backup.File} than from {point.Backup.File}");
     }
 
-    private void CheckAnswered(RestorePoint point, TimeSpan before, DateTimeOffset now)
+    public void CheckAnswered(RestorePoint point, TimeSpan before, DateTimeOffset now)
     {
         var missing = clients.Writes.Find(write => write.Answered < before && write.Revision > point.Moment.Revision);
-        Require(missing is null, "backups: a change is saved within 2 s", $"{point.Moment} lacks {missing}, which came before {before}");
+        Require(missing is null, "backups: a change is saved in time", $"{point.Moment} lacks {missing}, which came before {before}");
         CheckRenewals(Build(point), before, now);
+    }
+
+    /// <summary>Returns null after a refusal. Each state that the refusal offers must be restorable.</summary>
+    public RestorePoint? TryFind(ClusterFiles some, RestoreTarget target, bool isOffered = false)
+    {
+        try
+        {
+            return new MomentFinder(disk, some, static _ => { }).Find(target);
+        }
+        catch (UnrestorableException refusal)
+        {
+            Require(!isOffered, "backups: a refusal offers states that exist", $"{refusal.Message}");
+            refusal.Alternatives.Where(_ => random.Chance(0.2)).ToList().ForEach(offer => TryFind(some, offer.Target, isOffered: true));
+            LastRefusal = refusal.Message;
+            return null;
+        }
     }
 
     private void CheckRenewals(BackupContent built, TimeSpan answeredBefore, DateTimeOffset now)
@@ -124,18 +132,6 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
                 answered is null || (missing is null && own.Contains(answered)),
                 "backups: a restored key has its last deadline",
                 $"{key} at revision {built.Description.Revision} has the deadline of {answered}, and lacks {missing}");
-        }
-    }
-
-    private RestorePoint? TryFind(ClusterFiles some, RestoreTarget target)
-    {
-        try
-        {
-            return new MomentFinder(disk, some, static _ => { }).Find(target);
-        }
-        catch (BackupException)
-        {
-            return null;
         }
     }
 

@@ -1,0 +1,45 @@
+using Keva.Simulator.World;
+
+namespace Keva.Simulator.Backups;
+
+/// <summary>A writer's wall clock has shown <paramref name="Time"/> at the simulation's time <paramref name="At"/>.</summary>
+internal sealed record ClockReading(string Writer, TimeSpan At, DateTimeOffset Time, bool IsRight);
+
+/// <summary>Remembers what the writers' wall clocks have shown, so that the judge can ask for a time as a user would.</summary>
+internal sealed class WriterClocks
+{
+    // The writers are read more often than this.
+    private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(50);
+
+    private readonly Dictionary<string, (DateTimeOffset Time, TimeSpan At)> rightClocks = new(StringComparer.Ordinal);
+
+    public List<ClockReading> Readings { get; } = [];
+
+    /// <summary>A machine without a process has a right clock, too.</summary>
+    public void Read(SimulatedMachine machine, TimeSpan now)
+    {
+        if (machine.Process is { Host: var host })
+        {
+            Readings.Add(new ClockReading(machine.Name, now, host.TimeProvider.GetUtcNow(), host.ClockOffset == TimeSpan.Zero));
+            rightClocks[machine.Name] = (Readings[^1].Time - host.ClockOffset, now);
+        }
+        else if (rightClocks.TryGetValue(machine.Name, out var last))
+        {
+            Readings.Add(new ClockReading(machine.Name, now, last.Time + (now - last.At), IsRight: true));
+        }
+    }
+
+    /// <summary>The other instants at which one of these writers' clocks has shown the same time.</summary>
+    /// <param name="writer">Null for all writers.</param>
+    public IEnumerable<ClockReading> Twins(ClockReading reading, string? writer) => Readings
+        .Where(other => other.Writer == (writer ?? other.Writer) && other.Time - reading.Time < Resolution)
+
+        // A moment also stands for the two seconds after it, in which a wrong clock may have been corrected.
+        .Where(other => reading.Time - other.Time < (other.IsRight ? Resolution : RestoreJudge.MaxDelay))
+        .Select(other => other with { At = other.At + (reading.Time - other.Time), Time = reading.Time })
+        .Where(other => (other.At - reading.At).Duration() > Resolution);
+
+    /// <summary>Whether a wrong clock has shown a time close to this one.</summary>
+    public bool IsNearWrongClock(ClockReading reading) =>
+        Readings.Exists(other => !other.IsRight && (other.Time - reading.Time).Duration() < TimeSpan.FromSeconds(3));
+}

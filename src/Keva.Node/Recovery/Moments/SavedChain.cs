@@ -95,9 +95,7 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
         yield return state;
     }
 
-    /// <summary>The moment before a backup may stem from another setting of the clock than the backup does.</summary>
+    /// <summary>A backup's own state is not prolonged: the moment before it may stem from another setting of the clock.</summary>
     private static DateTimeOffset Prolong(SavedState state, MomentRecord next) =>
-        next.PreviousUntil is { } until && until > state.CurrentUntil && (state.Point.Frames > 0 || until <= next.Time)
-            ? until
-            : state.CurrentUntil;
+        state.Point.Frames > 0 && next.PreviousUntil is { } until && until > state.CurrentUntil ? until : state.CurrentUntil;
 }

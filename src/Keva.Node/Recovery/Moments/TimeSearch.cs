@@ -41,7 +41,8 @@ internal sealed class TimeSearch
 
     /// <summary>Whether a revision was there before the time by one clock, and only clearly after it by another.</summary>
     public bool IsContradictory =>
-        readings.Exists(state => state.Moment.Revision > ceiling) || (endsBefore.Count > 0 && !endsBefore.Contains(false));
+        readings.Exists(state => state.Moment.Revision > ceiling || IsDatedTooEarly(state))
+        || (endsBefore.Count > 0 && !endsBefore.Contains(false));
 
     /// <summary>The states among which the user must choose if the chains contradict each other.</summary>
     public IEnumerable<SavedState> Rivals => readings
@@ -63,7 +64,10 @@ internal sealed class TimeSearch
 
         var age = time - newest.Moment.Time;
         var older = $"the chosen moment is {AgeText.Format((long)age.TotalSeconds)} older than {Moment.TextOf(time)}";
-        if ((newest.IsVague || newest.Next is null) && chains.SelectMany(chain => chain.Backups)
+
+        // Another node's clock may be ahead.
+        var witnesses = chains.Where(chain => newest.IsVague || (newest.Next is null && chain.Node == newest.Node));
+        if (witnesses.SelectMany(chain => chain.Backups)
             .Any(backup => backup.Moment.Revision == newest.Moment.Revision && backup.Moment.Time >= time))
         {
             return WithDoubt($"{older}. No key was written in between, but renewals of times to live may be missing");
@@ -79,6 +83,12 @@ internal sealed class TimeSearch
     private static SavedState? Newest(IEnumerable<SavedState> states) => states.MaxBy(state => (state.Moment.Revision, state.Moment.Time));
 
     private bool IsClose(SavedState state) => state.Proves(time) || (state.IsVague && time - state.Moment.Time <= MaxVagueAge);
+
+    /// <summary>Whether the state beats another one, although some chain ends clearly later with a lower revision.</summary>
+    private bool IsDatedTooEarly(SavedState state) =>
+        readings.Exists(other => IsClose(other) && other.Moment.Revision < state.Moment.Revision)
+        && chains.Any(chain => chain.End.Moment.Revision < state.Moment.Revision
+            && chain.End.CurrentUntil - state.Moment.Time >= Rollbacks.MaxSkew);
 
     private bool IsClearlyLater(DateTimeOffset other) => other - time >= Rollbacks.MaxSkew;
 
@@ -114,6 +124,9 @@ internal sealed class TimeSearch
             }
         }
 
+        // The node may have deleted the changes up to the next backup.
+        var bound = following is not null && IsClearlyLater(following.Description.TakenAt) ? following.Moment.Revision : long.MaxValue;
+        found.FindAll(one => one.State.Moment.Revision <= bound).ForEach(one => one.Ceiling = Math.Min(one.Ceiling, bound));
         return found;
     }
 

@@ -127,11 +127,16 @@ internal sealed class BackupRun
         judge.CheckMoments();
         judge.CheckRenewals(writers.Clocks.Readings[^1].Time);
         var times = new TimeJudge(cluster, judge, clients, writers.Clocks, random.Fork());
-        times.CheckHealthy(idleFrom, lostAt, keepsAll: plan.Settings is { Keep: > 2, ChangesMaxBytes: > 1_000_000 });
         times.CheckAll();
 
+        // A node that warns of its limit on changes promises nothing until its next backup.
         var safeUntil = follower.SafeUntil;
-        Require(safeUntil >= lostAt - MaxCopyDelay, "backups: a copy is seconds old", $"it reaches {safeUntil} at {lostAt}");
+        if (!(writers.LimitReachedAt > idleFrom))
+        {
+            times.CheckHealthy(idleFrom, lostAt, keepsAll: plan.Settings is { Keep: > 2, ChangesMaxBytes: > 1_000_000 });
+            Require(safeUntil >= lostAt - MaxCopyDelay, "backups: a copy is seconds old", $"it reaches {safeUntil} at {lostAt}");
+        }
+
         CheckCopy(safeUntil);
     }
 

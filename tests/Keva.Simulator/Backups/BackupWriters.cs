@@ -29,6 +29,9 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
     /// <summary>No call of the directory returns before this time.</summary>
     public TimeSpan HangsUntil { get; set; }
 
+    /// <summary>When a node last said that its changes would exceed their limit.</summary>
+    public TimeSpan? LimitReachedAt { get; private set; }
+
     public IEnumerable<SimulatedProcess> Processes => writers.Keys;
 
     public ChangeStatusModel?[] Statuses => [.. writers.Values.Select(writer => writer.Scheduler?.Status.Changes)];
@@ -91,6 +94,11 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
         }
 
         cluster.Machines.Take(plan.Writers).ToList().ForEach(machine => Clocks.Read(machine, cluster.World.Now));
+        if (Statuses.Any(status => status?.Problem?.Contains("changes-max-bytes", StringComparison.Ordinal) == true))
+        {
+            LimitReachedAt = cluster.World.Now;
+        }
+
         cluster.After(PollInterval, Poll);
     }
 

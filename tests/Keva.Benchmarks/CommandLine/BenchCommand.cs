@@ -30,6 +30,11 @@ internal static class BenchCommand
         Description = "Also measure today's program with backup.changes on all nodes, in a directory on the same disk.",
     };
 
+    private static readonly Option<bool> WithFollower = new("--with-follower")
+    {
+        Description = "Also measure today's program with backup.changes, while keva backup follow runs on the same machine.",
+    };
+
     private static readonly Option<bool> EtcdUnshared = new("--etcd-unshared")
     {
         Description = "Also drive etcd with one gRPC connection for each request under way. Workloads with 64 KiB values always do.",
@@ -96,7 +101,8 @@ internal static class BenchCommand
         var root = new RootCommand(
             "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
-            Against, WithChanges, EtcdUnshared, Seconds, Minutes, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
+            Against, WithChanges, WithFollower, EtcdUnshared,
+            Seconds, Minutes, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
         root.Validators.Add(result =>
         {
@@ -209,6 +215,7 @@ internal static class BenchCommand
             Release = release,
             Ordinary = ordinary,
             WithChanges = result.GetValue(WithChanges) ? KevaBuild.WithChanges : null,
+            WithFollower = result.GetValue(WithFollower) ? KevaBuild.WithFollower : null,
             Directory = directory,
         };
         await using var generator = new GeneratorProcess();

@@ -34,8 +34,10 @@ internal sealed record BenchOptions
     /// <summary>Null unless the run also measures nodes that save their changes.</summary>
     public KevaBuild? WithChanges { get; init; }
 
+    public KevaBuild? WithFollower { get; init; }
+
     /// <summary>All builds of Keva that the run compares.</summary>
-    public KevaBuild[] Builds => [.. new[] { KevaBuild.Current, WithChanges, Ordinary, Release }.OfType<KevaBuild>()];
+    public KevaBuild[] Builds => [.. new[] { KevaBuild.Current, WithChanges, WithFollower, Ordinary, Release }.OfType<KevaBuild>()];
 
     /// <summary>The directory for the servers' data.</summary>
     public required string Directory { get; init; }

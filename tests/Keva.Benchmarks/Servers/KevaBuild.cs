@@ -15,6 +15,9 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// <summary>Today's program, with <c>backup.changes</c> on every node.</summary>
     public static readonly KevaBuild WithChanges = Current with { SystemName = "changes" };
 
+    /// <summary>Like <see cref="WithChanges"/>, and <c>keva backup follow</c> copies the files on the same machine.</summary>
+    public static readonly KevaBuild WithFollower = Current with { SystemName = "follower" };
+
     /// <summary>Whether the program lacks the assembly that an ordinary build has beside it.</summary>
     public bool IsNative =>
         File.Exists(Program) && !File.Exists((File.ResolveLinkTarget(Program, returnFinalTarget: true)?.FullName ?? Program) + ".dll");

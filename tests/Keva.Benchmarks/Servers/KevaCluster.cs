@@ -39,7 +39,7 @@ internal sealed class KevaCluster : ServerCluster
             }
         }
 
-        if (build == KevaBuild.WithChanges)
+        if (build == KevaBuild.WithChanges || build == KevaBuild.WithFollower)
         {
             var backups = Directory.CreateDirectory(Path.Combine(ClusterDirectory, "backups")).FullName;
             text.Append(CultureInfo.InvariantCulture, $"[backup]\ndirectory='{backups}'\nchanges=true\n");
@@ -171,6 +171,16 @@ internal sealed class KevaCluster : ServerCluster
         },
         $"some spaces of {Name} have no leader, or keep moving",
         cancellation);
+
+    protected override void StartCompanions()
+    {
+        if (build == KevaBuild.WithFollower)
+        {
+            var follower = new ServerNode("follower", ClusterDirectory, port: 0, peerPort: 0, host: null);
+            Companions.Add(follower);
+            follower.Start(build.Program, ["backup", "follow", follower.DataDirectory, "--name", "bench", "--address", Nodes[0].Url]);
+        }
+    }
 
     protected override async Task<bool> IsReadyAsync(ServerNode node, CancellationToken cancellation)
     {

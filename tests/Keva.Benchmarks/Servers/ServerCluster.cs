@@ -53,6 +53,9 @@ internal abstract class ServerCluster : IAsyncDisposable
 
     protected HttpClient Client { get; }
 
+    /// <summary>Processes that run beside the nodes, and end with them.</summary>
+    protected List<ServerNode> Companions { get; } = [];
+
     /// <summary>The port that gets the load.</summary>
     public virtual int PortOf(ServerNode node) => node.Port;
 
@@ -85,6 +88,8 @@ internal abstract class ServerCluster : IAsyncDisposable
         {
             FsyncGuard.Verify(node);
         }
+
+        StartCompanions();
     }
 
     /// <summary>Waits until all these nodes answer requests.</summary>
@@ -109,7 +114,7 @@ internal abstract class ServerCluster : IAsyncDisposable
     /// <exception cref="BenchmarkException">A node has ended.</exception>
     public void VerifyRunning()
     {
-        if (Nodes.FirstOrDefault(node => !node.IsRunning) is { } ended)
+        if (Nodes.Concat(Companions).FirstOrDefault(node => !node.IsRunning) is { } ended)
         {
             throw new BenchmarkException($"{Name}: {ended.Name} has ended. Its log:\n{ended.LogEnd()}");
         }
@@ -124,7 +129,7 @@ internal abstract class ServerCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var node in Nodes)
+        foreach (var node in Companions.Concat(Nodes))
         {
             await node.KillAsync();
             node.Dispose();
@@ -133,6 +138,10 @@ internal abstract class ServerCluster : IAsyncDisposable
         Client.Dispose();
         Directory.Delete(directory, recursive: true);
         GC.SuppressFinalize(this);
+    }
+
+    protected virtual void StartCompanions()
+    {
     }
 
     /// <summary>Whether the node answers a linearizable read.</summary>

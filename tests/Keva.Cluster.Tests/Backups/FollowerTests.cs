@@ -88,9 +88,25 @@ public sealed class FollowerTests(ITestOutputHelper output)
             Assert.Equal(status, (await client.SendAsync(HttpMethod.Get, $"/v1/backup/files/{own}")).Status);
             Assert.Equal(status, (await client.SendAsync(HttpMethod.Put, "/v1/backup/reports/vault", "{}"u8.ToArray())).Status);
         }
+    }
 
-        var refused = await followed.OperateAsync("backup", "follow", followed.Backups, "--once");
-        Assert.Contains("no follower has copied", refused.Errors, StringComparison.Ordinal);
+    [FactOnLinux]
+    public async Task A_follower_takes_neither_a_damaged_backup_nor_the_directory_of_a_node()
+    {
+        await using var followed = await FollowedCluster.StartAsync(output, size: 1);
+        foreach (var backup in Directory.GetFiles(followed.Backups, "*.backup"))
+        {
+            var bytes = await File.ReadAllBytesAsync(backup);
+            bytes[^10] ^= 1;
+            await File.WriteAllBytesAsync(backup, bytes);
+        }
+
+        var damaged = await followed.Follow("--once").WaitForEndAsync();
+        var shared = await followed.OperateAsync("backup", "follow", followed.Backups, "--once");
+
+        Assert.Equal((1, 1), (damaged.ExitCode, shared.ExitCode));
+        Assert.Empty(Directory.GetFiles(followed.Copy, "*.backup"));
+        Assert.Contains("no follower has copied", shared.Errors, StringComparison.Ordinal);
     }
 
     /// <param name="text">Null to wait until the warning has ended.</param>

@@ -127,6 +127,26 @@ public sealed class LockCommandTests(ITestOutputHelper output)
         Assert.Equal(0, (await first.WaitForEndAsync()).ExitCode);
     }
 
+    [FactOnLinux]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task A_waiting_command_outlasts_an_outage_that_is_longer_than_its_timeout()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        string[] locking = ["lock", "report", "--address", node.Url, "--", "sh", "-c"];
+        await using var first = KevaProcess.Start([.. locking, "echo begun; read line"]);
+        await Eventually.BecomesTrueAsync(() => first.Output.Length > 0, "the first has the lock");
+        await using var second = KevaProcess.Start([.. locking, "echo later"]);
+        await WaitForSessionsAsync(node, 2);
+
+        await node.KillAsync();
+        await Eventually.BecomesTrueAsync(() => second.Errors.Contains("still waiting", StringComparison.Ordinal), "a request has failed");
+        node.Start();
+
+        var end = await second.WaitForEndAsync();
+        Assert.Equal((0, "later\n"), (end.ExitCode, end.Output));
+    }
+
     [FactIfProgram("script")]
     [Trait(Builds.Name, Builds.Both)]
     public async Task Ctrl_C_at_a_terminal_reaches_the_command_once()

@@ -36,6 +36,19 @@ public sealed class RepairPlannerTests
         Assert.Equal(isPreferred, plan.Losses.Any(loss => loss.Group.Length == 0));
     }
 
+    [Theory]
+    [InlineData("a/", false)]
+    [InlineData("a/cache/", true)]
+    public void A_backup_never_replaces_a_group_that_it_has_left_out_and_names_what_else_it_lacks(string leftOut, bool replaces)
+    {
+        var backup = BackupOf("present", isPreferred: false, without: [leftOut]);
+
+        var plan = new RepairPlanner([Survivor(leads: true)]).Plan(backup);
+
+        Assert.Equal(replaces ? SourceKind.Backup : SourceKind.Replica, plan.Sources[1].Kind);
+        Assert.Equal([leftOut], plan.LeftOut);
+    }
+
     [Fact]
     public void The_planner_prefers_a_recovered_node_even_if_an_unrecovered_node_has_a_later_term()
     {
@@ -46,11 +59,12 @@ public sealed class RepairPlannerTests
         Assert.Equal("host1", new RepairPlanner([late, recovered]).Plan(backup: null).Sources[0].Node);
     }
 
-    private static BackupInventory BackupOf(string id, bool isPreferred)
+    private static BackupInventory BackupOf(string id, bool isPreferred, string[]? without = null)
     {
         var description = SampleBackup.Description with
         {
             ClusterId = id,
+            Without = without,
             Main = new LogEntryModel(5, 500),
             Spaces = [new BackupSpace("a/", 1, 5, 500, IsMissing: false), new BackupSpace("gone/", 2, 5, 500, IsMissing: false)],
         };

@@ -11,6 +11,7 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
 {
     private readonly ProgressLine progress = new();
     private long bytesRead;
+    private IReadOnlyList<ClusterFiles> clusters = [];
 
     public BackupDisk Disk { get; } = new(path);
 
@@ -52,6 +53,7 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
         {
             var catalog = await BackupCatalog.ReadAsync(Disk, cancellation);
             Warn(catalog.Unreadable);
+            clusters = catalog.Clusters;
             return catalog;
         }
         catch (UnauthorizedAccessException exception)
@@ -71,7 +73,7 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
     {
         while (true)
         {
-            var point = new MomentFinder(Disk, cluster, OnFrame).Find(moment);
+            var point = Find(cluster, moment);
             Warn(point.Warnings);
             using var builder = new BackupBuilder(Disk, point, progress.Print) { Prefix = prefix };
             try
@@ -113,4 +115,19 @@ internal sealed class DirectoryReader(string path, CancellationToken cancellatio
     public void ClearProgress() => progress.Clear();
 
     public void Dispose() => progress.Dispose();
+
+    private RestorePoint Find(ClusterFiles cluster, RestoreTarget moment)
+    {
+        try
+        {
+            return new MomentFinder(Disk, cluster, OnFrame).Find(moment);
+        }
+        catch (UnrestorableException)
+        {
+            // A restored cluster has a new id, and its past is in the files of the former one.
+            Warn(clusters.Where(other => other.Id != cluster.Id && other.Backups.Any(backup => moment.Includes(backup.Moment)))
+                .Select(other => $"the directory also has the files of another cluster. To try them, write --cluster {other.Id}"));
+            throw;
+        }
+    }
 }

@@ -109,6 +109,32 @@ public sealed class FollowerTests(ITestOutputHelper output)
         Assert.Contains("no follower has copied", shared.Errors, StringComparison.Ordinal);
     }
 
+    [FactOnLinux]
+    public async Task A_follower_replaces_files_that_were_deleted_while_it_ran_or_damaged_while_it_did_not()
+    {
+        await using var followed = await FollowedCluster.StartAsync(output, size: 1);
+        var client = followed.Node.Client;
+        var follower = followed.Follow();
+        await followed.WaitForCopyAsync((await client.SetAsync("first", "1")).Revision);
+
+        Array.ForEach(Directory.GetFiles(followed.Copy, "host1-*"), File.Delete);
+        await followed.WaitForCopyAsync((await client.SetAsync("second", "2")).Revision);
+        await follower.KillAsync();
+        foreach (var file in Directory.GetFiles(followed.Copy, "host1-*"))
+        {
+            var bytes = await File.ReadAllBytesAsync(file);
+            bytes[^30] ^= 1;
+            await File.WriteAllBytesAsync(file, bytes);
+        }
+
+        Assert.Equal(0, (await followed.Follow("--once").WaitForEndAsync()).ExitCode);
+        var (_, keys) = await BuildAsync(followed.Copy, "latest", followed.PathOf("built"));
+        Assert.Equal(("1", "2"), (keys["first"], keys["second"]));
+
+        Assert.Equal(1, (await followed.Follow("--once", "--max-age", "1h", "--after", "false").WaitForEndAsync()).ExitCode);
+        await WaitForWarningAsync(followed.Node, "exit code 1");
+    }
+
     /// <param name="text">Null to wait until the warning has ended.</param>
     private static Task WaitForWarningAsync(NodeUnderTest node, string? text) => Eventually.BecomesTrueAsync(
         async () => (await node.Client.SendAsync(HttpMethod.Get, "/v1/warnings")) is { IsSuccess: true, Text: var warnings }

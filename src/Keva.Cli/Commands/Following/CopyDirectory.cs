@@ -25,6 +25,11 @@ internal static class CopyDirectory
         var directory = OperatingSystem.IsWindows()
             ? Directory.CreateDirectory(path)
             : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        if (File.Exists(Path.Join(path, "node.json")))
+        {
+            throw new IOException($"{path} is the working directory of a node. Name a directory on another machine");
+        }
+
         var marker = Path.Join(path, Marker);
         if (!File.Exists(marker) && directory.EnumerateFiles().Any(file => IsBackupOrChange(file.Name)))
         {

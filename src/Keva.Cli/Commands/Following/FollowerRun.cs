@@ -29,7 +29,7 @@ internal sealed class FollowerRun : IDisposable
     // Each address, with the reason why its last step has failed.
     private readonly ConcurrentDictionary<RemoteBackupFiles, string?> nodes = [];
     private string? clusterId;
-    private volatile string? uploadProblem;
+    private volatile string? lastingProblem;
 
     public FollowerRun(NodeConnection connection, FollowSettings settings)
     {
@@ -39,6 +39,8 @@ internal sealed class FollowerRun : IDisposable
     }
 
     private TimeSpan MaxAge => settings.MaxAge ?? (follower.UsualAge > LeastMaxAge ? follower.UsualAge.Value : LeastMaxAge);
+
+    private string? SlowUpload => upload?.RunningFor > MaxAge ? $"the upload command has run for more than {Describe(MaxAge)}" : null;
 
     private string State => follower.Safe is { } safe
         ? FormattableString.Invariant($"the copy reaches revision {safe.Revision}, and is {Describe(AgeOf(safe)!.Value)} old")
@@ -57,34 +59,12 @@ internal sealed class FollowerRun : IDisposable
     /// <exception cref="IOException">There is no restorable copy, or it is too old, or its upload has failed.</exception>
     public async Task CopyOnceAsync(CancellationToken stop)
     {
-        await ShowWhileAsync(CopyAllAsync(), stop);
-        if (!(AgeOf(follower.Safe) <= MaxAge))
+        lastingProblem = await CatchAsync(() => CopyAndUploadAsync(stop));
+        var refusal = settings.MaxAge is null ? null : await TryReportAsync(stop);
+        if (lastingProblem is not null || refusal is not null)
         {
-            // If the chosen nodes have failed, the others stand in after a while.
-            await Task.Delay(BackupFollower.MaxSilence, stop);
-            await ShowWhileAsync(CopyAllAsync(), stop);
+            throw new IOException(lastingProblem ?? $"the copy is made, but the cluster has not taken its report: {refusal}");
         }
-
-        var safe = follower.Safe ?? throw new IOException("no node has given a complete backup, so the copy may not be restorable");
-        log.Say(State);
-        await (upload?.RunAsync(stop) ?? Task.CompletedTask);
-        if (settings.MaxAge is not null && await TryReportAsync(stop) is { } problem)
-        {
-            throw new IOException($"the copy is made, but the cluster has not taken its report: {problem}");
-        }
-
-        if (AgeOf(safe) > settings.MaxAge)
-        {
-            throw new IOException("the copy is older than --max-age allows");
-        }
-
-        Task CopyAllAsync() => Task.WhenAll(nodes.Keys.Select(node => Task.Run(async () =>
-        {
-            while (await StepAsync(node, stop) == TimeSpan.Zero)
-            {
-                stop.ThrowIfCancellationRequested();
-            }
-        })));
     }
 
     /// <summary>Ends only with an exception.</summary>
@@ -146,6 +126,33 @@ internal sealed class FollowerRun : IDisposable
         }
     }
 
+    private async Task CopyAndUploadAsync(CancellationToken stop)
+    {
+        await ShowWhileAsync(CopyAllAsync(), stop);
+        if (!(AgeOf(follower.Safe) <= MaxAge))
+        {
+            // If the chosen nodes have failed, the others stand in after a while.
+            await Task.Delay(BackupFollower.MaxSilence, stop);
+            await ShowWhileAsync(CopyAllAsync(), stop);
+        }
+
+        var safe = follower.Safe ?? throw new IOException("no node has given a complete backup, so the copy may not be restorable");
+        log.Say(State);
+        await (upload?.RunAsync(stop) ?? Task.CompletedTask);
+        if (AgeOf(safe) > settings.MaxAge)
+        {
+            throw new IOException("the copy is older than --max-age allows");
+        }
+
+        Task CopyAllAsync() => Task.WhenAll(nodes.Keys.Select(node => Task.Run(async () =>
+        {
+            while (await StepAsync(node, stop) == TimeSpan.Zero)
+            {
+                stop.ThrowIfCancellationRequested();
+            }
+        })));
+    }
+
     /// <summary>Returns the new addresses. A discovered address serves only the cluster that has advertised it.</summary>
     private RemoteBackupFiles[] UpdateNodes()
     {
@@ -204,7 +211,7 @@ internal sealed class FollowerRun : IDisposable
         {
             // One failure may be chance, and raises no alert.
             var problem = upload is null ? null : await CatchAsync(() => upload.RunAsync(stop));
-            (uploadProblem, last) = (last is null ? null : problem, problem);
+            (lastingProblem, last) = (last is null ? null : problem, problem);
             log.Note("the upload", problem);
         }
     }
@@ -214,6 +221,7 @@ internal sealed class FollowerRun : IDisposable
         for (var pause = RetryPause; ; pause = ReportPause)
         {
             await Task.Delay(pause, stop);
+            log.Note("the upload's speed", SlowUpload);
             log.Note("the report to the cluster", await TryReportAsync(stop));
         }
     }
@@ -240,7 +248,7 @@ internal sealed class FollowerRun : IDisposable
         var cluster = follower.ClusterId!;
         var age = (upload is null ? follower.Safe : upload.Safe) is { } safe && safe.ClusterId == cluster ? AgeOf(safe) : null;
         var failure = AgeOf(follower.Safe) > MaxAge ? nodes.Values.Max(StringComparer.Ordinal) : null;
-        var problem = (uploadProblem ?? failure) is { } text
+        var problem = (lastingProblem ?? SlowUpload ?? failure) is { } text
             ? TextTruncation.Truncate(PrintableText.Sanitize(text), MaxProblemLength).ToString()
             : null;
 

@@ -12,10 +12,14 @@ internal sealed class Upload(string command, string directory, BackupFollower fo
     private static readonly TimeSpan MaxHold = TimeSpan.FromMinutes(5);
 
     private readonly CommandWatchdog watchdog = new();
+    private readonly Stopwatch run = new();
     private (string ClusterId, long Version)? uploaded;
 
     /// <summary>Null until the command has succeeded.</summary>
     public SafePoint? Safe { get; private set; }
+
+    /// <summary>Zero unless the command runs.</summary>
+    public TimeSpan RunningFor => run.Elapsed;
 
     /// <summary>Runs the command, unless it would find nothing new.</summary>
     /// <exception cref="IOException">The command has failed.</exception>
@@ -44,18 +48,23 @@ internal sealed class Upload(string command, string directory, BackupFollower fo
         (start.WorkingDirectory, start.RedirectStandardInput) = (directory, true);
         try
         {
-            using var run = new UserCommand(start, watchdog);
-            run.Process.StandardInput.Close();
-            await run.WaitAsync(new CommandLimits(stop) { WasCutShort = _ => stop.IsCancellationRequested });
+            run.Start();
+            using var shell = new UserCommand(start, watchdog);
+            shell.Process.StandardInput.Close();
+            await shell.WaitAsync(new CommandLimits(stop) { WasCutShort = _ => stop.IsCancellationRequested });
             stop.ThrowIfCancellationRequested();
-            if (run.Process.ExitCode != 0)
+            if (shell.Process.ExitCode is not 0 and var code)
             {
-                throw new IOException(FormattableString.Invariant($"the upload command has failed with exit code {run.Process.ExitCode}"));
+                throw new IOException(FormattableString.Invariant($"the upload command has failed with exit code {code}"));
             }
         }
         catch (Win32Exception failure)
         {
             throw new IOException($"the upload command cannot be started: {failure.Message}", failure);
+        }
+        finally
+        {
+            run.Reset();
         }
     }
 }

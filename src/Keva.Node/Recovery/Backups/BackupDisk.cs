@@ -14,7 +14,7 @@ internal interface IBackupDisk
     /// <summary>Creates a file that only its owner may read. Fails if the file exists.</summary>
     Stream Create(string name);
 
-    /// <summary>Opens or creates a private file for writing at this position. What the file has beyond it is cut off.</summary>
+    /// <summary>Opens or creates a private file for writing at this position. Cuts a longer file, and fails for a shorter one.</summary>
     Stream Append(string name, long position);
 
     Stream OpenRead(string name);
@@ -56,9 +56,9 @@ internal sealed class BackupDisk(string path) : IBackupDisk
         var file = OpenWrite(name, FileMode.OpenOrCreate);
         try
         {
-            if (file.Length > position)
+            if (file.Length != position)
             {
-                file.SetLength(position);
+                file.SetLength(file.Length > position ? position : throw new IOException($"somebody has deleted or cut {file.Name}"));
             }
 
             file.Position = position;

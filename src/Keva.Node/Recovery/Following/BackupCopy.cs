@@ -6,9 +6,10 @@ namespace Keva.Node.Recovery.Following;
 
 /// <summary>A backup on its way to the follower. It gets its name only when it is durable and checked.</summary>
 /// <param name="resumeAt">How many bytes an earlier attempt has left.</param>
-internal sealed class BackupCopy(BackupName name, long bytes, long resumeAt) : IDisposable
+/// <param name="isPublished">Whether an earlier run has finished the copy, so that it is only checked again.</param>
+internal sealed class BackupCopy(BackupName name, long bytes, long resumeAt, bool isPublished = false) : IDisposable
 {
-    private readonly string unfinished = (name with { Extension = BackupName.Unfinished }).ToString();
+    private readonly string local = (isPublished ? name : name with { Extension = BackupName.Unfinished }).ToString();
     private long length = resumeAt;
     private Stream? file;
     private BackupReader? reader;
@@ -27,7 +28,7 @@ internal sealed class BackupCopy(BackupName name, long bytes, long resumeAt) : I
     {
         if (length < bytes || bytes == 0)
         {
-            length = await download.AppendAsync(name.ToString(), unfinished, length, bytes);
+            length = await download.AppendAsync(name.ToString(), local, length, bytes);
         }
 
         try
@@ -40,18 +41,22 @@ internal sealed class BackupCopy(BackupName name, long bytes, long resumeAt) : I
         catch (BackupException)
         {
             Dispose();
-            download.Disk.Delete(unfinished);
+            download.Disk.Delete(local);
             throw;
         }
 
         Dispose();
-        using (var whole = download.Disk.Append(unfinished, length))
+        if (!isPublished)
         {
-            download.Disk.Sync(whole);
+            using (var whole = download.Disk.Append(local, length))
+            {
+                download.Disk.Sync(whole);
+            }
+
+            download.Disk.Rename(local, name.ToString());
+            download.Disk.SyncName(name.ToString());
         }
 
-        download.Disk.Rename(unfinished, name.ToString());
-        download.Disk.SyncName(name.ToString());
         return await BackupCatalog.ReadBackupAsync(download.Disk, name.ToString(), bytes, download.Cancellation);
     }
 
@@ -66,7 +71,7 @@ internal sealed class BackupCopy(BackupName name, long bytes, long resumeAt) : I
     {
         if (reader is null)
         {
-            file = download.Disk.OpenRead(unfinished);
+            file = download.Disk.OpenRead(local);
             reader = new BackupReader(file, name.ToString());
             await reader.BeginAsync(download.Cancellation);
         }

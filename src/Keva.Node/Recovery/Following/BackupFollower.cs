@@ -118,7 +118,9 @@ internal sealed class BackupFollower(IBackupDisk disk, CopyLimits limits, TimePr
             source = lastAnswers[node] = sources[owner] = sources.GetValueOrDefault(owner) ?? source;
             (source.State, clusterId) = (state, state.ClusterId);
             source.WorkedAt = source.Address is null ? askedAt : source.WorkedAt;
-            return (source, NodeListing.Of(state, askedAt), source == expected && from <= source.Copy.From);
+            return expected is null || expected.State.Node == state.Node
+                ? (source, NodeListing.Of(state, askedAt), source == expected && from <= source.Copy.From)
+                : throw new IOException("another node answers here than before. Behind a balancer, the follower must stay with one node");
         }
     }
 

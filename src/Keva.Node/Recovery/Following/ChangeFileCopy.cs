@@ -9,7 +9,7 @@ namespace Keva.Node.Recovery.Following;
 internal sealed class ChangeFileCopy(ChangeFileName name, long length)
 {
     private (long Length, UInt128 Hash) verified;
-    private bool isChecked = name.IsFinished;
+    private bool isChecked;
 
     /// <summary>The name of the local file.</summary>
     public ChangeFileName Name { get; private set; } = name;
@@ -23,15 +23,18 @@ internal sealed class ChangeFileCopy(ChangeFileName name, long length)
     public string? Damage { get; private set; }
 
     /// <summary>Whether the copy has all that the node has listed.</summary>
-    public bool Has(long bytes) => IsWhole || (isChecked && Length >= bytes);
+    public bool Has(long bytes) => isChecked && (IsWhole || Length >= bytes);
 
-    public bool Needs(ChangeFileName original, long bytes) => Damage is null && !IsWhole && (original.IsFinished || !Has(bytes));
+    /// <param name="isLive">Whether the latest state needs the file. Then even a whole copy is checked once after each start.</param>
+    public bool Needs(ChangeFileName original, long bytes, bool isLive) =>
+        Damage is null && (IsWhole ? isLive && !isChecked : original.IsFinished || !Has(bytes));
 
     public async Task ContinueAsync(Download download, ChangeFileName original, long bytes)
     {
         // After a crash, the end of the local file may be anything.
         if (!isChecked && Length > 0)
         {
+            IsWhole = false;
             TryVerify(download.Disk);
             CutToVerified(download.Disk);
         }

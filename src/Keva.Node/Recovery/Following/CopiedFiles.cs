@@ -18,6 +18,9 @@ internal sealed class CopiedFiles(IBackupDisk disk, CopyLimits limits)
 {
     public Dictionary<BackupName, StoredBackup> Backups { get; } = [];
 
+    /// <summary>The backups from an earlier run. The copy does not count on them until they are read again.</summary>
+    public HashSet<BackupName> Unchecked { get; } = [];
+
     /// <summary>The backups on their way, each with the bytes that have arrived.</summary>
     public Dictionary<BackupName, long> Unfinished { get; } = [];
 
@@ -40,10 +43,22 @@ internal sealed class CopiedFiles(IBackupDisk disk, CopyLimits limits)
             else if (await TryReadAsync(disk, name, bytes, cancellation) is { } backup)
             {
                 copied.Backups[name] = backup;
+                copied.Unchecked.Add(name);
             }
         }
 
         return copied;
+    }
+
+    /// <summary>Forgets the files that somebody else has deleted or cut, so that they are copied again. Returns their names.</summary>
+    public List<string> ForgetLost(string owner)
+    {
+        var present = disk.List(owner).ToDictionary(file => file.Name, file => file.Bytes, StringComparer.Ordinal);
+        var backups = Backups.Where(backup => present.GetValueOrDefault(backup.Key.ToString()) < backup.Value.Bytes).ToList();
+        var changes = Changes.Where(file => present.GetValueOrDefault(file.Value.Name.ToString()) < file.Value.Length).ToList();
+        backups.ForEach(backup => Backups.Remove(backup.Key));
+        changes.ForEach(file => Changes.Remove(file.Key));
+        return [.. backups.Select(backup => backup.Key.ToString()), .. changes.Select(file => file.Value.Name.ToString())];
     }
 
     /// <summary>The last backup that this change file continues; null if there is none.</summary>
@@ -73,6 +88,7 @@ internal sealed class CopiedFiles(IBackupDisk disk, CopyLimits limits)
         {
             Delete(name.ToString());
             Backups.Remove(name);
+            Unchecked.Remove(name);
         }
 
         foreach (var file in ChangeRetention.Plan(Renumbered(), wantedBytes: 1, limits.MaxChangeBytes, disk.FindFreeBytes()).Expired)

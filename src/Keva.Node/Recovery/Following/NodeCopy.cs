@@ -17,6 +17,7 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
 {
     private static readonly TimeSpan TurnTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxListingAge = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan InventoryInterval = TimeSpan.FromSeconds(5);
 
     private readonly byte[] buffer = new byte[BackupFiles.MaxChunkBytes];
 
@@ -25,6 +26,7 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
     private readonly Dictionary<BackupName, string> damaged = [];
     private NodeListing? listing;
     private long listedAllAt;
+    private long inventoryAt = clock.GetTimestamp();
     private BackupCopy? incoming;
     private bool needsTidying = true;
 
@@ -52,6 +54,7 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
     /// <param name="withHistory">Whether to copy older files, too.</param>
     public async Task<bool> StepAsync(IBackupFiles source, NodeListing recent, bool withHistory, CancellationToken cancellation)
     {
+        ForgetLostFiles(BackupFiles.OwnerOf(recent.State));
         listing = await ListAsync(source, recent, cancellation);
         var hasMore = await TakeTurnAsync(source, download => CopyChangesAsync(download, IsLive), cancellation);
         NoteSafe();
@@ -84,7 +87,10 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
             files.Unfinished.Remove(abandoned);
         }
 
-        var live = listing.Files.Changes.Keys.Where(IsLive).Select(file => (file.Chain, file.Number)).ToHashSet();
+        var coming = MissingBackups(withHistory: true).Select(name => name.Number).ToHashSet();
+        var live = listing.Files.Changes.Keys.Where(file => IsLive(file) || coming.Contains(file.Backup))
+            .Select(file => (file.Chain, file.Number))
+            .ToHashSet();
         var interval = TimeSpan.FromSeconds(Math.Clamp(listing.State.IntervalSeconds, 1, int.MaxValue));
         unwanted.UnionWith(files.Prune(interval, Base, file => live.Contains((file.Chain, file.Number))));
         (Backups, needsTidying) = (files.Backups.Count, false);
@@ -96,6 +102,24 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
 
     private bool IsWanted(ChangeFileName file) =>
         !unwanted.Contains(file.ToString()) && files.FindBackupOf(file) is not null && files.HasRoomFor(listing!.Files.Changes[file]);
+
+    private void ForgetLostFiles(string owner)
+    {
+        if (clock.GetElapsedTime(inventoryAt) < InventoryInterval)
+        {
+            return;
+        }
+
+        if (files.ForgetLost(owner) is [var first, ..] lost)
+        {
+            log(FormattableString.Invariant($"the copy has lost {lost.Count} files, such as {first}; copying what the node has"));
+            (Safe, Backups) = (null, files.Backups.Count);
+        }
+
+        inventoryAt = clock.GetTimestamp();
+    }
+
+    private bool IsChecked(BackupName name) => files.Backups.ContainsKey(name) && !files.Unchecked.Contains(name);
 
     private async Task<NodeListing> ListAsync(IBackupFiles source, NodeListing recent, CancellationToken cancellation)
     {
@@ -118,7 +142,7 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
     }
 
     private BackupName? FindBase(NodeListing node) =>
-        node.Files.Backups.Keys.Where(name => name.IsComplete && files.Backups.ContainsKey(name)).MaxBy(name => name.Number);
+        node.Files.Backups.Keys.Where(name => name.IsComplete && IsChecked(name)).MaxBy(name => name.Number);
 
     /// <summary>Returns whether more is waiting.</summary>
     private async Task<bool> TakeTurnAsync(IBackupFiles source, Func<Download, Task<bool>> copy, CancellationToken cancellation)
@@ -147,7 +171,7 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
         foreach (var (name, bytes) in listing!.Files.Changes.OrderBy(file => (IsLive(file.Key) ? 0 : -file.Key.Backup, file.Key.Number)))
         {
             var copy = files.Changes.GetValueOrDefault((name.Chain, name.Number));
-            if (copy?.Needs(name, bytes) == false || bytes == 0 || !isWanted(name))
+            if (copy?.Needs(name, bytes, IsLive(name)) == false || bytes == 0 || !isWanted(name))
             {
                 continue;
             }
@@ -172,8 +196,10 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
             if (incoming?.Name != name)
             {
                 incoming?.Dispose();
-                var length = disk.List(unfinished.ToString()).Sum(file => file.Bytes);
-                incoming = new BackupCopy(name, listing!.Files.Backups[name], files.Unfinished[unfinished] = length);
+                var bytes = listing!.Files.Backups[name];
+                incoming = files.Backups.TryGetValue(name, out var earlier)
+                    ? new BackupCopy(name, bytes, earlier.Bytes, isPublished: true)
+                    : new BackupCopy(name, bytes, files.Unfinished[unfinished] = disk.List(unfinished.ToString()).Sum(file => file.Bytes));
             }
 
             try
@@ -183,16 +209,26 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
                     return true;
                 }
 
+                log($"{(files.Backups.ContainsKey(name) ? "checked" : "copied")} {name} ({SizeText.Short(backup.Bytes)})");
+                files.Unchecked.Remove(name);
                 (files.Backups[name], needsTidying, Version) = (backup, true, Version + 1);
                 (Base, Backups) = (FindBase(listing!), files.Backups.Count);
-                log($"copied {name} ({SizeText.Short(backup.Bytes)})");
+            }
+            catch (BackupException damage) when (incoming.IsResumed)
+            {
+                log($"{damage.Message.TrimEnd('.')}; copying it again");
+                files.Backups.Remove(name);
             }
             catch (BackupException damage)
             {
-                if (!incoming.IsResumed)
-                {
-                    damaged[name] = damage.Message;
-                }
+                damaged[name] = damage.Message;
+            }
+            catch (IOException)
+            {
+                // The next attempt continues from what the disk really has.
+                incoming.Dispose();
+                incoming = null;
+                throw;
             }
 
             files.Unfinished.Remove(unfinished);
@@ -207,13 +243,19 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
         return false;
     }
 
+    /// <summary>The backups to copy, or to check again.</summary>
+    private BackupName[] MissingBackups(bool withHistory) =>
+    [
+        .. listing!.Files.Backups.Keys
+            .Where(name => name.Extension != BackupName.Unfinished && !IsChecked(name))
+            .Where(name => !damaged.ContainsKey(name) && !unwanted.Contains(name.ToString()))
+            .Where(name => name.Number > (Base?.Number ?? 0)
+                || (withHistory && !files.Backups.ContainsKey(name) && files.HasRoomFor(name))),
+    ];
+
     private BackupName? ChooseBackup(bool withHistory)
     {
-        var missing = listing!.Files.Backups.Keys
-            .Where(name => name.Extension != BackupName.Unfinished && !files.Backups.ContainsKey(name))
-            .Where(name => !damaged.ContainsKey(name) && !unwanted.Contains(name.ToString()))
-            .Where(name => name.Number > (Base?.Number ?? 0) || (withHistory && files.HasRoomFor(name)))
-            .ToArray();
+        var missing = MissingBackups(withHistory);
 
         // On a slow link, the follower would never finish a backup if each newer one displaced it.
         return incoming?.Name is { } begun && missing.Contains(begun) && begun.Number > (Base?.Number ?? 0)
@@ -249,7 +291,7 @@ internal sealed class NodeCopy(CopiedFiles files, IBackupDisk disk, TimeProvider
     /// <summary>Whether the copy has a backup of the chain, and all files from that backup to the one that the node has named.</summary>
     private bool HasChain(SavedChangesModel saved)
     {
-        if (files.FindBackupOf(saved.Chain, saved.File) is not { } backup)
+        if (files.FindBackupOf(saved.Chain, saved.File) is not { } backup || !IsChecked(backup))
         {
             return false;
         }

@@ -49,7 +49,11 @@ internal sealed class TimeJudge(
             {
                 var target = new RestoreTarget(Time: reading.Time);
                 var point = judge.TryFind(files, target);
-                var isRestored = point is not null && judge.TryFind(judge.Files, target) is not null;
+
+                // If a clock has jumped over the time, chains may contradict each other. The healthy chain alone must still have it.
+                var isRestored = clocks.WasJumpedOver(reading)
+                    ? judge.TryFind(files with { Backups = [.. chain] }, target) is not null
+                    : point is not null && judge.TryFind(judge.Files, target) is not null;
                 Require(
                     isRestored || reading.Time < begun || clocks.IsNearWrongClock(reading),
                     "backups: a healthy cluster leaves no gap",

@@ -45,6 +45,8 @@ internal sealed class WriterClocks
             .Where(other => other.Writer == (writer ?? other.Writer) && (other.At - reading.At).Duration() > Resolution);
     }
 
+    public bool WasJumpedOver(ClockReading reading) => steps.Exists(step => step.From.Time < reading.Time && reading.Time < step.To);
+
     /// <summary>Whether a wrong clock has shown a time close to this one.</summary>
     public bool IsNearWrongClock(ClockReading reading) =>
         Readings.Exists(other => !other.IsRight && (other.Time - reading.Time).Duration() < TimeSpan.FromSeconds(3));

@@ -42,6 +42,8 @@ internal sealed record BackupSchedule(BackupSettings Settings)
 
     private bool IsRetrying => RetryDelay > TimeSpan.Zero;
 
+    private bool HasWritten { get; init; }
+
     private TimeSpan Interval => Settings.Interval;
 
     public bool IsListingDue(TimeSpan now) => !HasListing && now >= RetryAt;
@@ -98,7 +100,7 @@ internal sealed record BackupSchedule(BackupSettings Settings)
 
     /// <param name="begun">When the backup began. Its age counts from then.</param>
     public BackupSchedule OnWritten(BackupName name, TimeSpan begun) => name.IsComplete
-        ? this with { LastComplete = (name, begun), RetryDelay = TimeSpan.Zero, Problem = null }
+        ? this with { LastComplete = (name, begun), HasWritten = true, RetryDelay = TimeSpan.Zero, Problem = null }
         : this with { LastPartialAt = begun };
 
     /// <param name="isTransient">Whether an election or a restart can cause the failure. The node then warns only if a retry fails.</param>
@@ -108,8 +110,10 @@ internal sealed record BackupSchedule(BackupSettings Settings)
         return this with { RetryAt = now + delay, RetryDelay = delay, Problem = isTransient && !IsRetrying ? null : problem };
     }
 
-    public SavedBackupModel? SavedAt(TimeSpan now) =>
-        LastComplete is { } last ? new SavedBackupModel(last.Name.ToString(), (long)Math.Ceiling((now - last.At).TotalMilliseconds)) : null;
+    /// <summary>Only the wall clock dates a backup from before the start. With changes, a better backup follows at once.</summary>
+    public SavedBackupModel? SavedAt(TimeSpan now) => LastComplete is { } last && (HasWritten || !Settings.Changes)
+        ? new SavedBackupModel(last.Name.ToString(), (long)Math.Ceiling((now - last.At).TotalMilliseconds))
+        : null;
 
     public BackupStatusModel StatusAt(TimeSpan now)
     {

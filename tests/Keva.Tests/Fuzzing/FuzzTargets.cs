@@ -29,5 +29,6 @@ internal static class FuzzTargets
         .. CertificateTargets.All(),
         .. BackupTargets.All(),
         .. ChangeTargets.All(),
+        .. FollowerTargets.All(),
     ];
 }

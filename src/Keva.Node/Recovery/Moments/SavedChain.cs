@@ -67,7 +67,10 @@ internal sealed class SavedChain(IBackupDisk disk, ClusterFiles cluster, StoredB
     {
         using var reader = new ChainReader(disk, cluster, start);
         var point = new RestorePoint(cluster, start, start.Moment, Frames: 0);
-        var state = new SavedState(point, start.Description.TakenAt, IsVague: start.Description.Chain is null);
+
+        // The clock may have been set back while the backup was being opened.
+        var begun = start.Description.TakenAt < start.Moment.Time ? start.Description.TakenAt : start.Moment.Time;
+        var state = new SavedState(point, begun, IsVague: start.Description.Chain is null);
         var hasProofs = false;
         while (reader.Read() is { } frame)
         {

@@ -46,6 +46,35 @@ internal static class Rollbacks
         var comparesNodes = !needsOneClock && earlier.Max(EndOf) + MaxSkew is var end && end < begun && end < chain.End.Moment.Time;
         return earlier.Exists(other => (comparesNodes || other.Node == chain.Node)
             && other.End.Moment.Time < begun && other.End.Moment.Revision > chain.First.Moment.Revision
-            && (comparesNodes || other.First.Description.Chain is not null));
+            && (comparesNodes || other.First.Description.Chain is not null)
+            && (other.Node == chain.Node || !RanBeside(other, chain.First.Moment)));
     }
+
+    /// <summary>
+    /// Whether the chain only seems to end before the moment, because its clock was set back. Without that step, the chain has the moment's
+    /// revision at the moment's time.
+    /// </summary>
+    private static bool RanBeside(SavedChain chain, Moment moment)
+    {
+        foreach (var start in chain.Backups.Where(backup => backup.Moment.Revision <= moment.Revision).TakeLast(2))
+        {
+            var setBack = TimeSpan.Zero;
+            SavedState? last = null;
+            foreach (var state in chain.Read(start).TakeWhile(state => state.Moment.Revision <= moment.Revision))
+            {
+                var step = state.CurrentUntil - state.Next?.Time;
+                (setBack, last) = (step >= MaxSkew ? step.Value : setBack, state);
+            }
+
+            var time = moment.Time - setBack;
+            if (last is { Next: { } next } && time <= next.Time + MaxSkew && time >= Min(last.Moment.Time, next.Time) - MaxSkew)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static DateTimeOffset Min(DateTimeOffset one, DateTimeOffset other) => one < other ? one : other;
 }

@@ -76,6 +76,27 @@ public sealed class RestoreProofTests : IDisposable
         Assert.Equal([3, 3], await OffersAsync(new RestoreTarget(3)));
     }
 
+    [Theory]
+    [InlineData(20, 0)]
+    [InlineData(3600, 0)]
+    [InlineData(20, 60)]
+    [InlineData(3600, 60)]
+    public async Task A_clock_that_was_set_back_is_no_rollback_and_hides_none(int setBack, int rolledBackAfter)
+    {
+        var chain = Begin().Work(5);
+        chain.Now -= TimeSpan.FromSeconds(setBack);
+        chain.Work(10);
+        var other = new SampleChain(directory.Path, "host2", chain: 9) { HasProofs = true, Now = Start.AddSeconds(rolledBackAfter) };
+        other.Work(10).BackUp();
+        other.Work(2);
+
+        List<long> latest = rolledBackAfter > 0
+            ? await OffersAsync(RestoreTarget.Latest)
+            : [(await FindAsync(directory.Path, RestoreTarget.Latest)).Moment.Revision];
+
+        Assert.Equal(rolledBackAfter > 0 ? [15, 12] : [15], latest);
+    }
+
     [Fact]
     public async Task A_node_with_a_slow_clock_makes_a_time_ambiguous_but_no_revision()
     {

@@ -18,7 +18,8 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
 {
     private const string Section = "Keva";
 
-    private static readonly string[] Settings = ["Addresses", "Token", "TokenFile", "AuthorityFile", "Timeout", "DiscoverMembers"];
+    private static readonly string[] Settings =
+        ["Addresses", "Token", "TokenFile", "AuthorityFile", "Timeout", "DiscoverMembers", "MaxRequestsInFlight"];
 
     /// <summary>The settings in the client's section that the client does not know. Subsections may belong to other clients.</summary>
     public static IEnumerable<string> UnknownSettings(IConfiguration configuration, string? name) => configuration
@@ -67,6 +68,11 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
             options.Timeout = ReadDuration(section + ":Timeout", timeout);
         }
 
+        if (configuration[section + ":MaxRequestsInFlight"] is { Length: > 0 } limit)
+        {
+            options.MaxRequestsInFlight = ReadNumber(section + ":MaxRequestsInFlight", limit);
+        }
+
         var discovers = section + ":DiscoverMembers";
         options.DiscoverMembers = ReadSwitch(discovers, configuration[discovers]) ?? options.DiscoverMembers;
     }
@@ -88,6 +94,10 @@ internal sealed class ClientOptionsSetup(IServiceProvider services)
     private static string SectionOf(string? name) => string.IsNullOrEmpty(name) ? Section : $"{Section}:{name}";
 
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
+
+    private static int ReadNumber(string name, string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number)
+        ? number
+        : throw new OptionsValidationException(name, typeof(KevaClientOptions), [$"{name} is a whole number, not '{text}'."]);
 
     /// <summary>
     /// Reads a duration in the format of <see cref="TimeSpan"/>, but refuses a bare number. .NET would read that number as days, which

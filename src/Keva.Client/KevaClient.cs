@@ -404,6 +404,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         connections = new NodeConnections(settings, logger, runtime);
         var nodes = new KnownNodes(settings.Nodes, connections, options.DiscoverMembers, resolves: true) { Log = new FailoverLog(logger) };
         var leaders = nodes.Members is { } members ? new LeaderDiscovery(nodes.Ring, members, connections, runtime.Clock) : null;
-        return new Requester(nodes, connections, settings.Timeout, leaders) { Log = new SessionLog(logger) };
+        return new Requester(nodes, connections, settings.Timeout, leaders)
+        {
+            Log = new SessionLog(logger),
+            Limits = new RequestLimits(options.MaxRequestsInFlight, runtime.Clock),
+        };
     }
 }

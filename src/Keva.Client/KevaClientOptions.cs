@@ -20,6 +20,8 @@ public sealed class KevaClientOptions
     /// <summary>The address of a node on this machine. It is used if neither the options nor the environment contain an address.</summary>
     public const string DefaultAddress = "http://127.0.0.1:3800";
 
+    private const int DefaultMaxRequestsInFlight = 64;
+
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>
@@ -58,6 +60,12 @@ public sealed class KevaClientOptions
     public TimeSpan Timeout { get; set; } = DefaultTimeout;
 
     /// <summary>
+    /// How many requests for keys a burst of calls may have in flight. Further calls wait in the client, within their
+    /// <see cref="Timeout"/>. Calls of another kind, or in another top folder, have a reserve of half as many places. The default is 64.
+    /// </summary>
+    public int MaxRequestsInFlight { get; set; } = DefaultMaxRequestsInFlight;
+
+    /// <summary>
     /// Creates the logger of the client. The client logs when the node that it is using stops answering, when it finds a node that answers,
     /// and when it loses a session or a lock. Null means no log. With dependency injection, the default is the application's logger
     /// factory.
@@ -82,5 +90,6 @@ public sealed class KevaClientOptions
     {
         (Addresses, Token, TokenFile, AuthorityFile) = (null, null, null, null);
         (Timeout, LoggerFactory, Handler, DiscoverMembers) = (DefaultTimeout, null, null, true);
+        MaxRequestsInFlight = DefaultMaxRequestsInFlight;
     }
 }

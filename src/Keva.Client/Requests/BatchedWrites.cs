@@ -179,7 +179,8 @@ internal sealed class BatchedWrites
         return writes.Count > 0;
     }
 
-    private Task<long> SendSingleAsync(WaitingWrite write) => keys.SetAsync(write.Key, write.Value, write.TimeToLive, write.Cancellation);
+    private Task<long> SendSingleAsync(WaitingWrite write) =>
+        keys.SetAsync(write.Key, write.Value, write.TimeToLive, write.Cancellation, write.Began);
 
     private ReadOnlyMemory<byte> BodyFor(List<WaitingWrite> writes, string firstKey)
     {

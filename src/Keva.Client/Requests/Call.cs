@@ -11,6 +11,7 @@ internal sealed class Call
     private const int MaxDoublings = 10;
 
     private static readonly TimeSpan MaxTimeLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxTimer = TimeSpan.FromDays(49);
     private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(500);
 
@@ -19,8 +20,9 @@ internal sealed class Call
 
     private readonly TimeSpan timeout;
     private readonly IdempotencyKeySource numbering;
-    private readonly ReadOnlyMemory<byte>? wholeBody;
-    private readonly NodeFailure? heldUpBy;
+    private ReadOnlyMemory<byte>? firstBody;
+    private NodeFailure? heldUpBy;
+    private bool hasWaited;
 
     /// <summary>A failure after which the write may have happened, or may still happen. Only a success ends that doubt.</summary>
     private NodeFailure? doubt;
@@ -31,24 +33,45 @@ internal sealed class Call
     private int timeouts;
     private int pauses;
 
-    /// <param name="heldUpBy">If the call has waited behind other calls: the refusal that has held them up.</param>
-    public Call(NodeRequest request, TimeSpan timeout, IdempotencyKeySource numbering, NodeFailure? heldUpBy = null)
+    public Call(NodeRequest request, TimeSpan timeout, IdempotencyKeySource numbering)
     {
-        (this.timeout, this.numbering, wholeBody, this.heldUpBy) = (timeout, numbering, request.Body, heldUpBy);
+        (this.timeout, this.numbering) = (timeout, numbering);
         Request = request.NeedsIdempotencyKey ? request with { Idempotency = numbering.Next() } : request;
     }
 
     /// <summary>The request for the next attempt.</summary>
     public NodeRequest Request { get; private set; }
 
+    /// <summary>The timestamp at which the application called the client.</summary>
+    public long Began { get; init; }
+
+    /// <summary>The failure of the latest attempt; null before the first one.</summary>
+    public NodeFailure? LastFailure { get; private set; }
+
+    /// <summary>Whether the cluster may have refused the latest attempt for lack of room for idempotency records.</summary>
+    public bool WasBusy => LastFailure?.Error.Code == "busy";
+
     public TimeSpan TotalTime => timeout + Request.Wait;
 
     /// <summary>The first attempt gets only a part of the timeout, so that there is time left to ask another node.</summary>
     public TimeSpan FirstTimeLimit => Min(timeout / 3, MaxFirstTimeLimit);
 
+    /// <summary>Fits a wait into the range of a timer.</summary>
+    public static TimeSpan ForTimer(TimeSpan wait) => Min(wait, MaxTimer);
+
+    /// <summary>The call has waited behind other calls.</summary>
+    /// <param name="refusal">The refusal that may have held them up.</param>
+    public void OnWaited(NodeFailure? refusal) => (hasWaited, heldUpBy) = (true, refusal ?? heldUpBy);
+
     /// <summary>Whether an attempt with this much time is worth sending.</summary>
     public bool IsFair(TimeSpan left)
     {
+        // In an overload, all calls would leave at their last moment. Each would then time out, and cost a connection.
+        if (hasWaited && left < FirstTimeLimit / 3)
+        {
+            return false;
+        }
+
         if ((doubt ?? reason ?? heldUpBy) is null)
         {
             return left > TimeSpan.Zero;
@@ -58,6 +81,9 @@ internal sealed class Call
         var isCertain = Request.IsWrite && doubt is null;
         return left >= (isCertain ? Min(timeout / 5, RoundTrip) + (slowestFailure * 1.5) : Min(timeout / 20, MinBackoff));
     }
+
+    /// <summary>Whether the wait behind other calls has left an attempt less time than a healthy node may need.</summary>
+    public bool IsCutShort(TimeSpan left) => hasWaited && left < FirstTimeLimit;
 
     /// <summary>A silent node may be only busy with a large value. So each attempt that has timed out doubles the limit.</summary>
     public TimeSpan TimeLimit(TimeSpan left) => Min(left, Request.Wait + Min(Doubled(FirstTimeLimit, timeouts), MaxTimeLimit));
@@ -71,22 +97,38 @@ internal sealed class Call
         return Min(backoff, Min(left, timeout / 10));
     }
 
+    /// <summary>Completes the request just before it leaves. Returns false if all its callers have cancelled.</summary>
+    public bool TryPrepareAttempt()
+    {
+        if ((hasWaited || LastFailure is not null ? Request.ForRetry() : Request) is not { } next)
+        {
+            return false;
+        }
+
+        firstBody ??= next.Body;
+        Request = next.NeedsIdempotencyKey && numbering.TakeAnswered(WasBusy) is { } answered ? next with { Answered = answered } : next;
+        return true;
+    }
+
     public void OnAnswer()
     {
         if (doubt is null && Request is { NeedsIdempotencyKey: true, Idempotency: { } number })
         {
-            numbering.MarkAnswered(number);
+            numbering.MarkAnswered(number.Key);
         }
     }
 
     public Verdict OnFailure(NodeFailure failure)
     {
         var error = failure.Error;
+        LastFailure = failure;
+        numbering.Return(error.IsTransient ? Request.Answered : null);
+        Request = Request with { Answered = null, FollowsUnavailable = failure.IsUnavailable };
         if (error.Code == "idempotency_key_reused" && (doubt ?? reason) is not null && Request.WithoutCancelled is not null)
         {
             // This retry left out cancelled writes, but the cluster has already applied an earlier attempt that contained them. For the
             // original body, the cluster returns the stored result and writes nothing.
-            Request = Request with { Body = wholeBody, WithoutCancelled = null };
+            Request = Request with { Body = firstBody, WithoutCancelled = null };
             return Verdict.Resend;
         }
 
@@ -102,22 +144,6 @@ internal sealed class Call
         var isFinal = !error.IsTransient || (error.Code == "store_full" && doubt is null);
         reason = isFinal ? failure : failure.OrBetter(reason);
         return isFinal ? Verdict.GiveUp : Verdict.FailOver;
-    }
-
-    /// <summary>Returns false if nothing is left to send, because all callers have cancelled.</summary>
-    public bool TryPrepareRetry(NodeFailure failure)
-    {
-        if (Request.ForRetry() is not { } retry)
-        {
-            return false;
-        }
-
-        Request = retry with
-        {
-            Idempotency = failure.Error.Code == "busy" && retry.Idempotency is { } key ? numbering.WithAnswered(key) : retry.Idempotency,
-            FollowsUnavailable = failure.IsUnavailable,
-        };
-        return true;
     }
 
     /// <summary>The error for the caller. A refusal promises that nothing has happened, so a doubt outranks every refusal.</summary>

@@ -49,6 +49,7 @@ internal sealed record ClientSettings(
     public static ClientSettings Resolve(KevaClientOptions options, Func<string, string?> variable)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.MaxRequestsInFlight);
         var nodes = NodeAddresses.Read(options.Addresses ?? DefaultAddressesOf(options, variable));
         var (token, tokenFile) = FindToken(options, variable);
         var settings = new ClientSettings(nodes, token, Authorities: null, options.Timeout, options.Handler) { TokenFile = tokenFile };

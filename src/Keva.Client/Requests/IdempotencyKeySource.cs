@@ -17,38 +17,36 @@ internal sealed class IdempotencyKeySource(ClientRuntime runtime)
     /// </summary>
     private const int AnsweredBatchSize = 64;
 
+    /// <summary>A node ignores further keys in one report.</summary>
+    private const int MaxReported = 128;
+
     private readonly string client = runtime.NewGuid().ToString("N");
     private readonly ConcurrentQueue<string> answered = new();
     private long last;
     private int answeredCount;
 
-    public IdempotencyToken Next()
-    {
-        var key = string.Create(CultureInfo.InvariantCulture, $"{client}.{Interlocked.Increment(ref last)}");
-        return new IdempotencyToken(key, Volatile.Read(ref answeredCount) < AnsweredBatchSize ? null : TakeAnswered());
-    }
+    public IdempotencyToken Next() => new(string.Create(CultureInfo.InvariantCulture, $"{client}.{Interlocked.Increment(ref last)}"));
 
     /// <summary>
     /// Notes that the cluster may drop the result of this write. Call this only if every attempt at the write was answered.
     /// </summary>
-    public void MarkAnswered(IdempotencyToken write)
+    public void MarkAnswered(string key)
     {
-        answered.Enqueue(write.Key);
+        answered.Enqueue(key);
         Interlocked.Increment(ref answeredCount);
     }
 
-    /// <summary>
-    /// Call this before a retry if the cluster had no capacity for the write's idempotency record. Many of the records may belong to this
-    /// client's answered writes. To free those records, the retry reports those writes immediately, even if fewer than
-    /// <see cref="AnsweredBatchSize"/> have been collected.
-    /// </summary>
-    public IdempotencyToken WithAnswered(IdempotencyToken write) =>
-        write.Answered is null ? write with { Answered = TakeAnswered() } : write;
-
-    private string? TakeAnswered()
+    /// <summary>Returns the report for a request that is about to leave; null if too few writes were answered.</summary>
+    /// <param name="isUrgent">Whether the cluster had no capacity for a record. Many of its records may belong to this client.</param>
+    public string? TakeAnswered(bool isUrgent)
     {
-        var taken = new List<string>(AnsweredBatchSize);
-        while (taken.Count < AnsweredBatchSize && answered.TryDequeue(out var next))
+        if (Volatile.Read(ref answeredCount) < (isUrgent ? 1 : AnsweredBatchSize))
+        {
+            return null;
+        }
+
+        var taken = new List<string>(MaxReported);
+        while (taken.Count < MaxReported && answered.TryDequeue(out var next))
         {
             taken.Add(next);
         }
@@ -56,4 +54,7 @@ internal sealed class IdempotencyKeySource(ClientRuntime runtime)
         Interlocked.Add(ref answeredCount, -taken.Count);
         return taken.Count == 0 ? null : string.Join(',', taken);
     }
+
+    /// <summary>Takes back a report that may not have reached the cluster.</summary>
+    public void Return(string? report) => Array.ForEach(report?.Split(',') ?? [], MarkAnswered);
 }

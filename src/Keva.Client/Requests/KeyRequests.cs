@@ -58,8 +58,9 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
         return KevaJson.Read(answer.Body.Span, KevaJson.Default.DeletedMessage).Deleted;
     }
 
-    public async Task<long> SetAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl, CancellationToken cancellation) =>
-        ParseRevision(await requester.AskAsync(Set(key, value, ttl), cancellation).ConfigureAwait(false));
+    public async Task<long> SetAsync(
+        string key, ReadOnlyMemory<byte> value, TimeSpan? ttl, CancellationToken cancellation, long? began = null) =>
+        ParseRevision(await requester.AskAsync(Set(key, value, ttl) with { Began = began }, cancellation).ConfigureAwait(false));
 
     public async Task<long?> TrySetAsync(
         string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl, CancellationToken cancellation)

@@ -10,7 +10,8 @@ internal static class ListRequests
     public static async Task<KevaPage> ReadAsync(Requester requester, KevaRange range, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(range);
-        var answer = await requester.AskAsync(new NodeRequest("list", HttpMethod.Get, PathOf(range)), cancellation).ConfigureAwait(false);
+        var request = new NodeRequest("list", HttpMethod.Get, PathOf(range)) { Prefix = range.Prefix };
+        var answer = await requester.AskAsync(request, cancellation).ConfigureAwait(false);
         var page = KevaJson.Read(answer.Body.Span, KevaJson.Default.PageMessage);
         return new KevaPage([.. page.Keys.Select(ToKey)], page.Prefixes ?? [], page.Next, page.Revision)
         {

@@ -88,10 +88,11 @@ internal sealed class NodeMessage : HttpRequestMessage
         if (request.Idempotency is { } number)
         {
             headers.TryAddWithoutValidation("Idempotency-Key", number.Key);
-            if (number.Answered is { } answered)
-            {
-                headers.TryAddWithoutValidation("Idempotency-Answered", answered);
-            }
+        }
+
+        if (request.Answered is { } answered)
+        {
+            headers.TryAddWithoutValidation("Idempotency-Answered", answered);
         }
     }
 

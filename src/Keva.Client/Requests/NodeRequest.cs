@@ -15,6 +15,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>The key, or the first of several keys, if the leader of the key's group should get the request.</summary>
     public string? Key { get; init; }
 
+    /// <summary>For a list: the prefix of its keys.</summary>
+    public string? Prefix { get; init; }
+
     /// <summary>For a batch of one group's keys: the group in which the client expects all keys.</summary>
     public KeyGroup? Group { get; init; }
 
@@ -77,6 +80,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// The idempotency key that makes a write safe to retry. It is set when a write with <see cref="NeedsIdempotencyKey"/> is sent.
     /// </summary>
     public IdempotencyToken? Idempotency { get; init; }
+
+    /// <summary>The idempotency keys of earlier writes whose results the cluster may drop, separated by commas.</summary>
+    public string? Answered { get; init; }
 
     /// <summary>Whether the previous attempt has reached a node that cannot serve.</summary>
     public bool FollowsUnavailable { get; init; }

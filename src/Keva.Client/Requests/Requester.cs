@@ -18,16 +18,20 @@ internal sealed record Requester
 
     private readonly NodeConnections connections;
     private readonly IdempotencyKeySource idempotencyKeys;
-    private readonly AttemptRunner attempts;
 
     public Requester(KnownNodes nodes, NodeConnections connections, TimeSpan timeout, LeaderDiscovery? leaders = null)
     {
         (Nodes, this.connections, Timeout, Leaders) = (nodes, connections, timeout, leaders);
         idempotencyKeys = new IdempotencyKeySource(Runtime);
-        attempts = new AttemptRunner(nodes, connections, leaders);
+        Attempts = new AttemptRunner(nodes, connections, leaders);
     }
 
     public KnownNodes Nodes { get; }
+
+    public AttemptRunner Attempts { get; }
+
+    /// <summary>Null if any number of requests may be in flight.</summary>
+    public RequestLimits? Limits { get; init; }
 
     /// <summary>Finds the leaders of spaces and parts; null if only the given nodes may be used.</summary>
     public LeaderDiscovery? Leaders { get; }
@@ -144,6 +148,39 @@ internal sealed record Requester
     /// <inheritdoc cref="ClusterIdPoll.NextAsync"/>
     public Task<string?> PollClusterIdAsync() => connections.ClusterIdPoll.NextAsync(this);
 
+    public IdempotencyKeySource NumberingOf(KeyGroup? group) =>
+        group is { IsMain: false } ? group.IdempotencyKeys(Runtime) : idempotencyKeys;
+
+    public TimeSpan TimeLeft(Call call) => AsksOnce ? call.TotalTime : call.TotalTime - Clock.GetElapsedTime(call.Began);
+
+    /// <exception cref="KevaException">Too little time is left for an attempt.</exception>
+    public TimeSpan FairTimeLeft(Call call) =>
+        TimeLeft(call) is var left && (AsksOnce || call.IsFair(left)) ? left : throw call.ToException();
+
+    /// <summary>Only a call's first attempt goes to the leader. Retries go to the client's own nodes, which forward them.</summary>
+    public async ValueTask<(NodeEndpoint Node, LeaderNode? Leader)> ChooseAsync(Call call, KeyGroup? group, CancellationToken cancellation)
+    {
+        var hasFailed = call.LastFailure is not null;
+        if (!hasFailed && group?.Leader is { Address: { } direct } leader)
+        {
+            return (direct, leader);
+        }
+
+        if (Nodes.RefreshNamesAsync(hasFailed, IsOnCallingThread) is { IsCompleted: false } lookup)
+        {
+            await lookup.WaitAsync(call.FirstTimeLimit / 2, Clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        if (MovesOnlyToReadyNodes && Ring.Current is { Address: not null, Reachability: Reachability.Untried } untried)
+        {
+            // The request may get only one attempt, so find a ready node among the name's addresses first.
+            await Nodes.Probes.TryLeaveAsync(untried).ConfigureAwait(false);
+        }
+
+        return (Ring.Current, null);
+    }
+
     private ValueTask<T> SendAsync<T>(NodeRequest request, int expected, AnswerReader<T> read, CancellationToken cancellation) =>
         ClientTelemetry.IsEnabled ? MeasureAsync(request, expected, read, cancellation) : RetryAsync(request, expected, read, cancellation);
 
@@ -171,86 +208,93 @@ internal sealed record Requester
     private async ValueTask<T> RetryAsync<T>(NodeRequest request, int expected, AnswerReader<T> read, CancellationToken cancellation)
     {
         var group = GroupOf(request);
-        var numbering = group is { IsMain: false } ? group.IdempotencyKeys(Runtime) : idempotencyKeys;
-        var call = new Call(request, Timeout, numbering, request.Began is null ? null : Nodes.LatestRefusal);
-        var began = request.Began ?? Clock.GetTimestamp();
-        var failovers = 0;
-
-        // Only the first attempt goes to the leader. Retries go to the client's own nodes, which forward them.
-        for (var leader = group?.Leader; ; leader = null)
+        var call = new Call(request, Timeout, NumberingOf(group)) { Began = request.Began ?? Clock.GetTimestamp() };
+        if (request.Began is not null)
         {
-            var direct = leader?.Address;
-            var node = direct ?? await ChooseAsync(call, hasFailed: failovers > 0, cancellation).ConfigureAwait(false);
-            var left = TimeLeft(call, began);
-            var attempt = new Attempt(node, call.Request, group, AsksOnce ? left : call.TimeLimit(left), expected);
-            var (answer, failure) = await attempts.RunAsync(attempt, IsOnCallingThread, read, cancellation).ConfigureAwait(false);
-            if (failure is null)
+            call.OnWaited(Nodes.LatestRefusal);
+        }
+
+        for (var failovers = 0; ;)
+        {
+            var outcome = await AttemptAloneAsync(call, group, expected, read, cancellation).ConfigureAwait(false);
+            var node = outcome.Node;
+            if (outcome.Failure is not { } failure)
             {
                 call.OnAnswer();
                 Nodes.OnAnswer(node);
-                return answer!;
+                return outcome.Answer!;
             }
 
             switch (call.OnFailure(failure))
             {
                 case Verdict.GiveUp:
                     throw call.ToException();
-                case Verdict.FailOver when direct is not null:
-                    leader!.OnFailure(failure);
+                case Verdict.FailOver when outcome.WasCutShort && failure.IsTimeout && TimeLeft(call) < call.FirstTimeLimit / 10:
+                    // Only a probe can tell whether the node is to blame.
+                    _ = Nodes.Probes.TryLeaveAsync(node);
+                    throw call.ToException();
+                case Verdict.FailOver when outcome.Leader is { } leader:
+                    leader.OnFailure(failure);
                     Ring.FailOver(node, withUntried: false);
                     break;
                 case Verdict.FailOver:
                     Nodes.OnFailure(node, failure);
                     var moving = AsksOnce
-                        ? MoveOnceAsync(call, node, failure, ++failovers, began, cancellation)
-                        : FailOverAsync(call, node, ++failovers, began, cancellation);
+                        ? MoveOnceAsync(call, node, failure, ++failovers, cancellation)
+                        : FailOverAsync(call, node, ++failovers, cancellation);
                     await moving.ConfigureAwait(false);
                     break;
             }
+        }
+    }
 
-            if (!call.TryPrepareRetry(failure))
+    /// <summary>Waits for a place, and only then chooses the node and starts the attempt's time limit.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<AttemptOutcome<T>> AttemptAloneAsync<T>(
+        Call call, KeyGroup? group, int expected, AnswerReader<T> read, CancellationToken cancellation)
+    {
+        // Blocking calls are limited by their threads.
+        var limiter = IsOnCallingThread ? null : Limits?.LimiterOf(call.Request);
+        var flow = RequestLimits.FlowOf(call.Request, group);
+        var entering = limiter?.EnterAsync(flow, FairTimeLeft(call), cancellation);
+        if (entering is not (null or { IsCompletedSuccessfully: true, Result: true }))
+        {
+            var hasPlace = await entering.Value.ConfigureAwait(false);
+            call.OnWaited(Nodes.LatestRefusal);
+            if (!hasPlace)
             {
                 throw call.ToException();
             }
+        }
+
+        try
+        {
+            var (node, leader) = await ChooseAsync(call, group, cancellation).ConfigureAwait(false);
+            var left = FairTimeLeft(call);
+            var attempt = call.TryPrepareAttempt()
+                ? new Attempt(node, call.Request, group, AsksOnce ? left : call.TimeLimit(left), expected)
+                : throw call.ToException();
+            var (answer, failure) = await Attempts.RunAsync(attempt, IsOnCallingThread, read, cancellation).ConfigureAwait(false);
+            return new(node, leader, answer, failure) { WasCutShort = call.IsCutShort(left) };
+        }
+        finally
+        {
+            limiter?.Leave(flow);
         }
     }
 
     private KeyGroup? GroupOf(NodeRequest request) => request.Group ?? (request.Key is { } key ? Leaders?.GroupOf(key) : null);
 
-    /// <exception cref="KevaException">Too little time is left for an attempt.</exception>
-    private TimeSpan TimeLeft(Call call, long began)
-    {
-        var left = AsksOnce ? call.TotalTime : call.TotalTime - Clock.GetElapsedTime(began);
-        return AsksOnce || call.IsFair(left) ? left : throw call.ToException();
-    }
-
-    private async ValueTask<NodeEndpoint> ChooseAsync(Call call, bool hasFailed, CancellationToken cancellation)
-    {
-        if (Nodes.RefreshNamesAsync(hasFailed, IsOnCallingThread) is { IsCompleted: false } lookup)
-        {
-            await lookup.WaitAsync(call.FirstTimeLimit / 2, Clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        cancellation.ThrowIfCancellationRequested();
-        if (MovesOnlyToReadyNodes && Ring.Current is { Address: not null, Reachability: Reachability.Untried } untried)
-        {
-            // The request may get only one attempt, so find a ready node among the name's addresses first.
-            await Nodes.Probes.TryLeaveAsync(untried).ConfigureAwait(false);
-        }
-
-        return Ring.Current;
-    }
-
     /// <summary>Moves on to the next address. Once the call has asked all addresses, it pauses before each further attempt.</summary>
-    private async Task FailOverAsync(Call call, NodeEndpoint failed, int failovers, long began, CancellationToken cancellation)
+    private async Task FailOverAsync(Call call, NodeEndpoint failed, int failovers, CancellationToken cancellation)
     {
         // The checks of members need the thread pool, on which a blocking call must not rely.
-        var withUntried = IsOnCallingThread && Clock.GetElapsedTime(began) >= call.FirstTimeLimit;
+        var withUntried = IsOnCallingThread && Clock.GetElapsedTime(call.Began) >= call.FirstTimeLimit;
         Ring.FailOver(failed, withUntried);
         var isAlone = Ring.Current == failed;
         if (isAlone || failovers >= Ring.CountUsable(withUntried))
         {
-            await DelayAsync(call.NextPause(TimeLeft(call, began), Ring.HasUntriedMembers), cancellation).ConfigureAwait(false);
+            await DelayAsync(call.NextPause(FairTimeLeft(call), Ring.HasUntriedMembers), cancellation).ConfigureAwait(false);
         }
 
         if (isAlone)
@@ -262,8 +306,7 @@ internal sealed record Requester
 
     /// <summary>With <see cref="AsksOnce"/>: moves on to another address.</summary>
     /// <exception cref="KevaException">No other address may get the request.</exception>
-    private async Task MoveOnceAsync(
-        Call call, NodeEndpoint node, NodeFailure failure, int failovers, long began, CancellationToken cancellation)
+    private async Task MoveOnceAsync(Call call, NodeEndpoint node, NodeFailure failure, int failovers, CancellationToken cancellation)
     {
         if (!MovesOnlyToReadyNodes || (node.Address is not null && failure.IsUnsent))
         {
@@ -278,7 +321,7 @@ internal sealed record Requester
         while (MovesOnlyToReadyNodes && Ring.Current == node && !await Nodes.Probes.TryLeaveAsync(node).ConfigureAwait(false))
         {
             // A deposed leader may refuse before the majority has ended its election. But a wrong address must fail at once.
-            if (failure.Error.Status == 0 || Clock.GetElapsedTime(began) >= Call.MaxFirstTimeLimit)
+            if (failure.Error.Status == 0 || Clock.GetElapsedTime(call.Began) >= Call.MaxFirstTimeLimit)
             {
                 throw call.ToException();
             }

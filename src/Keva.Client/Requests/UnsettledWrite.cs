@@ -22,7 +22,7 @@ internal sealed record UnsettledWrite(string Key, string IdempotencyKey)
         {
             Body = KevaJson.Write(nothing.ToMessage(), KevaJson.Default.TransactionMessage),
             IsJson = true,
-            Idempotency = new IdempotencyToken(IdempotencyKey, Answered: null),
+            Idempotency = new IdempotencyToken(IdempotencyKey),
         };
         return requester.Background.AskAsync(request, CancellationToken.None, IdempotencyKeyReused).AsTask();
     }

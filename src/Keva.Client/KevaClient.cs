@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Keva.Client.Access;
-using Keva.Client.Json;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
 using Keva.Client.Routing;
@@ -35,6 +34,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     private readonly KeyRequests keys;
     private readonly PerGroup<BatchedReads>? reads;
     private readonly PerGroup<BatchedWrites>? writes;
+    private readonly PerGroup<BatchedTransactions>? transactions;
 
     /// <summary>
     /// Creates a client for the nodes in the environment variable <c>KEVA_ADDRESS</c>, or else for the node on this
@@ -76,6 +76,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         {
             reads = new PerGroup<BatchedReads>(requester, group => new BatchedReads(requester, keys, group));
             writes = new PerGroup<BatchedWrites>(requester, group => new BatchedWrites(requester, keys, group));
+            transactions = new PerGroup<BatchedTransactions>(requester, group => new BatchedTransactions(requester, keys, group));
         }
 
         Operations = new KevaOperations(requester);
@@ -202,7 +203,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <inheritdoc cref="TrySetAsync(string, string, long, TimeSpan?, CancellationToken)"/>
     public Task<long?> TrySetAsync(
         string key, ReadOnlyMemory<byte> value, long ifRevision, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
-        keys.TrySetAsync(key, value, ifRevision, ttl, cancellationToken);
+        transactions?.ForUnchecked(key).TrySetAsync(key, value, ifRevision, ttl, cancellationToken)
+        ?? keys.TrySetAsync(key, value, ifRevision, ttl, cancellationToken);
 
     /// <summary>
     /// Adds to a counter atomically, and returns the new value. A counter is a key whose value is a 64-bit integer in decimal digits. A
@@ -231,12 +233,13 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <summary>Deletes a key.</summary>
     /// <returns>Whether the key existed.</returns>
     public Task<bool> DeleteAsync(string key, CancellationToken cancellationToken = default) =>
-        keys.DeleteAsync(key, null, cancellationToken);
+        transactions?.ForUnchecked(key).DeleteAsync(key, null, cancellationToken) ?? keys.DeleteAsync(key, null, cancellationToken);
 
     /// <summary>Deletes a key only if its revision is <paramref name="ifRevision"/>.</summary>
     /// <returns>Whether the key had this revision.</returns>
     public Task<bool> TryDeleteAsync(string key, long ifRevision, CancellationToken cancellationToken = default) =>
-        keys.DeleteAsync(key, ifRevision, cancellationToken);
+        transactions?.ForUnchecked(key).DeleteAsync(key, ifRevision, cancellationToken)
+        ?? keys.DeleteAsync(key, ifRevision, cancellationToken);
 
     /// <summary>Deletes all keys that begin with the prefix. The deletion is atomic: all keys are deleted at the same revision.</summary>
     /// <returns>How many keys were deleted.</returns>
@@ -280,17 +283,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     public async Task<KevaTransactionResult> TransactAsync(KevaTransaction transaction, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var body = KevaJson.Write(transaction.ToMessage(), KevaJson.Default.TransactionMessage);
-        var request = new NodeRequest("transact", HttpMethod.Post, "/v1/storage/txn")
-        {
-            Key = transaction.IsReadOnly ? null : transaction.FirstKey,
-            Body = body,
-            IsJson = true,
-            IsRead = transaction.IsReadOnly,
-            NeedsIdempotencyKey = !transaction.IsReadOnly,
-        };
-        var answer = await requester.AskAsync(request, cancellationToken).ConfigureAwait(false);
-        return transaction.ToResult(KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage));
+        var running = transactions is not null && transaction is { IsReadOnly: false, FirstKey: { } key }
+            ? transactions.ForUnchecked(key).TransactAsync(transaction, cancellationToken)
+            : keys.TransactAsync(transaction, KeyRequests.RequestFor(transaction), batcher: null, cancellationToken);
+        return await running.ConfigureAwait(false);
     }
 
     /// <summary>

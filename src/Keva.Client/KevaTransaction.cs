@@ -23,7 +23,9 @@ public sealed record KevaTransaction
     /// Whether the transaction only reads. Such a transaction does not go through the Raft log, and the client can retry it without an
     /// idempotency key.
     /// </summary>
-    internal bool IsReadOnly => If.Count == 0 && Then.All(static command => command.Message.Cmd == KevaCommand.GetName);
+    internal bool IsReadOnly => If.Count == 0 && Then.All(IsGet);
+
+    internal int Reads => Then.Count(IsGet) + Else.Count(IsGet);
 
     /// <summary>A transaction that writes has all its keys in one group, so the first key says which group.</summary>
     internal string? FirstKey
@@ -51,6 +53,8 @@ public sealed record KevaTransaction
 
     internal TransactionMessage ToMessage() =>
         new(If.Select(condition => condition.Message), Then.Select(command => command.Message), Else.Select(command => command.Message));
+
+    private static bool IsGet(KevaCommand command) => command.Message.Cmd == KevaCommand.GetName;
 }
 
 /// <summary>A condition on a key.</summary>

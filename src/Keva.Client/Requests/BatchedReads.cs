@@ -46,24 +46,12 @@ internal sealed class BatchedReads
 
         if (batcher.TryBegin())
         {
-            return GetSingleAsync(key, cancellation);
+            return batcher.EndAfterAsync(keys.GetAsync(key, KevaConsistency.Linearizable, cancellation));
         }
 
         var read = new WaitingRead(key, requester.Clock.GetTimestamp(), cancellation);
         batcher.Add(read);
         return cancellation.CanBeCanceled ? read.Task.WaitAsync(cancellation) : read.Task;
-    }
-
-    private async Task<KevaEntry?> GetSingleAsync(string key, CancellationToken cancellation)
-    {
-        try
-        {
-            return await keys.GetAsync(key, KevaConsistency.Linearizable, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            batcher.End();
-        }
     }
 
     private List<WaitingRead> TakeBatch(ConcurrentQueue<WaitingRead> waiting)

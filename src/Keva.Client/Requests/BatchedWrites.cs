@@ -58,7 +58,7 @@ internal sealed class BatchedWrites
 
         if (batcher.TryBegin())
         {
-            return SetSingleAsync(key, value, ttl, cancellation);
+            return batcher.EndAfterAsync(keys.SetAsync(key, value, ttl, cancellation));
         }
 
         var write = new WaitingWrite(
@@ -68,18 +68,6 @@ internal sealed class BatchedWrites
         };
         batcher.Add(write);
         return cancellation.CanBeCanceled ? write.Task.WaitAsync(cancellation) : write.Task;
-    }
-
-    private async Task<long> SetSingleAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? ttl, CancellationToken cancellation)
-    {
-        try
-        {
-            return await keys.SetAsync(key, value, ttl, cancellation).ConfigureAwait(false);
-        }
-        finally
-        {
-            batcher.End();
-        }
     }
 
     private List<WaitingWrite> TakeBatch(ConcurrentQueue<WaitingWrite> waiting)

@@ -122,7 +122,7 @@ internal sealed class Call
     {
         var error = failure.Error;
         LastFailure = failure;
-        numbering.Return(error.IsTransient ? Request.Answered : null);
+        numbering.Return(IdempotencyKeySource.MayLoseReport(error.Status) ? Request.Answered : null);
         Request = Request with { Answered = null, FollowsUnavailable = failure.IsUnavailable };
         if (error.Code == "idempotency_key_reused" && (doubt ?? reason) is not null && Request.WithoutCancelled is not null)
         {

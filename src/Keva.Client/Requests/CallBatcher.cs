@@ -23,6 +23,8 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
     /// <summary>The application counts as busy for this long after such a request.</summary>
     public static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan OvertakeTime = TimeSpan.FromMilliseconds(20);
+
     // An application's calls are divided among all parts. With four requests for each part, few calls would be left to share a request.
     private readonly int maxInFlight = group is { IsPart: true } ? 2 : 4;
 
@@ -32,6 +34,12 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
     private long busyAt;
     private bool isMonitoringStall;
 
+    /// <summary>
+    /// Set this if single calls can be slow in a healthy group, like transactions over several groups. It returns whether one more request
+    /// could leave now. A short queue then overtakes the running requests long before <see cref="StallTimeout"/>.
+    /// </summary>
+    public Func<bool>? MayOvertake { get; init; }
+
     // A request costs the nodes far more than one more call in a request. So a busy application has only one request in flight for each
     // part, unless enough calls are waiting to fill a second request.
     private int Limit => Volatile.Read(ref busyAt) is not 0 and var since && clock.GetElapsedTime(since) < BusyTime
@@ -40,7 +48,7 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
             : maxInFlight;
 
     /// <summary>
-    /// Returns whether another request may be sent now. If so, the caller must call <see cref="End"/> when that request has ended.
+    /// Returns whether another request may be sent now. If so, the caller must pass that request to <see cref="EndAfterAsync"/>.
     /// </summary>
     public bool TryBegin()
     {
@@ -59,8 +67,18 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
         return false;
     }
 
-    /// <summary>Call this when a request has ended. It sends the waiting calls in the next request.</summary>
-    public void End() => _ = SendWaitingAsync();
+    /// <summary>When this lone request has ended, sends the waiting calls in the next request.</summary>
+    public async Task<TResult> EndAfterAsync<TResult>(Task<TResult> request)
+    {
+        try
+        {
+            return await request.ConfigureAwait(false);
+        }
+        finally
+        {
+            _ = SendWaitingAsync();
+        }
+    }
 
     public void Add(T call)
     {
@@ -70,7 +88,7 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
         // now.
         if (TryBegin())
         {
-            End();
+            _ = SendWaitingAsync();
         }
         else if (!Interlocked.Exchange(ref isMonitoringStall, true))
         {
@@ -82,11 +100,15 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
     private async Task MonitorStallAsync()
     {
         Activity.Current = null;
+        var (interval, silence) = (MayOvertake is null ? StallTimeout : OvertakeTime, TimeSpan.Zero);
         do
         {
             var before = Volatile.Read(ref turns);
-            await Task.Delay(StallTimeout, clock).ConfigureAwait(false);
-            for (var left = maxInFlight; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
+            await Task.Delay(interval, clock).ConfigureAwait(false);
+            silence = before == Volatile.Read(ref turns) ? silence + interval : TimeSpan.Zero;
+            var overtaking = waiting.Count < WaitingCall<T>.MaxBatchSize && MayOvertake?.Invoke() == true ? 1 : 0;
+            (var left, silence) = silence >= StallTimeout ? (maxInFlight, TimeSpan.Zero) : (overtaking, silence);
+            for (; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
             {
                 _ = send(calls);
             }

@@ -25,6 +25,9 @@ internal sealed class IdempotencyKeySource(ClientRuntime runtime)
     private long last;
     private int answeredCount;
 
+    /// <summary>Whether a request with this status may have lost its report. The status 0 means no answer.</summary>
+    public static bool MayLoseReport(int status) => status is 0 or 429 or 503 or 504;
+
     public IdempotencyToken Next() => new(string.Create(CultureInfo.InvariantCulture, $"{client}.{Interlocked.Increment(ref last)}"));
 
     /// <summary>

@@ -18,6 +18,32 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
         _ => "",
     };
 
+    public static NodeRequest RequestFor(KevaTransaction transaction, string operation = "transact")
+    {
+        var isReadOnly = transaction.IsReadOnly;
+        return new NodeRequest(operation, HttpMethod.Post, "/v1/storage/txn")
+        {
+            Key = isReadOnly ? null : transaction.FirstKey,
+            Body = KevaJson.Write(transaction.ToMessage(), KevaJson.Default.TransactionMessage),
+            IsJson = true,
+            IsRead = isReadOnly,
+            NeedsIdempotencyKey = !isReadOnly,
+            Reads = transaction.Reads,
+        };
+    }
+
+    /// <param name="request">The result of <see cref="RequestFor"/>.</param>
+    public async Task<KevaTransactionResult> TransactAsync(
+        KevaTransaction transaction, NodeRequest request, IAttemptBatcher<NodeAnswer>? batcher, CancellationToken cancellation)
+    {
+        var answer = await requester.AskAsync(request, cancellation, batcher: batcher).ConfigureAwait(false);
+        var result = transaction.ToResult(KevaJson.Read(answer.Body.Span, KevaJson.Default.TransactedMessage));
+
+        // The headers of a batch may have left before this transaction ended.
+        requester.Seen.Observe(result.Revision);
+        return result;
+    }
+
     public async Task<KevaEntry?> GetAsync(string key, KevaConsistency consistency, CancellationToken cancellation, long? began = null)
     {
         var path = consistency == KevaConsistency.Linearizable ? PathOf(key) : $"{PathOf(key)}?consistency={NameOf(consistency)}";

@@ -64,6 +64,9 @@ internal sealed record NodeRequest(string Operation, HttpMethod Method, string P
     /// <summary>Whether this is a write that must be applied only once.</summary>
     public bool NeedsIdempotencyKey { get; init; }
 
+    /// <summary>For a transaction: the number of its <c>get</c> commands.</summary>
+    public int Reads { get; init; }
+
     /// <summary>For a batch, the number of its keys; 0 for any other request.</summary>
     public int BatchSize { get; init; }
 

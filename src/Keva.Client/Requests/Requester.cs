@@ -102,9 +102,11 @@ internal sealed record Requester
     /// <param name="expected">
     /// An HTTP error status, such as 404, that is returned to the caller instead of being thrown; 0 for none.
     /// </param>
+    /// <param name="batcher">Null if each attempt goes alone.</param>
     /// <exception cref="KevaException">The request was refused, or not answered in time.</exception>
-    public ValueTask<NodeAnswer> AskAsync(NodeRequest request, CancellationToken cancellation, int expected = 0) =>
-        SendAsync(request, expected, ReadWhole, cancellation);
+    public ValueTask<NodeAnswer> AskAsync(
+        NodeRequest request, CancellationToken cancellation, int expected = 0, IAttemptBatcher<NodeAnswer>? batcher = null) =>
+        SendAsync(request, expected, ReadWhole, cancellation, batcher);
 
     /// <summary>
     /// Sends a request whose answer is streamed. This method never does its work on the calling thread. The caller must read the answer and
@@ -181,17 +183,21 @@ internal sealed record Requester
         return (Ring.Current, null);
     }
 
-    private ValueTask<T> SendAsync<T>(NodeRequest request, int expected, AnswerReader<T> read, CancellationToken cancellation) =>
-        ClientTelemetry.IsEnabled ? MeasureAsync(request, expected, read, cancellation) : RetryAsync(request, expected, read, cancellation);
+    private ValueTask<T> SendAsync<T>(
+        NodeRequest request, int expected, AnswerReader<T> read, CancellationToken cancellation, IAttemptBatcher<T>? batcher = null) =>
+        ClientTelemetry.IsEnabled
+            ? MeasureAsync(request, expected, read, batcher, cancellation)
+            : RetryAsync(request, expected, read, cancellation, batcher);
 
-    private async ValueTask<T> MeasureAsync<T>(NodeRequest request, int expected, AnswerReader<T> read, CancellationToken cancellation)
+    private async ValueTask<T> MeasureAsync<T>(
+        NodeRequest request, int expected, AnswerReader<T> read, IAttemptBatcher<T>? batcher, CancellationToken cancellation)
     {
         var began = Clock.GetTimestamp();
         var span = ClientTelemetry.Start(request);
         string? error = null;
         try
         {
-            return await RetryAsync(request, expected, read, cancellation).ConfigureAwait(false);
+            return await RetryAsync(request, expected, read, cancellation, batcher).ConfigureAwait(false);
         }
         catch (Exception exception)
         {
@@ -205,7 +211,8 @@ internal sealed record Requester
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<T> RetryAsync<T>(NodeRequest request, int expected, AnswerReader<T> read, CancellationToken cancellation)
+    private async ValueTask<T> RetryAsync<T>(
+        NodeRequest request, int expected, AnswerReader<T> read, CancellationToken cancellation, IAttemptBatcher<T>? batcher = null)
     {
         var group = GroupOf(request);
         var call = new Call(request, Timeout, NumberingOf(group)) { Began = request.Began ?? Clock.GetTimestamp() };
@@ -216,7 +223,8 @@ internal sealed record Requester
 
         for (var failovers = 0; ;)
         {
-            var outcome = await AttemptAloneAsync(call, group, expected, read, cancellation).ConfigureAwait(false);
+            var outcome = (batcher is null ? null : await batcher.AttemptAsync(call, cancellation).ConfigureAwait(false))
+                ?? await AttemptAloneAsync(call, group, expected, read, cancellation).ConfigureAwait(false);
             var node = outcome.Node;
             if (outcome.Failure is not { } failure)
             {

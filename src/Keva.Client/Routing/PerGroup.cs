@@ -18,6 +18,10 @@ internal sealed class PerGroup<[DynamicallyAccessedMembers(DynamicallyAccessedMe
     public T For(string key)
     {
         RequestText.CheckKey(key);
-        return requester.Leaders?.GroupOf(key) is { } group ? groups.GetOrAdd(group, create) : withoutLayout;
+        return ForUnchecked(key);
     }
+
+    /// <summary>For calls that check their keys later, or leave that to the node.</summary>
+    public T ForUnchecked(string? key) =>
+        key is not null && requester.Leaders?.GroupOf(key) is { } group ? groups.GetOrAdd(group, create) : withoutLayout;
 }

@@ -58,12 +58,13 @@ public sealed class ReadinessProbeTests
             return FakeNodeHandler.Json("""{"revision":1}""");
         });
         await using var keva = nodes.CreateClient(Five, time, CallTimeout);
+        var tooLargeToShare = new byte[20_000];
 
-        var writes = Task.WhenAll(Enumerable.Range(0, 100).Select(_ => keva.TrySetAsync("a", "1", ifRevision: 0)));
+        var writes = Task.WhenAll(Enumerable.Range(0, 64).Select(_ => keva.TrySetAsync("a", tooLargeToShare, ifRevision: 0)));
         time.Advance(TimeSpan.FromMilliseconds(2900));
 
         await writes.WaitAsync(Deadline);
-        Assert.Equal(100, requests.Count);
+        Assert.Equal(64, requests.Count);
         Assert.InRange(probes, 1, 10);
     });
 

@@ -10,6 +10,7 @@ internal sealed class KeyFeature(ApplicationWorld world) : Feature
 
     private const string AtMostOnce = "a write happens at most once";
     private const string Kept = "an acknowledged write is there";
+    private const string OwnOutcome = "a call in a batch gets its own outcome";
 
     private readonly List<Write> writes = [];
 
@@ -32,6 +33,10 @@ internal sealed class KeyFeature(ApplicationWorld world) : Feature
             Require(times <= 1 || MayBeForgotten(write), AtMostOnce, $"{write.Key} was written {times} times");
             Require(times == 0 || write.Refusal is null, "a refused write never happens", $"{write.Key} exists after {write.Refusal}");
             Require(times > 0 || !write.IsAcknowledged || MayBeForgotten(write), Kept, $"{write.Key} is missing");
+            Require(
+                write.Revision is null || MayBeForgotten(write) || write.Revision == stored[write.Key].Revision,
+                OwnOutcome,
+                $"{write.Key} does not have the revision {write.Revision}");
         }
 
         foreach (var instance in world.Living)
@@ -44,10 +49,11 @@ internal sealed class KeyFeature(ApplicationWorld world) : Feature
 
     private bool MayBeForgotten(Write write) => world.Operator.Restore?.MayForget(write.Began, write.Ended) == true;
 
-    private Task WriteSomeAsync(Instance instance, KevaClient client) => instance.Random.Below(8) switch
+    private Task WriteSomeAsync(Instance instance, KevaClient client) => instance.Random.Below(10) switch
     {
-        // The client batches most of these sets.
+        // The client batches most of the calls in these bursts.
         0 => Task.WhenAll(Enumerable.Range(0, 8).Select(_ => WriteAsync(write => SetOrGiveUpAsync(instance, client, write.Key)))),
+        8 or 9 => Task.WhenAll(Enumerable.Range(0, 10).Select(_ => WriteAsync(write => ShareOrGiveUpAsync(instance, client, write)))),
         1 or 2 => WriteAsync(write => client.SetAsync(write.Key, "1")),
         3 or 4 => WriteAsync(write => client.IncrementAsync(write.Key)),
         5 => WriteAsync(write => client.TransactAsync(new() { Then = [KevaCommand.Set(write.Key, "1"), KevaCommand.Set("last", "1")] })),
@@ -61,6 +67,30 @@ internal sealed class KeyFeature(ApplicationWorld world) : Feature
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(instance.Random.Pick([0.2, 60, 60])), instance.Clock);
         await client.SetAsync(key, "1", ttl: null, patience.Token);
+    }
+
+    private async Task ShareOrGiveUpAsync(Instance instance, KevaClient client, Write write)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(instance.Random.Pick([0.2, 60, 60])), instance.Clock);
+        var (key, amount, end) = (write.Key, instance.Random.Between(1, 1000), patience.Token);
+        var pair = new KevaTransaction { Then = [KevaCommand.Set(key, "1"), KevaCommand.Set("last", "1")] };
+        switch (instance.Random.Below(4))
+        {
+            case 0:
+                var count = await client.IncrementAsync(key, amount, ttl: null, end);
+                Require(count == amount || MayBeForgotten(write), OwnOutcome, $"adding {amount} to {key} gives {count}");
+                break;
+            case 1:
+                write.Revision = await client.TrySetAsync(key, "1", ifRevision: 0, ttl: null, end) ?? 0;
+                break;
+            case 2:
+                write.Revision = (await client.TransactAsync(pair, end)).Revision;
+                break;
+            default:
+                Require(!await client.DeleteAsync(key + "/missing", end), OwnOutcome, $"a missing key below {key} was deleted");
+                write.Revision = await client.SetAsync(key, "1", ttl: null, end);
+                break;
+        }
     }
 
     private async Task WriteAsync(Func<Write, Task> send)
@@ -97,6 +127,8 @@ internal sealed class KeyFeature(ApplicationWorld world) : Feature
         public TimeSpan Ended { get; set; } = TimeSpan.MaxValue;
 
         public bool IsAcknowledged { get; set; }
+
+        public long? Revision { get; set; }
 
         public string? Refusal { get; set; }
     }

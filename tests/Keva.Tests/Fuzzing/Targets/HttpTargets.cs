@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Web;
+using Keva.Client.Requests;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Fronts.Http.Routes.Keys;
@@ -42,6 +43,16 @@ internal static class HttpTargets
                 "true", "false", "null", "0", "-1", "1e3", "\\ud800", "/wD+"),
             Limits = new FuzzLimits { BytesPerByte = 256 },
             Tries = 15_000,
+        },
+        new FuzzTarget("HTTP batch", ReadBatch, BatchCorpus)
+        {
+            Covers = ["BatchParser.TryParse"],
+            Tokens = Tokens("\n", "\r\n", "{", "}", ",", "\"idempotency_key\":", "\"\"", "null", "\\ud800"),
+            Limits = new FuzzLimits { BytesPerByte = 4096 },
+        },
+        new FuzzTarget("HTTP answer in a batch", ReadBatchAnswer, () => Texts("""{"index":1,"status":200,"body":{"results":[{}]}}"""))
+        {
+            Tokens = Tokens("{", "}", "[", ",", "\"index\":", "\"status\":", "\"body\":", "-1", "1e99", "503", "null"),
         },
         new FuzzTarget("HTTP idempotency key of a batch", MatchBatch, () => Texts("0123456789ab4def8123456789abcdef.1234567890", "sale-1"))
         {
@@ -379,6 +390,44 @@ internal static class HttpTargets
         FuzzCheck.That(CommandCodec.IsWellFormed(transaction!.Encode(default)), "what is taken can be put into the log");
         FuzzCheck.That(transaction.ContentBytes <= MaxKeyBytes + MaxValueBytes, "a transaction is no longer than the log takes");
         return FuzzOutcome.AcceptedAs(transaction.If.IsEmpty ? "" : "with conditions");
+    }
+
+    private static IEnumerable<byte[]> BatchCorpus() => TransactionCorpus()
+        .Select(line => (byte[])[.. line, .. "\n{\"idempotency_key\":\"a.1\","u8, .. line[1..]])
+        .Append([]);
+
+    private static FuzzOutcome ReadBatch(byte[] input, FuzzMeter meter)
+    {
+        List<BatchLine> lines;
+        using (meter.Measure())
+        {
+            if (!BatchParser.TryParse(input, MaxKeyBytes, MaxValueBytes, out lines, out var failure))
+            {
+                return FuzzOutcome.Refused(failure.Error.ToString());
+            }
+        }
+
+        foreach (var (transaction, refusal) in lines)
+        {
+            FuzzCheck.That(transaction is null != refusal is null, "each line is either taken or refused");
+            FuzzCheck.That(transaction is null || CommandCodec.IsWellFormed(transaction.Encode(default)), "the log takes what is taken");
+        }
+
+        return lines.Exists(line => line.Failure is not null) ? FuzzOutcome.Refused("a line") : FuzzOutcome.Accepted;
+    }
+
+    private static FuzzOutcome ReadBatchAnswer(byte[] input, FuzzMeter meter)
+    {
+        using var measuring = meter.Measure();
+        try
+        {
+            FuzzCheck.That(BatchLines.Read(input, count: 2).Index is 0 or 1, "an answer belongs to a transaction of the request");
+            return FuzzOutcome.Accepted;
+        }
+        catch (IOException)
+        {
+            return FuzzOutcome.Refused("unreadable");
+        }
     }
 
     private static FuzzOutcome MatchBatch(byte[] input, FuzzMeter meter)

@@ -30,6 +30,16 @@ public static class ErrorResponse
     internal static ValueTask SendErrorAsync(this HttpExchange exchange, KevaFailure failure, MemberView? leader, bool redirect = false) =>
         failure.Error == KevaError.NotLeader ? exchange.SendNotLeaderAsync(failure, leader, redirect) : exchange.SendErrorAsync(failure);
 
+    internal static ErrorModel ModelOf(KevaFailure failure, string? leaderUrl, IReadOnlyDictionary<string, string>? routes = null)
+    {
+        var code = ErrorMap.Of(failure.Error).Code;
+        return new(failure.Message, code, failure.Limit, failure.Used, failure.Revision, failure.Right, failure.Holder, leaderUrl, routes)
+        {
+            Reason = failure.Reason,
+            Progress = failure.Progress,
+        };
+    }
+
     /// <summary>Refuses a method. <paramref name="allow"/> lists the methods that the path supports (RFC 9110 §15.5.6).</summary>
     internal static ValueTask SendMethodNotAllowedAsync(this HttpExchange exchange, string allow)
     {
@@ -88,12 +98,6 @@ public static class ErrorResponse
             exchange.ResponseHeaders.ETag = exchange.EntityTagOf(revision);
         }
 
-        var error = new ErrorModel(
-            failure.Message, row.Code, failure.Limit, failure.Used, failure.Revision, failure.Right, failure.Holder, leaderUrl, routes)
-        {
-            Reason = failure.Reason,
-            Progress = failure.Progress,
-        };
-        return exchange.SendJsonAsync(error, ApiJson.Default.ErrorModel, row.Status);
+        return exchange.SendJsonAsync(ModelOf(failure, leaderUrl, routes), ApiJson.Default.ErrorModel, row.Status);
     }
 }

@@ -39,6 +39,7 @@ public sealed class HttpExchange
     private long startedAt;
     private long waitingSince;
     private bool isAnswered;
+    private bool hasParts;
     private bool isInFlight;
     private CancellationTokenRegistration revocation;
     private CancellationTokenRegistration closing;
@@ -133,6 +134,7 @@ public sealed class HttpExchange
     {
         startedAt = Stopwatch.GetTimestamp();
         isAnswered = false;
+        hasParts = false;
         spaceLeader = null;
         isInFlight = true;
         requests.Begin();
@@ -185,6 +187,13 @@ public sealed class HttpExchange
         return true;
     }
 
+    /// <summary>Counts a transaction of a batch as a request of its own. The batch's status would hide each refusal.</summary>
+    internal void CountPart(int status, bool onlyReads)
+    {
+        hasParts = true;
+        metrics?.Answered(Method, Route, status, startedAt, onlyReads);
+    }
+
     /// <summary>
     /// Counts the answer in the metrics, at most once per request. Call this before sending the answer, so that the metrics already include
     /// every answer that a client has received.
@@ -194,7 +203,11 @@ public sealed class HttpExchange
         if (!isAnswered)
         {
             isAnswered = true;
-            metrics?.Answered(Method, Route, status, startedAt, OnlyReads);
+            if (!hasParts)
+            {
+                metrics?.Answered(Method, Route, status, startedAt, OnlyReads);
+            }
+
             if (trace is not null)
             {
                 RequestTrace.Answered(trace, Method, Route, status);
@@ -292,9 +305,18 @@ public sealed class HttpExchange
     public ValueTask SendJsonAsync(int status = StatusCodes.Status200OK)
     {
         Body.EndValue();
-        return Body.Whole is { } whole
-            ? SendAsync(status, KevaHeaders.Json, whole)
-            : SendSegmentsAsync(status, KevaHeaders.Json, Body.ToSegments());
+        return SendBodyAsync(status, KevaHeaders.Json);
+    }
+
+    /// <summary>Sends <see cref="Body"/> as the whole answer.</summary>
+    internal ValueTask SendBodyAsync(int status, StringValues contentType) =>
+        Body.Whole is { } whole ? SendAsync(status, contentType, whole) : SendSegmentsAsync(status, contentType, Body.ToSegments());
+
+    /// <summary>Like <see cref="WriteBodyAsync"/>, but the chunk counts against the limit on unread answers.</summary>
+    internal async ValueTask WriteAnswersAsync(PipeWriter stream)
+    {
+        await sender.SendAnswerAsync(stream, Body.ToSegments(), Abort);
+        Body.Clear();
     }
 
     /// <summary>
@@ -303,14 +325,19 @@ public sealed class HttpExchange
     /// <param name="isEndless">
     /// Whether the body continues until the client disconnects. The node closes such a connection when the server stops.
     /// </param>
-    internal PipeWriter StartStream(StringValues contentType, bool isEndless = true)
+    /// <param name="holdsRequest">Whether the request's body stays in memory until the stream ends.</param>
+    internal PipeWriter StartStream(StringValues contentType, bool isEndless = true, bool holdsRequest = false)
     {
         if (isEndless)
         {
             closing = Closing.UnsafeRegister(static exchange => ((HttpExchange)exchange!).Abort(), this);
         }
 
-        ReleaseBytes();
+        if (!holdsRequest)
+        {
+            ReleaseBytes();
+        }
+
         CountAnswer(StatusCodes.Status200OK);
 
         // A stream may last for days, and is idle most of the time. So it does not count in RequestsUnderWay, which measures the load.

@@ -50,6 +50,7 @@ internal sealed class HttpRouter
             .. new SessionsEndpoint().Routes,
             .. new LocksEndpoint(options, logger).Routes,
             new(TransactionEndpoint.Path, RouteAccess.Keys, ("POST", new TransactionEndpoint(options).HandleAsync)),
+            new(BatchEndpoint.Path, RouteAccess.Keys, ("POST", new BatchEndpoint(options).HandleAsync)),
             new("/v1/cluster", RouteAccess.Clients, ("GET", described.HandleAsync)),
             new("/v1/cluster/ids", RouteAccess.Clients, ("GET", described.HandleIdsAsync)),
             new("/health/live", RouteAccess.Anyone, ("GET", HealthEndpoint.HandleLiveAsync)),

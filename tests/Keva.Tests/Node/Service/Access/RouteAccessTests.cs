@@ -58,6 +58,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/spaces/{prefix}"] = Operators,
         ["/v1/storage/key/{key}"] = Clients,
         ["/v1/storage/keys"] = Clients,
+        ["/v1/storage/batch"] = Clients,
         ["/v1/storage/txn"] = Clients,
         ["/v1/storage/watch"] = Clients,
         ["/v1/tokens"] = Admins,
@@ -92,6 +93,19 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
                 }
             }
         }
+    }
+
+    [Fact]
+    public async Task Each_transaction_of_a_batch_needs_its_own_rights()
+    {
+        const string Batch = """
+            {"then":[{"cmd":"set","key":"other","val":"1"}]}
+            {"then":[{"cmd":"set","key":"app/x","val":"1"}]}
+            """;
+
+        using var response = await node.SendAsync("writer", "POST", "/v1/storage/batch", Batch);
+
+        Assert.Matches("""0,"status":403.*"right":"write:other".*\n.*1,"status":200""", await response.Content.ReadAsStringAsync());
     }
 
     [Theory]

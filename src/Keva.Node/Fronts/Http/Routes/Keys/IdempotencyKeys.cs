@@ -13,7 +13,8 @@ namespace Keva.Node.Fronts.Http.Routes.Keys;
 /// </summary>
 internal static class IdempotencyKeys
 {
-    private const int MaxCharacters = 256;
+    public const int MaxCharacters = 256;
+
     private const int MaxAnswered = 128;
 
     private static readonly KevaFailure InvalidKey = new(

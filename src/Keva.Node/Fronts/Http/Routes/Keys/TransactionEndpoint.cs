@@ -66,15 +66,15 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
             return TransactionRefusals.LacksValues;
         }
 
-        await SendAsync(exchange, transaction, outcome);
+        Write(exchange.StartJson(), exchange.Body, transaction, outcome);
+        await (transaction.OnlyReads ? exchange.SendReadJsonAsync() : exchange.SendJsonAsync());
         return null;
     }
 
-    private static ValueTask SendAsync(HttpExchange exchange, Transaction transaction, WriteOutcome outcome)
+    public static void Write(Utf8JsonWriter json, JsonBody body, Transaction transaction, WriteOutcome outcome)
     {
         var (succeeded, records, _) = outcome.Transaction!;
         var steps = succeeded ? transaction.Then : transaction.Else;
-        var json = exchange.StartJson();
         json.WriteStartObject();
         json.WriteBoolean("succeeded"u8, succeeded);
         json.WriteNumber("revision"u8, outcome.Revision);
@@ -82,13 +82,12 @@ internal sealed class TransactionEndpoint(KevaHttpOptions options)
         for (var i = 0; i < records.Count; i++)
         {
             json.WriteStartObject();
-            WriteResult(json, exchange.Body, steps[i].Form.Answer, records[i], outcome.Revision);
+            WriteResult(json, body, steps[i].Form.Answer, records[i], outcome.Revision);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
         json.WriteEndObject();
-        return transaction.OnlyReads ? exchange.SendReadJsonAsync() : exchange.SendJsonAsync();
     }
 
     private static void WriteResult(Utf8JsonWriter json, JsonBody body, StepAnswer answer, KeyValueRecord record, long revision)

@@ -34,12 +34,14 @@ internal sealed class TransactionParser
         this.maxValueBytes = maxValueBytes;
     }
 
+    /// <param name="isInBatch">Whether the transaction may name its idempotency key, because it has no headers of its own.</param>
     public static bool TryParse(
         ReadOnlyMemory<byte> body,
         int maxKeyBytes,
         int maxValueBytes,
         [NotNullWhen(true)] out Transaction? transaction,
-        [NotNullWhen(false)] out KevaFailure? failure)
+        [NotNullWhen(false)] out KevaFailure? failure,
+        bool isInBatch = false)
     {
         transaction = null;
         failure = Utf8.IsValid(body.Span) ? null : new KevaFailure(KevaError.BadRequest, "The body is not UTF-8.");
@@ -51,7 +53,7 @@ internal sealed class TransactionParser
         try
         {
             using var document = JsonDocument.Parse(body, Options);
-            transaction = new TransactionParser(maxKeyBytes, maxValueBytes).Read(document.RootElement);
+            transaction = new TransactionParser(maxKeyBytes, maxValueBytes).Read(document.RootElement, isInBatch);
             return true;
         }
         catch (JsonException error)
@@ -73,7 +75,7 @@ internal sealed class TransactionParser
         return false;
     }
 
-    private Transaction Read(JsonElement root)
+    private Transaction Read(JsonElement root, bool isInBatch)
     {
         if (root.ValueKind != JsonValueKind.Object)
         {
@@ -83,8 +85,10 @@ internal sealed class TransactionParser
         ImmutableArray<Condition> conditions = [];
         ImmutableArray<TransactionStep> then = [];
         ImmutableArray<TransactionStep> otherwise = [];
+        ReadOnlyMemory<byte> idempotencyKey = default;
         foreach (var property in root.EnumerateObject())
         {
+            path = "";
             switch (property.Name)
             {
                 case "if":
@@ -96,13 +100,17 @@ internal sealed class TransactionParser
                 case "else":
                     otherwise = ReadList(property, ReadStep);
                     break;
+                case "idempotency_key" when isInBatch:
+                    idempotencyKey = ReadIdempotencyKey(property);
+                    break;
                 default:
-                    throw Refuse($"has no property '{OneLineOf(property.Name)}'; it has 'if', 'then' and 'else'");
+                    var more = isInBatch ? "'idempotency_key', " : "";
+                    throw Refuse($"has no property '{OneLineOf(property.Name)}'; it has {more}'if', 'then' and 'else'");
             }
         }
 
         path = "";
-        var transaction = new Transaction(conditions, then, otherwise);
+        var transaction = new Transaction(conditions, then, otherwise) { IdempotencyKey = idempotencyKey };
         if (then.IsEmpty && otherwise.IsEmpty)
         {
             throw Refuse("does nothing: give it commands in 'then' or 'else'");
@@ -116,6 +124,13 @@ internal sealed class TransactionParser
                 $"The keys and values of the transaction are longer than the {max} bytes that are allowed for all of them.",
                 max));
     }
+
+    // Trimmed like the header, so that a transaction can be retried alone.
+    private byte[] ReadIdempotencyKey(JsonProperty property) =>
+        property.Value.ValueKind == JsonValueKind.String
+        && TextOf(property).Trim() is { Length: > 0 and <= IdempotencyKeys.MaxCharacters } text
+            ? Encoding.UTF8.GetBytes(text)
+            : throw Refuse($"needs a text of 1 to {IdempotencyKeys.MaxCharacters} characters as its 'idempotency_key'");
 
     private ImmutableArray<T> ReadList<T>(JsonProperty list, Func<JsonElement, T> read)
     {

@@ -130,6 +130,8 @@ internal static class DescribedRequests
             200,
             """{"if":[{"key":"t","exists":false}],"then":[{"cmd":"set","key":"t","val":"1"},{"cmd":"get","key":"t"},{"cmd":"get","key":"none"}]}"""),
         new("POST", TransactionEndpoint.Path, 200, """{"if":[{"key":"t","val":"2"}],"else":[{"cmd":"delete","key":"t"}]}"""),
+        new("POST", BatchEndpoint.Path, 200, """{"idempotency_key":"a","then":[{"cmd":"delete","key":"t"}]}"""),
+        new("POST", BatchEndpoint.Path, 400, " "),
         new("POST", TransactionEndpoint.Path, 400, """{"then":[]}"""),
         new("POST", TransactionEndpoint.Path, 415, """{"then":[{"cmd":"get","key":"a"}]}""", ("Content-Type", "text/plain")),
         new("POST", "/", 415, """{"cmd":"get","key":"a"}""", ("Content-Type", "text/plain")),

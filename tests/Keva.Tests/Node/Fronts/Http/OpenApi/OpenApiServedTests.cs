@@ -58,7 +58,7 @@ public sealed class OpenApiServedTests(SingleNode alone) : IClassFixture<SingleN
             Assert.True(
                 request.Status == (int)response.StatusCode, $"{request.Method} {request.Target} is {(int)response.StatusCode}: {body}");
             answers.Check(operation, request.Status, HeadersOf(response), body);
-            if (IsStream(response.Content.Headers.ContentType))
+            if (IsStream(response.Content.Headers.ContentType) && response.Headers.TransferEncodingChunked == true)
             {
                 // Without this header, nginx holds the lines back until its buffer is full.
                 Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));

@@ -1,0 +1,128 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text.Json;
+using Keva.Api;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Requests;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Group.Requests;
+using Keva.Store.Commands;
+using Microsoft.AspNetCore.Http;
+
+namespace Keva.Node.Fronts.Http.Routes.Keys;
+
+/// <summary>
+/// <c>POST /v1/storage/batch</c>: runs independent transactions. Only their request is shared: below this endpoint, nothing can tell them
+/// from transactions that came alone.
+/// </summary>
+internal sealed class BatchEndpoint(KevaHttpOptions options)
+{
+    public const string Path = "/v1/storage/batch";
+
+    /// <summary>The longest time for which an answer waits for the slower transactions.</summary>
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(20);
+
+    private static readonly KevaFailure OneKeyForAll = new(
+        KevaError.BadRequest, "A batch takes no Idempotency-Key. Give each transaction an 'idempotency_key' instead; nothing was done.");
+
+    private readonly WriteRouting routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
+    private readonly KevaFailure bodyTooLarge = new(
+        KevaError.ValueTooLarge, $"The batch is longer than the {options.MaxJsonBytes} bytes that are allowed.", options.MaxJsonBytes);
+
+    public async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
+    {
+        var failure = ReadParameters.RefuseAny(exchange.Target.Query)
+            ?? WritePreconditions.Check(exchange.RequestHeaders)
+            ?? (exchange.RequestHeaders.ContainsKey(KevaHeaders.IdempotencyKey) ? OneKeyForAll : null);
+        if (failure is not null)
+        {
+            BodyReader.LeaveUnread(exchange);
+            return failure;
+        }
+
+        (var body, failure) = await BodyReader.ReadAsync(exchange, options.MaxJsonBytes, bodyTooLarge);
+        if (failure is not null || !BatchParser.TryParse(body, options.MaxKeyBytes, options.MaxValueBytes, out var lines, out failure))
+        {
+            return failure;
+        }
+
+        var running = new List<Running>(lines.Count);
+        foreach (var (transaction, refusal) in lines)
+        {
+            var outcome = transaction is null
+                ? Task.FromResult(WriteOutcome.Failed(refusal!))
+                : exchange.Store.TransactAsync(transaction, routing);
+            running.Add(new Running(running.Count, transaction, outcome));
+        }
+
+        await AnswerAsync(exchange, running);
+        return null;
+    }
+
+    private static async Task AnswerAsync(HttpExchange exchange, List<Running> running)
+    {
+        var all = Task.WhenAll(running.ConvertAll(static Task (one) => one.Outcome));
+        PipeWriter? stream = null;
+        while (running.Count > 0)
+        {
+            await all.WaitAsync(MaxDelay, exchange.Services.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (running.RemoveAll(one => TryWrite(exchange, one, setsHeaders: stream is null)) == 0)
+            {
+                await Task.WhenAny(running.Select(static one => one.Outcome));
+            }
+            else if (running.Count == 0 && stream is null)
+            {
+                await exchange.SendBodyAsync(StatusCodes.Status200OK, KevaHeaders.JsonLines);
+            }
+            else
+            {
+                stream ??= exchange.StartStream(KevaHeaders.JsonLines, isEndless: false, holdsRequest: true);
+                await exchange.WriteAnswersAsync(stream);
+            }
+        }
+    }
+
+    /// <summary>Writes the transaction's line. Returns false if the transaction still runs.</summary>
+    private static bool TryWrite(HttpExchange exchange, Running one, bool setsHeaders)
+    {
+        if (!one.Outcome.IsCompleted)
+        {
+            return false;
+        }
+
+        var outcome = one.Outcome.GetAwaiter().GetResult();
+        var failure = outcome.Error ?? (outcome.Transaction!.LacksValues ? TransactionRefusals.LacksValues : null);
+        var status = failure is null ? StatusCodes.Status200OK : ErrorMap.Of(failure.Error).Status;
+        exchange.SetSpaceLeader(setsHeaders ? outcome.SpaceLeader : default);
+        exchange.CountPart(status, onlyReads: one.Transaction?.OnlyReads == true);
+
+        var json = exchange.Body.BeginValue();
+        json.WriteStartObject();
+        json.WriteNumber("index"u8, one.Index);
+        json.WriteNumber("status"u8, status);
+        json.WritePropertyName("body"u8);
+        if (failure is null)
+        {
+            TransactionEndpoint.Write(json, exchange.Body, one.Transaction!, outcome);
+        }
+        else
+        {
+            JsonSerializer.Serialize(json, ErrorResponse.ModelOf(failure, LeaderUrlOf(exchange, outcome)), ApiJson.Default.ErrorModel);
+        }
+
+        json.WriteEndObject();
+        exchange.Body.EndValue();
+        exchange.Body.Write("\n"u8);
+        return true;
+    }
+
+    private static string? LeaderUrlOf(HttpExchange exchange, WriteOutcome outcome)
+    {
+        var view = exchange.Store.View;
+        var leader = outcome.SpaceLeader.IsNone ? view.LeaderMember : view.FindMember(outcome.SpaceLeader);
+        return outcome.Error?.Error == KevaError.NotLeader && leader is not null ? MemberUrl.Format(leader, exchange.IsSecured) : null;
+    }
+
+    private readonly record struct Running(int Index, Transaction? Transaction, Task<WriteOutcome> Outcome);
+}

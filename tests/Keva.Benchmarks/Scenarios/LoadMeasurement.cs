@@ -212,6 +212,7 @@ internal sealed class LoadMeasurement(BenchContext context)
         Threads = GeneratorProcess.ThreadsFor(workload.Connections),
         Seconds = seconds,
         WriteShare = workload.WriteShare,
+        ReadsByLease = workload.ReadsByLease,
         Keys = workload.Keys,
         ValueBytes = workload.ValueBytes,
     };

@@ -1,3 +1,5 @@
+using Keva.Benchmarks.Servers;
+
 namespace Keva.Benchmarks.Scenarios;
 
 /// <summary>Measures reads and writes of a thousand keys, with one connection up to many, and with small up to large values.</summary>
@@ -11,6 +13,8 @@ internal sealed class LoadScenario : IScenario
         new Workload("write-follower-64", 1, Target.Follower, 64),
         .. ConnectionCounts.Select(count => new Workload(Named("read-leader", count), 0, Target.Leader, count) { IsForBareServer = true }),
         .. ConnectionCounts.Select(count => new Workload(Named("read-follower", count), 0, Target.Follower, count)),
+        new Workload("read-lease-1", 0, Target.Leader, 1) { ReadsByLease = true },
+        new Workload("read-lease-64", 0, Target.Leader, 64) { ReadsByLease = true },
         new Workload("write-64-single", 1, Target.Leader, 64) { IsUnbatched = true },
         new Workload("read-leader-64-single", 0, Target.Leader, 64) { IsUnbatched = true },
         new Workload("read-follower-64-single", 0, Target.Follower, 64) { IsUnbatched = true },
@@ -32,7 +36,8 @@ internal sealed class LoadScenario : IScenario
             var load = new LoadMeasurement(context);
             foreach (var workload in workloads.Where(workload => context.IsWanted(workload.Name)))
             {
-                await load.RunAsync(workload, workload.IsForBareServer && bare is not null ? [.. stores, bare] : stores);
+                var able = Array.FindAll(stores, store => !(workload.ReadsByLease && store is EtcdCluster));
+                await load.RunAsync(workload, workload.IsForBareServer && bare is not null ? [.. able, bare] : able);
             }
         }
         finally

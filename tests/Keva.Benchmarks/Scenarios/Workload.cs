@@ -30,6 +30,9 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
     /// <summary>Whether each request has its own connection, even if the protocol lets all requests share one.</summary>
     public bool IsUnshared { get; init; }
 
+    /// <summary>Whether Keva's reads have the consistency <c>lease</c>. etcd has no such read.</summary>
+    public bool ReadsByLease { get; init; }
+
     /// <summary>The bytes of all values together.</summary>
     public long ContentBytes => (long)Keys * ValueBytes;
 
@@ -49,7 +52,7 @@ internal sealed record Workload(string Name, double WriteShare, Target Target, i
 
     private string What => WriteShare switch
     {
-        0 => "linearizable reads",
+        0 => ReadsByLease ? "reads without a quorum" : "linearizable reads",
         1 => "durable writes",
         _ => string.Create(
             CultureInfo.InvariantCulture, $"{100 - (100 * WriteShare):0}% linearizable reads, {100 * WriteShare:0}% durable writes"),

@@ -27,9 +27,9 @@ internal static class JobRunner
         }
     }
 
-    public static IDialect DialectOf(DialectName name, KeySpace keys) => name switch
+    public static IDialect DialectOf(DialectName name, KeySpace keys, bool readsByLease = false) => name switch
     {
-        DialectName.Keva => new KevaDialect(keys),
+        DialectName.Keva => new KevaDialect(keys, readsByLease),
         DialectName.Etcd => new EtcdDialect(keys),
         _ => new ZooKeeperDialect(keys),
     };
@@ -39,7 +39,8 @@ internal static class JobRunner
         var fill = job.Kind == LoadKind.Fill ? new FillCursor(job.Keys) : null;
         var dialects = job.Ports
             .Select((_, index) => job.Prefixes?[index] ?? [""])
-            .Select(prefixes => Array.ConvertAll(prefixes, prefix => DialectOf(job.Dialect, new KeySpace(job.ValueBytes, prefix))))
+            .Select(prefixes =>
+                Array.ConvertAll(prefixes, prefix => DialectOf(job.Dialect, new KeySpace(job.ValueBytes, prefix), job.ReadsByLease)))
             .ToArray();
         var callers = Enumerable.Range(0, job.Connections)
             .Select(number => new Caller(job, dialects[number % job.Ports.Length], fill, job.Ports[number % job.Ports.Length], number));

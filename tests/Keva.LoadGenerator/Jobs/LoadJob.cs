@@ -59,6 +59,9 @@ internal sealed record LoadJob
     /// <summary>The share of writes among the requests, from 0 to 1.</summary>
     public double WriteShare { get; init; }
 
+    /// <summary>Whether Keva's leader answers reads without asking a quorum, as ZooKeeper's leader always does.</summary>
+    public bool ReadsByLease { get; init; }
+
     public required int Keys { get; init; }
 
     public required int ValueBytes { get; init; }

@@ -18,7 +18,7 @@ internal static class BenchRun
         new ScaleScenario(isSpread: true), new FootprintScenario(), new GrpcScenario(), new CheckpointScenario(),
         new OrderScenario(), new PartsScenario(), new BrokenLinkScenario(), new JoinScenario(), new OverloadScenario(),
         new QueueScenario(), new TransferScenario(), new PrefixDeleteScenario(), new OrderScenario(isLocal: true),
-        new LockScenario(), new SteadyMemoryScenario(), new SoakScenario(),
+        new LockScenario(), new CallScenario(), new SteadyMemoryScenario(), new SoakScenario(),
     ];
 
     public static IScenario[] ScenariosFor(BenchOptions options) =>
@@ -100,6 +100,16 @@ internal static class BenchRun
         if (options.IsAgainstZooKeeper)
         {
             yield return "ZooKeeper is driven over its own protocol, with one session at each node. A read is a sync and a get.";
+        }
+
+        if (ScenariosFor(options).OfType<CallScenario>().Any())
+        {
+            yield return "In call-*, Keva has one node unless the column says otherwise. The driver is a process with the .NET client.";
+        }
+
+        if (options.IsAgainstRedis)
+        {
+            yield return "Redis is one server with 'appendfsync always', driven by StackExchange.Redis. Its conditional set is a script.";
         }
 
         if (options.IsAgainstEtcd || options.IsAgainstZooKeeper)

@@ -9,12 +9,15 @@ namespace Keva.Benchmarks;
 internal sealed class ReleasedBuilds(string repository, string? cache = null)
 {
     private const string Project = "src/Keva.Cli/Keva.Cli.csproj";
+    private const string ClientProject = "src/Keva.Client/Keva.Client.csproj";
     private const string PublishScript = "scripts/publish";
     private const string NativeOption = "--native";
     private const int ShownDigits = 7;
 
     // Several tests may want the same build at once.
     private static readonly SemaphoreSlim OneBuild = new(1);
+
+    private delegate Task Publisher(string sources, string output, CancellationToken cancellation);
 
     // scripts/lib/static-sqlite uses the same directory.
     private static string UserCache => Path.Combine(
@@ -40,14 +43,14 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
         var hash = found.Output.Trim();
         var isNative = prefersNative && await HasNativeProgramAsync(root, hash, cancellation);
         var builds = Path.Combine(cache ?? UserCache, isNative ? "native" : "ordinary");
-        var build = new KevaBuild(NameOf(commit, hash), Path.Combine(builds, hash, KevaBuild.Name));
+        var build = new KevaBuild(NameOf(commit, hash), Path.Combine(builds, hash, KevaBuild.Name)) { Commit = hash };
         await OneBuild.WaitAsync(cancellation);
         try
         {
             if (!File.Exists(build.Program))
             {
                 Console.Error.WriteLine($"Building {build.SystemName} ...");
-                await MakeAsync(root, hash, Path.Combine(builds, hash), isNative, cancellation);
+                await MakeAsync(root, hash, Path.Combine(builds, hash), isNative ? PublishNativeAsync : PublishOrdinaryAsync, cancellation);
             }
         }
         finally
@@ -56,6 +59,19 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
         }
 
         return build;
+    }
+
+    /// <summary>Returns a directory with the assemblies of a commit's .NET client.</summary>
+    public async Task<string> ClientOfAsync(string hash, CancellationToken cancellation)
+    {
+        var directory = Path.Combine(cache ?? UserCache, "client", hash);
+        if (!Directory.Exists(directory))
+        {
+            Console.Error.WriteLine($"Building the client of {hash[..ShownDigits]} ...");
+            await MakeAsync(await RootOfAsync(repository, hash, cancellation), hash, directory, PublishClientAsync, cancellation);
+        }
+
+        return directory;
     }
 
     private static string NameOf(string commit, string hash) =>
@@ -80,7 +96,7 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
     /// Builds the program in a temporary directory and renames that at the end. So an interrupted build is never
     /// mistaken for a complete one.
     /// </summary>
-    private static async Task MakeAsync(string root, string hash, string directory, bool isNative, CancellationToken cancellation)
+    private static async Task MakeAsync(string root, string hash, string directory, Publisher publish, CancellationToken cancellation)
     {
         var sources = $"{directory}-{Guid.NewGuid():n}";
         Directory.CreateDirectory(sources);
@@ -95,7 +111,7 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
             }
 
             var program = Path.Combine(sources, "published");
-            await (isNative ? PublishNativeAsync(sources, program, cancellation) : PublishOrdinaryAsync(sources, program, cancellation));
+            await publish(sources, program, cancellation);
             Directory.Move(program, directory);
         }
         catch (IOException) when (Directory.Exists(directory))
@@ -118,7 +134,13 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
             ],
             cancellation);
 
-    private static Task<string> PublishOrdinaryAsync(string sources, string program, CancellationToken cancellation)
+    private static Task<string> PublishOrdinaryAsync(string sources, string program, CancellationToken cancellation) =>
+        PublishAsync(sources, [Path.Combine(sources, Project), "-p:AheadOfTime=true", "-o", program], cancellation);
+
+    private static Task<string> PublishClientAsync(string sources, string output, CancellationToken cancellation) =>
+        PublishAsync(sources, [Path.Combine(sources, ClientProject), "-o", output], cancellation);
+
+    private static Task<string> PublishAsync(string sources, string[] arguments, CancellationToken cancellation)
     {
         // Ignore warnings, because a later SDK may report new ones. Leave no process of the build running, because
         // it would disturb the measurement. Tests measure nothing meanwhile, so they share the warm compiler of scripts/test.
@@ -126,8 +148,7 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
         return ProgramOutput.CaptureAsync(
             "dotnet",
             [
-                "publish", Path.Combine(sources, Project), "-c", "Release", "-p:AheadOfTime=true",
-                "-o", program, "--nologo", "-v", "quiet", servers,
+                "publish", .. arguments, "-c", "Release", "--nologo", "-v", "quiet", servers,
                 "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "--artifacts-path", Path.Combine(sources, "built"),
             ],
             cancellation);

@@ -20,9 +20,10 @@ internal static class BenchCommand
 
     private static readonly Option<string[]> Against = new("--against")
     {
-        Description = "Also measure 'etcd', 'zookeeper', the 'ordinary' build of today's sources, or a git commit or tag, built like "
-            + "today's program. The systems take turns. Can be given once for each of the four.",
-        HelpName = "etcd|zookeeper|ordinary|COMMIT",
+        Description = "Also measure 'etcd', 'zookeeper', 'redis', the 'ordinary' build of today's sources, or a git commit or tag, built "
+            + "like today's program. The systems take turns. Can be given once for each of the five. "
+            + $"With 'redis', the default workloads are {CallScenario.AllWorkloads}.",
+        HelpName = "etcd|zookeeper|redis|ordinary|COMMIT",
     };
 
     private static readonly Option<bool> WithChanges = new("--with-changes")
@@ -195,6 +196,9 @@ internal static class BenchCommand
         BenchmarkException.ThrowUnless(
             !isAgainstZooKeeper || ZooKeeperCluster.Program is not null,
             $"--against zookeeper needs {ZooKeeperCluster.Jar} and Java (on Debian: apt-get install zookeeper)");
+        var isAgainstRedis = against.Contains(RedisServer.SystemName, StringComparer.Ordinal);
+        BenchmarkException.ThrowUnless(!isAgainstRedis || RedisServer.Program is not null, RedisServer.Missing);
+        var only = result.GetValue(ForBudgets) ? Budgets.WorkloadsForRelease : result.GetValue(Only) ?? [];
         var ordinary = against.Contains(KevaBuild.OrdinaryName, StringComparer.Ordinal) ? KevaBuild.FindOrdinary() : null;
 
         // Check the machine before building anything, because a build would make it look busy.
@@ -207,10 +211,11 @@ internal static class BenchCommand
             Seconds = result.GetValue(Seconds),
             Minutes = result.GetValue(Minutes),
             Rounds = result.GetValue(Rounds),
-            Only = result.GetValue(ForBudgets) ? Budgets.WorkloadsForRelease : result.GetValue(Only) ?? [],
+            Only = only is [] && isAgainstRedis ? [CallScenario.AllWorkloads] : only,
             IsWithBareServer = !result.GetValue(ForBudgets),
             IsAgainstEtcd = isAgainstEtcd,
             IsAgainstZooKeeper = isAgainstZooKeeper,
+            IsAgainstRedis = isAgainstRedis,
             IsWithUnsharedEtcd = result.GetValue(EtcdUnshared),
             Release = release,
             Ordinary = ordinary,
@@ -218,7 +223,7 @@ internal static class BenchCommand
             WithFollower = result.GetValue(WithFollower) ? KevaBuild.WithFollower : null,
             Directory = directory,
         };
-        await using var generator = new GeneratorProcess();
+        await using var generator = new GeneratorProcess(GeneratorProcess.LoadGenerator);
         var context = new BenchContext(options, generator, cancellation);
         return result.GetValue(CheckGenerator)
             ? await GeneratorCheck.RunAsync(context)
@@ -233,8 +238,9 @@ internal static class BenchCommand
         }
     }
 
-    private static string[] CommitsIn(string[]? against) =>
-        [.. (against ?? []).Where(name => name is not (EtcdCluster.SystemName or ZooKeeperCluster.SystemName or KevaBuild.OrdinaryName))];
+    private static string[] CommitsIn(string[]? against) => Array.FindAll(
+        against ?? [],
+        name => name is not (EtcdCluster.SystemName or ZooKeeperCluster.SystemName or RedisServer.SystemName or KevaBuild.OrdinaryName));
 
     private static bool HasEtcd()
     {

@@ -12,10 +12,11 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric P999 = new("p999_ms", "p99.9 ms", 3);
     public static readonly Metric Maximum = new("max_ms", "max ms", 1);
     public static readonly Metric Errors = new("errors", "errors", 0);
-    public static readonly Metric ProcessorPerRequest = new("cpu_microseconds_per_request", "CPU µs/request", 0);
+    public static readonly Metric ProcessorPerRequest = new("cpu_microseconds_per_request", "CPU µs/request", 1);
     public static readonly Metric ContextSwitches = new("context_switches_per_request", "switches/request", 2);
     public static readonly Metric PageFaults = new("page_faults_per_request", "faults/request", 2);
-    public static readonly Metric DriverCost = new("driver_cpu_microseconds_per_request", "driver's µs/request", 0);
+    public static readonly Metric DriverCost = new("driver_cpu_microseconds_per_request", "driver's µs/request", 1);
+    public static readonly Metric DriverSockets = new("driver_sockets", "driver's sockets", 0);
     public static readonly Metric OverBestOfThree = new("throughput_over_best_of_three_nodes", "× the best of 3 nodes", 2);
     public static readonly Metric OverThreeClusters = new("throughput_over_three_clusters", "× 3 clusters of 3", 2);
     public static readonly Metric WrittenPerByte = new("disk_bytes_per_byte_stored", "disk B/B", 1);

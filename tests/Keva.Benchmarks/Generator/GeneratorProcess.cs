@@ -4,13 +4,13 @@ using Keva.LoadGenerator.Jobs;
 
 namespace Keva.Benchmarks.Generator;
 
-/// <summary>The load generator in a process of its own. It runs one job after the other.</summary>
-internal sealed class GeneratorProcess : IAsyncDisposable
+/// <summary>The load generator or the client driver, in a process of its own. It runs one job after the other.</summary>
+internal sealed class GeneratorProcess(string program, params string[] arguments) : IAsyncDisposable
 {
-    // The program of the load generator, from the same build as the benchmark.
-    private static readonly string Program = Path.Combine(AppContext.BaseDirectory, "Keva.LoadGenerator");
+    /// <summary>The program of the load generator, from the same build as the benchmark.</summary>
+    public static readonly string LoadGenerator = Path.Combine(AppContext.BaseDirectory, "Keva.LoadGenerator");
 
-    private readonly Process process = Process.Start(new ProcessStartInfo(Program)
+    private readonly Process process = Process.Start(new ProcessStartInfo(program, arguments)
     {
         UseShellExecute = false,
         RedirectStandardInput = true,
@@ -23,12 +23,15 @@ internal sealed class GeneratorProcess : IAsyncDisposable
     /// </summary>
     public static int ThreadsFor(int connections) => Math.Min(connections, Math.Clamp(Environment.ProcessorCount / 4, 1, 8));
 
-    public async Task<LoadResult> RunAsync(LoadJob job, CancellationToken cancellation)
+    public int CountSockets() => new DirectoryInfo(FormattableString.Invariant($"/proc/{process.Id}/fd")).EnumerateFiles()
+        .Count(file => file.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true);
+
+    public async Task<LoadResult> RunAsync<TJob>(TJob job, CancellationToken cancellation)
     {
         await process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(job).AsMemory(), cancellation);
         await process.StandardInput.FlushAsync(cancellation);
         var line = await process.StandardOutput.ReadLineAsync(cancellation)
-            ?? throw new BenchmarkException("the load generator has ended; see its output above");
+            ?? throw new BenchmarkException($"{Path.GetFileName(program)} has ended; see its output above");
         return JsonSerializer.Deserialize<LoadResult>(line)!;
     }
 

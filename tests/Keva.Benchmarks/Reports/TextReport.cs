@@ -85,7 +85,8 @@ internal static class TextReport
         EtcdCluster.SystemName + Workload.UnsharedSuffix => 3,
         ZooKeeperCluster.SystemName => 4,
         ZooKeeperCluster.SystemName + Workload.UnsharedSuffix => 5,
-        BareKestrel.SystemName => 6,
+        RedisServer.SystemName => 6,
+        BareKestrel.SystemName => 7,
         _ => 1,
     };
 }

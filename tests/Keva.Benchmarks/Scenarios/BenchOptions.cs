@@ -22,6 +22,9 @@ internal sealed record BenchOptions
     /// <summary>ZooKeeper takes part only in plain reads and writes, and in locks.</summary>
     public bool IsAgainstZooKeeper { get; init; }
 
+    /// <summary>Redis takes part only in the calls through the .NET clients.</summary>
+    public bool IsAgainstRedis { get; init; }
+
     /// <summary>Whether every load also measures etcd with a separate connection for each request in flight.</summary>
     public bool IsWithUnsharedEtcd { get; init; }
 

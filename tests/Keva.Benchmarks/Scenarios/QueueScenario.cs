@@ -1,11 +1,12 @@
-using System.Diagnostics;
 using Keva.Benchmarks.Figures;
-using Keva.Benchmarks.Servers;
+using Keva.Benchmarks.Generator;
 using Keva.Client;
+using Keva.ClientDriver;
+using Keva.LoadGenerator.Jobs;
 
 namespace Keva.Benchmarks.Scenarios;
 
-/// <summary>Measures the job queue. Each worker has its own client and runs one job at a time, so workers race as processes do.</summary>
+/// <summary>Measures the job queue. Workers with a client of their own race as processes do.</summary>
 internal sealed class QueueScenario : IScenario
 {
     public const string OneWorker = "queue-1";
@@ -18,49 +19,72 @@ internal sealed class QueueScenario : IScenario
     private const int Backlog = 100_000;
     private const int JobsPerSecondOfRound = 1000;
 
-    public IReadOnlyList<(string Name, string Title)> Workloads { get; } =
+    // Several workers run more than a thousand jobs a second, and the runtime needs seconds to optimise their code.
+    private const int WarmUpFactor = 4;
+
+    private static readonly (QueueRound Round, string Title)[] Rows =
     [
-        (OneWorker, "empty jobs, one worker"),
-        (EightWorkers, "empty jobs, eight workers"),
-        (ReadyBacklog, "empty jobs, eight workers, with 100,000 more jobs ready"),
-        (DelayedBacklog, "empty jobs, eight workers, with 100,000 more jobs delayed"),
-        (Idle, "the writes of eight workers without jobs"),
+        (new(OneWorker, Workers: 1, Clients: 1), "empty jobs, one worker"),
+        (new(EightWorkers, Workers, Clients: Workers), "empty jobs, eight workers"),
+        (new(ReadyBacklog, Workers, Clients: Workers), "empty jobs, eight workers, with 100,000 more jobs ready"),
+        (new(DelayedBacklog, Workers, Clients: Workers), "empty jobs, eight workers, with 100,000 more jobs delayed"),
+        (new("queue-8-shared", Workers, Clients: 1), "empty jobs, eight workers that share a client"),
+        (new("queue-8-concurrent", Workers: 1, Clients: 1, Concurrency: Workers), "empty jobs, one worker that runs eight at once"),
+        (new(Idle, Workers, Clients: Workers), "the writes of eight workers without jobs"),
     ];
+
+    public IReadOnlyList<(string Name, string Title)> Workloads => [.. Rows.Select(row => (row.Round.Queue, row.Title))];
 
     public async Task RunAsync(BenchContext context)
     {
-        await using var cluster = await context.StartCurrentAsync();
-        var url = (await cluster.LeaderAsync(context.Cancellation)).Url;
-        var load = new LoadMeasurement(context);
-        var wanted = Workloads.Where(workload => context.IsWanted(workload.Name)).ToArray();
-        foreach (var (name, title) in wanted)
+        await using var stores = new DrivenStores(context);
+        foreach (var build in context.Options.Builds)
         {
-            context.Figures.Describe(name, title);
-            var delay = name == DelayedBacklog ? TimeSpan.FromDays(1) : TimeSpan.Zero;
-            await AddAsync(url, name, name is ReadyBacklog or DelayedBacklog ? Backlog : 0, delay);
+            await stores.StartKevaAsync(build, size: 3);
         }
 
-        await RunJobsAsync(cluster, url, "warm-up", context.Options.ClusterWarmUpSeconds, context.Cancellation);
-        await context.TakeTurnsAsync(wanted, context.Options.Rounds, async (workload, round) =>
+        var turns = (
+            from row in Rows
+            where context.IsWanted(row.Round.Queue)
+            from store in stores.All.Take(row.Round.Queue == Idle ? 1 : stores.All.Count)
+            select (row.Round, row.Title, Store: store)).ToArray();
+        foreach (var (round, title, store) in turns)
         {
-            await load.WaitUntilQuietAsync([cluster]);
-            if (workload.Name == Idle)
-            {
-                var writes = await CountIdleWritesAsync(url, context.Options.Seconds, context.Cancellation);
-                context.Figures.Add(Idle, KevaBuild.Name, Metric.Writes, writes);
-                return;
-            }
+            context.Figures.Describe(round.Queue, title);
+            var delay = round.Queue == DelayedBacklog ? TimeSpan.FromDays(1) : TimeSpan.Zero;
+            await AddAsync(store, round.Queue, round.Queue is ReadyBacklog or DelayedBacklog ? Backlog : 0, delay);
+            await RunJobsAsync(context, store, round with { Queue = "warm-up" }, context.Options.ClusterWarmUpSeconds * WarmUpFactor);
+        }
 
-            var (jobs, seconds, used) = await RunJobsAsync(cluster, url, workload.Name, context.Options.Seconds, context.Cancellation);
-            context.Figures.Add(workload.Name, KevaBuild.Name, Metric.Jobs, jobs / seconds);
-            context.Figures.AddCost(workload.Name, KevaBuild.Name, used, jobs);
-            BenchContext.Progress($"{workload.Name} round {round + 1}: {jobs / seconds:#,0} {Metric.Jobs.Heading}");
+        var load = new LoadMeasurement(context);
+        await context.TakeTurnsAsync(turns, context.Options.Rounds, async (turn, number) =>
+        {
+            await load.WaitUntilQuietAsync(stores.Clusters);
+            await MeasureAsync(context, turn.Store, turn.Round, number);
         });
     }
 
-    private static async Task AddAsync(string url, string name, int count, TimeSpan delay)
+    private static async Task MeasureAsync(BenchContext context, DrivenStore store, QueueRound round, int number)
     {
-        await using var keva = new KevaClient(url);
+        var (name, system) = (round.Queue, store.Cluster.Name);
+        if (name == Idle)
+        {
+            var url = (await store.Cluster.LeaderAsync(context.Cancellation)).Url;
+            var writes = await CountIdleWritesAsync(url, context.Options.Seconds, context.Cancellation);
+            context.Figures.Add(name, system, Metric.Writes, writes);
+            return;
+        }
+
+        var result = await RunJobsAsync(context, store, round, context.Options.Seconds);
+        context.Figures.Add(name, system, Metric.Jobs, result.Requests / result.Seconds);
+        context.Figures.AddCost(name, system, result.ServerProcessorSeconds, result.Requests);
+        context.Figures.Add(name, system, Metric.DriverCost, result.GeneratorProcessorSeconds / result.Requests * 1e6);
+        BenchContext.Progress($"{name} round {number + 1} {system}: {result.Requests / result.Seconds:#,0} {Metric.Jobs.Heading}");
+    }
+
+    private static async Task AddAsync(DrivenStore store, string name, int count, TimeSpan delay)
+    {
+        await using var keva = new KevaClient(store.Cluster.Nodes[0].Url);
         var queue = new KevaQueue<int>(keva, name);
         foreach (var chunk in Enumerable.Range(0, count).Chunk(128))
         {
@@ -68,23 +92,18 @@ internal sealed class QueueScenario : IScenario
         }
     }
 
-    private static async Task<(int Jobs, double Seconds, double ProcessorSeconds)> RunJobsAsync(
-        KevaCluster cluster, string url, string name, double seconds, CancellationToken cancellation)
+    private static async Task<LoadResult> RunJobsAsync(BenchContext context, DrivenStore store, QueueRound round, double seconds)
     {
         var jobs = (int)Math.Ceiling(seconds * JobsPerSecondOfRound);
-        await AddAsync(url, name, jobs, TimeSpan.Zero);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var finished = 0;
-        var (began, used) = (Stopwatch.GetTimestamp(), cluster.ProcessorSeconds);
-        await WorkAsync(url, name, () => Interlocked.Increment(ref finished) == jobs ? stop.CancelAsync() : Task.CompletedTask, stop.Token);
-        return (finished, Stopwatch.GetElapsedTime(began).TotalSeconds, cluster.ProcessorSeconds - used);
+        await AddAsync(store, round.Queue, jobs, TimeSpan.Zero);
+        return await store.RunAsync(round with { Jobs = jobs }, context.Cancellation);
     }
 
     private static async Task<double> CountIdleWritesAsync(string url, double seconds, CancellationToken cancellation)
     {
         await using var keva = new KevaClient(url);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var working = WorkAsync(url, Idle, () => Task.CompletedTask, stop.Token);
+        var working = IdleAsync(url, stop.Token);
 
         // Each worker writes once when it starts.
         await Task.Delay(TimeSpan.FromSeconds(1), cancellation);
@@ -96,10 +115,10 @@ internal sealed class QueueScenario : IScenario
         return after.CommitIndex - before.CommitIndex;
     }
 
-    private static Task WorkAsync(string url, string name, Func<Task> handler, CancellationToken stop) =>
-        Task.WhenAll(Enumerable.Range(0, name == OneWorker ? 1 : Workers).Select(async _ =>
+    private static Task IdleAsync(string url, CancellationToken stop) =>
+        Task.WhenAll(Enumerable.Range(0, Workers).Select(async _ =>
         {
             await using var keva = new KevaClient(url);
-            await new KevaQueue<int>(keva, name).WorkAsync((_, _) => handler(), options: null, stop);
+            await new KevaQueue<int>(keva, Idle).WorkAsync((_, _) => Task.CompletedTask, options: null, stop);
         }));
 }

@@ -18,6 +18,9 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// <summary>Like <see cref="WithChanges"/>, and <c>keva backup follow</c> copies the files on the same machine.</summary>
     public static readonly KevaBuild WithFollower = Current with { SystemName = "follower" };
 
+    /// <summary>The hash of an older build's commit; null for today's sources.</summary>
+    public string? Commit { get; init; }
+
     /// <summary>Whether the program lacks the assembly that an ordinary build has beside it.</summary>
     public bool IsNative =>
         File.Exists(Program) && !File.Exists((File.ResolveLinkTarget(Program, returnFinalTarget: true)?.FullName ?? Program) + ".dll");

@@ -49,7 +49,7 @@ internal abstract class ServerCluster : IAsyncDisposable
     /// <summary>The processor time that all nodes have used so far.</summary>
     public double ProcessorSeconds => ProcessUsage.OfAll(ProcessIds).ProcessorSeconds;
 
-    protected string ClusterDirectory => directory;
+    public string ClusterDirectory => directory;
 
     protected HttpClient Client { get; }
 

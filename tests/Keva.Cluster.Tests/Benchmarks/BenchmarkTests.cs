@@ -54,6 +54,17 @@ public sealed class BenchmarkTests
     }
 
     [FactOnLinux]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task The_client_driver_makes_each_kind_of_call_without_an_error()
+    {
+        var data = Path.Combine(AppContext.BaseDirectory, "bench-test-data-of-calls");
+        var (exitCode, output) = await RunAsync(["--rounds", "1", "--seconds", "0.1", "--only", "call-*-64", "--directory", data]);
+
+        Assert.True(exitCode == 0, output);
+        Assert.Equal(4, output.AsSpan().Count(", 0 errors"));
+    }
+
+    [FactOnLinux]
     public async Task Comparing_two_builds_reports_the_startup_and_command_costs_of_both()
     {
         using var directory = new TemporaryDirectory();

@@ -1,0 +1,12 @@
+using Keva.Benchmarks.Servers;
+using Keva.ClientDriver;
+using Keva.LoadGenerator.Jobs;
+
+namespace Keva.Benchmarks.Generator;
+
+/// <summary>A store, and the process that calls it through its .NET client.</summary>
+internal sealed record DrivenStore(ServerCluster Cluster, GeneratorProcess Driver)
+{
+    public Task<LoadResult> RunAsync(Round round, CancellationToken cancellation) =>
+        Driver.RunAsync(round with { ServerProcesses = [.. Cluster.ProcessIds] }, cancellation);
+}

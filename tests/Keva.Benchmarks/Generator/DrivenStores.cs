@@ -1,0 +1,71 @@
+using Keva.Benchmarks.Scenarios;
+using Keva.Benchmarks.Servers;
+
+namespace Keva.Benchmarks.Generator;
+
+/// <summary>Starts and stops stores with their drivers. Each client has its own process, so its processor time is known.</summary>
+internal sealed class DrivenStores(BenchContext context) : IAsyncDisposable
+{
+    private const string Driver = "Keva.ClientDriver";
+
+    private readonly List<ServerCluster> clusters = [];
+    private readonly List<DrivenStore> stores = [];
+
+    public IReadOnlyList<DrivenStore> All => stores;
+
+    public IReadOnlyList<ServerCluster> Clusters => clusters;
+
+    /// <summary>The nodes of an older commit get that commit's client.</summary>
+    public async Task StartKevaAsync(KevaBuild build, int size)
+    {
+        var cluster = await StartAsync(new KevaCluster(build, context.Options.Directory, size));
+        var directory = build.Commit is { } commit
+            ? CopyDriver(cluster, await new ReleasedBuilds(AppContext.BaseDirectory).ClientOfAsync(commit, context.Cancellation))
+            : AppContext.BaseDirectory;
+        var leader = await cluster.LeaderAsync(context.Cancellation);
+        stores.Add(new DrivenStore(cluster, new GeneratorProcess(Path.Combine(directory, Driver), KevaBuild.Name, leader.Url)));
+    }
+
+    public async Task StartRedisAsync()
+    {
+        var server = await StartAsync(new RedisServer(context.Options.Directory));
+        var program = Path.Combine(AppContext.BaseDirectory, Driver);
+        stores.Add(new DrivenStore(server, new GeneratorProcess(program, server.Name, server.Nodes[0].UserAddress)));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var store in stores)
+        {
+            await store.Driver.DisposeAsync();
+        }
+
+        await BenchContext.StopAsync(clusters);
+    }
+
+    /// <summary>Returns a directory with the driver and another client. That client fits, because assembly versions never change.</summary>
+    private static string CopyDriver(ServerCluster cluster, string clientDirectory)
+    {
+        var copy = Directory.CreateDirectory(Path.Combine(cluster.ClusterDirectory, "driver")).FullName;
+        var copied = Directory.GetFiles(AppContext.BaseDirectory, Driver + "*").Concat(Directory.GetFiles(clientDirectory, "Keva.*.dll"));
+        foreach (var file in copied)
+        {
+            File.Copy(file, InCopy(file));
+        }
+
+        foreach (var library in Directory.GetFiles(AppContext.BaseDirectory, "*.dll").Where(file => !File.Exists(InCopy(file))))
+        {
+            File.CreateSymbolicLink(InCopy(library), library);
+        }
+
+        return copy;
+
+        string InCopy(string file) => Path.Combine(copy, Path.GetFileName(file));
+    }
+
+    private async Task<ServerCluster> StartAsync(ServerCluster cluster)
+    {
+        clusters.Add(await context.StartAsync(cluster));
+        return cluster;
+    }
+}

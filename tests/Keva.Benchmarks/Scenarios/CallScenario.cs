@@ -1,0 +1,91 @@
+using Keva.Benchmarks.Figures;
+using Keva.Benchmarks.Generator;
+using Keva.Benchmarks.Servers;
+using Keva.ClientDriver;
+
+namespace Keva.Benchmarks.Scenarios;
+
+/// <summary>Compares what an application gets from one node, from three nodes and from Redis, each through its .NET client.</summary>
+internal sealed class CallScenario : IScenario
+{
+    public const string AllWorkloads = "call-*";
+
+    private const string ThreeNodes = "3 nodes";
+    private const int ManyCallers = 64;
+    private const int BurstCalls = 10_000;
+
+    private static readonly (string Name, string Title, CallKind Kind)[] Calls =
+    [
+        ("get", "gets", CallKind.Get),
+        ("set", "sets", CallKind.Set),
+        ("conditional", "conditional sets", CallKind.ConditionalSet),
+        ("increment", "increments", CallKind.Increment),
+    ];
+
+    // The bursts come last, because a burst may leave a client with thousands of connections.
+    private static readonly Row[] Rows =
+    [
+        .. Calls.Select(call => new Row($"call-{call.Name}-1", $"{call.Title} of one caller", call.Kind, Callers: 1)),
+        .. Calls.Select(call => new Row($"call-{call.Name}-64", $"{call.Title} of 64 callers", call.Kind, ManyCallers)),
+        .. Calls.Select(call => new Row($"call-{call.Name}-burst", $"10,000 {call.Title} at once", call.Kind, BurstCalls, IsBurst: true)),
+    ];
+
+    public IReadOnlyList<(string Name, string Title)> Workloads => [.. Rows.Select(row => (row.Name, row.Title))];
+
+    public bool IsInDefaultRun => false;
+
+    public async Task RunAsync(BenchContext context)
+    {
+        await using var stores = new DrivenStores(context);
+        foreach (var build in context.Options.Builds)
+        {
+            await stores.StartKevaAsync(build, size: 1);
+        }
+
+        if (context.Options.IsAgainstRedis)
+        {
+            await stores.StartKevaAsync(KevaBuild.Current with { SystemName = ThreeNodes }, size: 3);
+            await stores.StartRedisAsync();
+        }
+
+        var rows = Array.FindAll(Rows, row => context.IsWanted(row.Name));
+        foreach (var kind in rows.Select(row => row.Kind).Distinct())
+        {
+            await WarmUpAsync(context, stores, new CallRound(kind, ManyCallers, context.Options.ClusterWarmUpSeconds));
+        }
+
+        foreach (var row in rows)
+        {
+            // A client takes other paths for a lone call, so the runtime must optimise those, too.
+            await WarmUpAsync(context, stores, new CallRound(row.Kind, Math.Min(row.Callers, ManyCallers), context.Options.Seconds));
+            await MeasureAsync(context, stores, row);
+        }
+    }
+
+    private static Task WarmUpAsync(BenchContext context, DrivenStores stores, CallRound calls) =>
+        context.TakeTurnsAsync(stores.All, rounds: 1, (store, _) => store.RunAsync(calls, context.Cancellation));
+
+    private static Task MeasureAsync(BenchContext context, DrivenStores stores, Row row)
+    {
+        var load = new LoadMeasurement(context);
+        var calls = new CallRound(row.Kind, row.Callers, row.IsBurst ? 0 : context.Options.Seconds);
+        context.Figures.Describe(row.Name, row.Title);
+        return context.TakeTurnsAsync(stores.All, context.Options.Rounds, async (store, round) =>
+        {
+            await load.WaitUntilQuietAsync(stores.Clusters);
+            var result = await store.RunAsync(calls, context.Cancellation);
+            if (row.IsBurst)
+            {
+                context.Figures.Add(row.Name, store.Cluster.Name, Metric.Time, result.Seconds * 1000);
+                context.Figures.Add(row.Name, store.Cluster.Name, Metric.DriverSockets, store.Driver.CountSockets());
+            }
+
+            load.Record(row.Name, store.Cluster.Name, round, result);
+        });
+    }
+
+    private sealed record Row(string Name, string What, CallKind Kind, int Callers, bool IsBurst = false)
+    {
+        public string Title => $"{What}, through the .NET client";
+    }
+}

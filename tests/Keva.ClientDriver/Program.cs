@@ -1,0 +1,23 @@
+using System.Text.Json;
+using Keva.ClientDriver;
+
+if (args is not [var system, var addresses])
+{
+    Console.Error.WriteLine("usage: Keva.ClientDriver keva|redis ADDRESSES");
+    return 2;
+}
+
+// Each line of the input is a round in JSON, and each line of the output is its result. One client serves all rounds of calls.
+await using IStoreClient store = system == RedisCalls.SystemName ? await RedisCalls.ConnectAsync(addresses) : new KevaCalls(addresses);
+while (Console.In.ReadLine() is { } line)
+{
+    var result = JsonSerializer.Deserialize<Round>(line) switch
+    {
+        CallRound calls => await calls.RunAsync(store),
+        QueueRound jobs => await jobs.RunAsync(addresses),
+        _ => throw new JsonException("a round must be an object"),
+    };
+    Console.Out.WriteLine(JsonSerializer.Serialize(result));
+}
+
+return 0;

@@ -1,0 +1,12 @@
+using System.Text.Json.Serialization;
+
+namespace Keva.ClientDriver;
+
+/// <summary>One measurement that the benchmark asks this program for.</summary>
+[JsonDerivedType(typeof(CallRound), "calls")]
+[JsonDerivedType(typeof(QueueRound), "queue")]
+internal abstract record Round
+{
+    /// <summary>The ids of the processes whose use of the machine is measured.</summary>
+    public int[] ServerProcesses { get; init; } = [];
+}

@@ -24,6 +24,8 @@ internal sealed class UnrestorableException(string clusterId, string message, IE
 /// <param name="onFrame">Called for each frame that was read, with its size. It may throw to stop the search.</param>
 internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Action<int> onFrame)
 {
+    public const string EndsWithRevision = "the saved changes end with this revision, so later renewals of times to live may be missing";
+
     private const string RolledBack = "revisions fall in these files while time rises, so the cluster's data was rolled back";
 
     // A change file has less than this.
@@ -191,7 +193,8 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
                 }
             }
 
-            points.AddRange(best is { } found ? [PointOf(revision, found.First, found.Last)] : []);
+            string[] warnings = best?.Last.Moment.Revision == revision ? [EndsWithRevision] : [];
+            points.AddRange(best is { } found ? [PointOf(revision, found.First, found.Last) with { Warnings = warnings }] : []);
         }
 
         return points.Count > 0 ? Only(points, target) : throw Refusal(target, earlier);

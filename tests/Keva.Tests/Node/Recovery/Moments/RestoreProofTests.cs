@@ -144,6 +144,15 @@ public sealed class RestoreProofTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_the_last_revision_of_the_files_may_lack_renewals_and_says_so()
+    {
+        Begin().Work(5);
+
+        Assert.Empty((await FindAsync(directory.Path, new RestoreTarget(4))).Warnings);
+        Assert.Equal([MomentFinder.EndsWithRevision], (await FindAsync(directory.Path, new RestoreTarget(5))).Warnings);
+    }
+
+    [Fact]
     public async Task The_latest_state_names_a_newer_partial_backup()
     {
         var chain = Begin().Work(2);

@@ -73,8 +73,9 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
     {
         foreach (var write in clients.Writes.Where(_ => random.Chance(20.0 / clients.Writes.Count)))
         {
-            // The revision before the write has the renewals up to that write, too.
-            if (TryFind(Files, new RestoreTarget(Revision: write.Revision - random.Below(2))) is { } point)
+            // The revision before the write has the renewals up to that write, too, unless the restore says that it may lack them.
+            if (TryFind(Files, new RestoreTarget(Revision: write.Revision - random.Below(2))) is { } point
+                && (point.Moment.Revision == write.Revision || !point.Warnings.Contains(MomentFinder.EndsWithRevision)))
             {
                 CheckRenewals(Build(point), answeredBefore: write.Begun, now);
             }

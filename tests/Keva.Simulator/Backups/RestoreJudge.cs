@@ -113,7 +113,7 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
         {
             Require(!isOffered, "backups: a refusal offers states that exist", $"{refusal.Message}");
             refusal.Alternatives.Where(_ => random.Chance(0.2)).ToList().ForEach(offer => TryFind(some, offer.Target, isOffered: true));
-            LastRefusal = refusal.Message;
+            LastRefusal = $"{refusal.Message}. The backups: {string.Join(", ", some.Backups.Select(Describe))}";
             return null;
         }
     }
@@ -169,6 +169,9 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
             cluster.Situations.Count(Situation.BackupBuiltAcrossNewGroups);
         }
     }
+
+    private static string Describe(StoredBackup backup) =>
+        $"{backup.File} (chain {backup.Description.Chain?.Id}, term {backup.Description.TermIdentity})";
 
     private static string ShapeOf(BackupDescription description) =>
         $"{string.Join(' ', description.Groups.Select(group => (group.Prefix, group.Group, group.Replicas)))} "

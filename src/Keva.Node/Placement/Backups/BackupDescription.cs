@@ -21,6 +21,11 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal LogEntryModel? Main { get; init; }
 
+    /// <summary>In a scheduled backup: the identity of group 0's term. Null if it is unknown, as up to release 1.1.0.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ulong? TermIdentity { get; init; }
+
     /// <summary>The spaces of the cluster; null if it had none, or if an older release wrote the backup.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -47,8 +47,14 @@ internal static class Rollbacks
         return earlier.Exists(other => (comparesNodes || other.Node == chain.Node)
             && other.End.Moment.Time < begun && other.End.Moment.Revision > chain.First.Moment.Revision
             && (comparesNodes || other.First.Description.Chain is not null)
-            && (other.Node == chain.Node || !RanBeside(other, chain.First.Moment)));
+            && (other.Node == chain.Node || !(ShareTerm(other, chain) || RanBeside(other, chain.First.Moment))));
     }
+
+    /// <summary>Nodes that restart from old disks elect a leader, whose term gets a new identity. So this proof needs no clock.</summary>
+    private static bool ShareTerm(SavedChain one, SavedChain other) => TermsOf(one).Intersect(TermsOf(other)).Any();
+
+    private static IEnumerable<ulong> TermsOf(SavedChain chain) =>
+        chain.Backups.Select(backup => backup.Description.TermIdentity).OfType<ulong>();
 
     /// <summary>
     /// Whether the chain only seems to end before the moment, because its clock was set back. Without that step, the chain has the moment's

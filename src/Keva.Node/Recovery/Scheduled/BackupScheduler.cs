@@ -189,6 +189,7 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
             var description = opening.Describe(view, name.Time) with
             {
                 Chain = link is null || missing.Length > 0 ? null : link with { OpenedAt = clock.GetUtcNow().UtcDateTime },
+                TermIdentity = snapshot.Metadata.Terms.IdentityOf(snapshot.Metadata.Applied.Term) is not 0 and var term ? term : null,
             };
             await WriteAsync(name, description, snapshot, cancellation);
             schedule = schedule.OnWritten(name, begun);

@@ -98,6 +98,17 @@ public sealed class RestoreProofTests : IDisposable
     }
 
     [Fact]
+    public async Task Chains_of_one_term_have_one_history_however_far_their_clocks_are_apart()
+    {
+        Begin(term: 1).Work(6);
+        Begin("host2", at: 3600, term: 1).Work(5);
+        Assert.Equal(6, (await FindAsync(directory.Path, RestoreTarget.Latest)).Moment.Revision);
+
+        Begin("host3", at: 7200, term: 2).Work(2);
+        Assert.Equal([6, 2], await OffersAsync(RestoreTarget.Latest));
+    }
+
+    [Fact]
     public async Task A_node_with_a_slow_clock_makes_a_time_ambiguous_but_no_revision()
     {
         Begin().Work(40);
@@ -191,9 +202,9 @@ public sealed class RestoreProofTests : IDisposable
 
     private static RestoreTarget At(double seconds) => new(Time: Start.AddSeconds(seconds));
 
-    private SampleChain Begin(string node = "host1", int at = 0)
+    private SampleChain Begin(string node = "host1", int at = 0, ulong? term = null)
     {
-        var chain = new SampleChain(directory.Path, node, chain: ++chains) { HasProofs = true, Now = Start.AddSeconds(at) };
+        var chain = new SampleChain(directory.Path, node, chain: ++chains) { HasProofs = true, Now = Start.AddSeconds(at), Term = term };
         chain.BackUp();
         return chain;
     }

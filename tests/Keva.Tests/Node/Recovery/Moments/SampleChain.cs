@@ -38,6 +38,8 @@ internal sealed class SampleChain : IChangeSink
 
     public DateTimeOffset Now { get; set; } = Start;
 
+    public ulong? Term { get; init; }
+
     public string[] Without { get; init; } = [];
 
     /// <summary>Whether the moments say how long each state was current. Those of release 1.1.0 do not.</summary>
@@ -124,6 +126,7 @@ internal sealed class SampleChain : IChangeSink
             Spaces = groups.Length > 0 ? groups : null,
             Main = new(1, state.AppliedIndex),
             Chain = new ChainLink(ChainLink.IdOf(name.Chain), name.Number, Without) { OpenedAt = Now.UtcDateTime },
+            TermIdentity = Term,
         };
         var path = System.IO.Path.Combine(directory, FormattableString.Invariant($"{node}-{name.Chain}-{name.Backup}.backup"));
         File.WriteAllBytes(path, SampleBackup.Of(state.From(default).Select(CheckpointRecords.From), description));

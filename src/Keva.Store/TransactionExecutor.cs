@@ -19,15 +19,21 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
     /// If the transaction takes over keys from other groups, returns the highest revision that those keys have reached. The transaction's
     /// own revision must be higher than that.
     /// </summary>
-    public static long RevisionBefore(Transaction transaction) => transaction.Then
-        .Select(step => step.Kind switch
+    public static long RevisionBefore(Transaction transaction)
+    {
+        long? highest = null;
+        foreach (var step in transaction.Then)
         {
-            StepKind.DropSpace when step.Value.Length == sizeof(long) => BinaryPrimitives.ReadInt64LittleEndian(step.Value.Span),
-            StepKind.ChangeLayout => LayoutCodec.ClosingRevisionOf(step.Value) ?? 0,
-            _ => 0,
-        })
-        .DefaultIfEmpty()
-        .Max();
+            highest = Math.Max(highest ?? long.MinValue, step.Kind switch
+            {
+                StepKind.DropSpace when step.Value.Length == sizeof(long) => BinaryPrimitives.ReadInt64LittleEndian(step.Value.Span),
+                StepKind.ChangeLayout => LayoutCodec.ClosingRevisionOf(step.Value) ?? 0,
+                _ => 0,
+            });
+        }
+
+        return highest ?? 0;
+    }
 
     /// <summary>Takes a number that no Raft group has had.</summary>
     public static uint NextGroup(RecordTable table, long revision)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -20,21 +21,27 @@ namespace Keva.Client.Json;
 [JsonSerializable(typeof(FenceMessage))]
 internal sealed partial class KevaJson : JsonSerializerContext
 {
+    private const int MaxIdleBytes = 16 * 1024;
+
     // Request bodies are not HTML, so text needs no HTML escapes.
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    // A writer asks for 4 KiB even for a short transaction, so each thread keeps its buffer.
+    [ThreadStatic]
+    private static (ArrayBufferWriter<byte> Buffer, Utf8JsonWriter Writer)? idle;
 
     /// <summary>For the batches of reads and writes, whose JSON is written by hand.</summary>
     public static JsonWriterOptions BatchOptions { get; } = WriterOptions with { SkipValidation = true };
 
     public static byte[] Write<T>(T message, JsonTypeInfo<T> type)
     {
-        using var stream = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(stream, WriterOptions))
-        {
-            JsonSerializer.Serialize(writer, message, type);
-        }
-
-        return stream.ToArray();
+        var (buffer, writer) = idle ?? (new ArrayBufferWriter<byte>(), new Utf8JsonWriter(Stream.Null, WriterOptions));
+        idle = null;
+        buffer.ResetWrittenCount();
+        writer.Reset(buffer);
+        JsonSerializer.Serialize(writer, message, type);
+        idle = buffer.Capacity <= MaxIdleBytes ? (buffer, writer) : null;
+        return buffer.WrittenSpan.ToArray();
     }
 
     /// <exception cref="KevaException">The JSON does not have the form that a node writes.</exception>

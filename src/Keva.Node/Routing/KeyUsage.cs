@@ -80,7 +80,8 @@ internal sealed class KeyUsage
 
     public void Record(Transaction transaction)
     {
-        if (transaction.IsBatch || transaction.OnlyReads || transaction.IsConditionalRead || IsTestKey(transaction.FirstKey.Span))
+        if (transaction.IsBatch || HasOnePlainKey(transaction) || IdempotentWrites.OnlyForgets(transaction)
+            || transaction.OnlyReads || transaction.IsConditionalRead || IsTestKey(transaction.FirstKey.Span))
         {
             return;
         }
@@ -103,6 +104,11 @@ internal sealed class KeyUsage
             RecordKeys([.. transaction.If.Select(one => one.Key), .. transaction.Then.Concat(transaction.Else).Select(one => one.Key)]);
         }
     }
+
+    // Most transactions are conditional writes and increments.
+    private static bool HasOnePlainKey(Transaction transaction) =>
+        transaction is { If: [] or [_], Then: [{ Kind: not StepKind.DeletePrefix } step], Else: [] }
+        && step.Session == UInt128.Zero && step.Key.Span.SequenceEqual(transaction.FirstKey.Span);
 
     // The transfers of keva verify would otherwise keep each space that a run has checked.
     private static bool IsTestKey(ReadOnlySpan<byte> key) => key.IndexOf("keva-verify/"u8) >= 0;

@@ -236,7 +236,14 @@ public ref struct JsonCommandParser
 
     private readonly bool TryReadText([NotNullWhen(true)] out string? text)
     {
-        text = TryReadBytes(out var bytes) ? Encoding.UTF8.GetString(bytes) : null;
+        // Nearly every command has only these properties.
+        text = reader.ValueSpan switch
+        {
+            var name when name.SequenceEqual("cmd"u8) => "cmd",
+            var name when name.SequenceEqual("key"u8) => "key",
+            var name when name.SequenceEqual("val"u8) => "val",
+            _ => TryReadBytes(out var bytes) ? Encoding.UTF8.GetString(bytes) : null,
+        };
         return text is not null;
     }
 

@@ -26,13 +26,17 @@ internal sealed class TransactionParser
 
     private readonly int maxKeyBytes;
     private readonly int maxValueBytes;
-    private string path = "";
+
+    // Where the parser is. Only an error needs that as text.
+    private (string List, int? Index) place = ("", null);
 
     private TransactionParser(int maxKeyBytes, int maxValueBytes)
     {
         this.maxKeyBytes = maxKeyBytes;
         this.maxValueBytes = maxValueBytes;
     }
+
+    private string Path => place.Index is { } index ? string.Create(CultureInfo.InvariantCulture, $"{place.List}[{index}]") : place.List;
 
     /// <param name="isInBatch">Whether the transaction may name its idempotency key, because it has no headers of its own.</param>
     public static bool TryParse(
@@ -88,7 +92,7 @@ internal sealed class TransactionParser
         ReadOnlyMemory<byte> idempotencyKey = default;
         foreach (var property in root.EnumerateObject())
         {
-            path = "";
+            place = ("", null);
             switch (property.Name)
             {
                 case "if":
@@ -109,7 +113,7 @@ internal sealed class TransactionParser
             }
         }
 
-        path = "";
+        place = ("", null);
         var transaction = new Transaction(conditions, then, otherwise) { IdempotencyKey = idempotencyKey };
         if (then.IsEmpty && otherwise.IsEmpty)
         {
@@ -134,7 +138,7 @@ internal sealed class TransactionParser
 
     private ImmutableArray<T> ReadList<T>(JsonProperty list, Func<JsonElement, T> read)
     {
-        path = list.Name;
+        place = (list.Name, null);
         if (list.Value.ValueKind != JsonValueKind.Array)
         {
             throw Refuse("must be a list");
@@ -148,7 +152,7 @@ internal sealed class TransactionParser
         var items = ImmutableArray.CreateBuilder<T>(list.Value.GetArrayLength());
         foreach (var item in list.Value.EnumerateArray())
         {
-            path = string.Create(CultureInfo.InvariantCulture, $"{list.Name}[{items.Count}]");
+            place.Index = items.Count;
             if (item.ValueKind != JsonValueKind.Object)
             {
                 throw Refuse("must be an object");
@@ -234,7 +238,7 @@ internal sealed class TransactionParser
     {
         if (!JsonCommandParser.TryParse(JsonMarshal.GetRawUtf8Value(item), maxKeyBytes, maxValueBytes, out var command, out var failure))
         {
-            throw new RefusedException(failure with { Message = $"{path}: {failure.Message}" });
+            throw new RefusedException(failure with { Message = $"{Path}: {failure.Message}" });
         }
 
         return command.Verb == CommandVerb.List ? throw Refuse("is a list, which has no place in a transaction") : command.ToStep();
@@ -244,7 +248,7 @@ internal sealed class TransactionParser
     {
         var key = ReadBytes(property);
         return (SystemKeys.Contains(key) ? KeyValueLimits.Reserved : KeyValueLimits.CheckLength(key.Length, maxKeyBytes)) is { } bad
-            ? throw new RefusedException(bad with { Message = $"{path}: {bad.Message}" })
+            ? throw new RefusedException(bad with { Message = $"{Path}: {bad.Message}" })
             : key;
     }
 
@@ -284,7 +288,7 @@ internal sealed class TransactionParser
     private static string OneLineOf(string text) => TextTruncation.Truncate(text, 64).ToString();
 
     private RefusedException Refuse(string problem) =>
-        new(new KevaFailure(KevaError.BadRequest, $"{(path.Length == 0 ? "The transaction" : $"'{path}'")} {problem}."));
+        new(new KevaFailure(KevaError.BadRequest, $"{(Path.Length == 0 ? "The transaction" : $"'{Path}'")} {problem}."));
 
     /// <summary>Thrown to abort parsing, so that nested methods need not return errors.</summary>
     private sealed class RefusedException(KevaFailure failure) : Exception(failure.Message)

@@ -20,13 +20,20 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
     /// <summary>A request with this many calls shows that the application is busy.</summary>
     public const int BusyCalls = 16;
 
-    /// <summary>The application counts as busy for this long after such a request.</summary>
+    /// <summary>The application counts as busy for this long after such a request to a part.</summary>
     public static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan OvertakeTime = TimeSpan.FromMilliseconds(20);
+    /// <summary>A request that takes longer than this waits for a disk, a link or a leader, and not for a processor.</summary>
+    public static readonly TimeSpan SlowTime = TimeSpan.FromMilliseconds(20);
 
     // An application's calls are divided among all parts. With four requests for each part, few calls would be left to share a request.
     private readonly int maxInFlight = group is { IsPart: true } ? 2 : 4;
+
+    // Without parts, all calls share one batcher. So a slow request must soon stop holding them up.
+    private readonly TimeSpan busyTime = group is { IsPart: true } ? BusyTime : SlowTime;
+
+    // Without parts, only a second request lets the client and the node work at the same time.
+    private readonly int callsForSecondRequest = group is { IsPart: true } ? WaitingCall<T>.MaxBatchSize : 2 * BusyCalls;
 
     private readonly ConcurrentQueue<T> waiting = new();
     private int inFlight;
@@ -41,9 +48,9 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
     public Func<bool>? MayOvertake { get; init; }
 
     // A request costs the nodes far more than one more call in a request. So a busy application has only one request in flight for each
-    // part, unless enough calls are waiting to fill a second request.
-    private int Limit => Volatile.Read(ref busyAt) is not 0 and var since && clock.GetElapsedTime(since) < BusyTime
-        && waiting.Count < WaitingCall<T>.MaxBatchSize
+    // group, unless enough calls are waiting for a second request.
+    private int Limit => Volatile.Read(ref busyAt) is not 0 and var since && clock.GetElapsedTime(since) < busyTime
+        && waiting.Count < callsForSecondRequest
             ? 1
             : maxInFlight;
 
@@ -96,19 +103,25 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
         }
     }
 
-    /// <summary>If all running requests stall, sends the waiting calls beside them.</summary>
+    /// <summary>If all running requests are slow or stall, sends the waiting calls beside them.</summary>
     private async Task MonitorStallAsync()
     {
         Activity.Current = null;
-        var (interval, silence) = (MayOvertake is null ? StallTimeout : OvertakeTime, TimeSpan.Zero);
+        var silentSince = clock.GetTimestamp();
         do
         {
             var before = Volatile.Read(ref turns);
-            await Task.Delay(interval, clock).ConfigureAwait(false);
-            silence = before == Volatile.Read(ref turns) ? silence + interval : TimeSpan.Zero;
+            await Task.Delay(SlowTime, clock).ConfigureAwait(false);
+            if (!waiting.IsEmpty && TryBegin())
+            {
+                _ = SendWaitingAsync();
+            }
+
+            var hasStalled = clock.GetElapsedTime(silentSince) >= StallTimeout;
+            silentSince = hasStalled || before != Volatile.Read(ref turns) ? clock.GetTimestamp() : silentSince;
             var overtaking = waiting.Count < WaitingCall<T>.MaxBatchSize && MayOvertake?.Invoke() == true ? 1 : 0;
-            (var left, silence) = silence >= StallTimeout ? (maxInFlight, TimeSpan.Zero) : (overtaking, silence);
-            for (; left > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls; left--)
+            var left = hasStalled ? maxInFlight : overtaking;
+            while (left-- > 0 && before == Volatile.Read(ref turns) && take(waiting) is [_, ..] calls)
             {
                 _ = send(calls);
             }
@@ -128,7 +141,7 @@ internal sealed class CallBatcher<T>(Func<ConcurrentQueue<T>, List<T>> take, Fun
             var calls = Volatile.Read(ref inFlight) > Limit ? [] : take(waiting);
             if (calls.Count > 0)
             {
-                if (calls.Count >= BusyCalls && group is { IsPart: true })
+                if (calls.Count >= BusyCalls)
                 {
                     Volatile.Write(ref busyAt, clock.GetTimestamp());
                 }

@@ -66,6 +66,20 @@ public sealed class CallBatcherTests
         Assert.Equal([1, 1], Sizes);
     }
 
+    [Fact]
+    public Task Without_parts_busy_callers_wait_for_the_batch_in_flight_only_until_it_is_slow() => Task.Run(() =>
+    {
+        var batcher = BatcherFor(isPart: false);
+        Call(batcher, 4 + Busy);
+        Enumerable.Range(0, 4).ToList().ForEach(_ => AnswerOldest());
+        Call(batcher, 3);
+        Assert.Equal([Busy], Sizes);
+
+        clock.Advance(CallBatcher<int>.SlowTime);
+
+        Assert.Equal([Busy, 3], Sizes);
+    });
+
     private static void Call(CallBatcher<int> batcher, int count)
     {
         for (var call = 0; call < count; call++)

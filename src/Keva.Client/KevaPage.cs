@@ -26,6 +26,12 @@ public sealed record KevaRange
 
     public KevaConsistency Consistency { get; init; }
 
+    /// <summary>
+    /// Lists the keys as they were at this revision; null for the present. For pages of one revision, use <see cref="KevaPage.Revision"/>
+    /// of the first page. If the cluster no longer knows the keys at that revision, the call fails with the code <c>compacted</c>.
+    /// </summary>
+    public long? Revision { get; init; }
+
     /// <summary>Replaces <see cref="After"/> if the previous page has ended with a key that is not UTF-8.</summary>
     internal byte[]? AfterBytes { get; init; }
 

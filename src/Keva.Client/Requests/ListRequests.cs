@@ -35,6 +35,7 @@ internal static class ListRequests
         }
 
         Add("delimiter", range.Delimiter);
+        Add("revision", range.Revision?.ToString(CultureInfo.InvariantCulture));
         Add("values", range.WithValues ? "true" : "");
         Add("count", range.WithCount ? "true" : "");
         Add("skip-unavailable", range.SkipsUnavailable ? "true" : "");

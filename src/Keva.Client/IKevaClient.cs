@@ -70,6 +70,10 @@ public interface IKevaClient
     /// <inheritdoc cref="KevaClient.WatchAsync"/>
     IAsyncEnumerable<KevaChange> WatchAsync(string prefix = "", long? since = null, CancellationToken cancellationToken = default);
 
+    /// <inheritdoc cref="KevaClient.MirrorAsync"/>
+    Task<IKevaMirror> MirrorAsync(string prefix, KevaMirrorOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(MirrorAsync)}.");
+
     /// <inheritdoc cref="KevaClient.OpenSessionAsync(TimeSpan?, CancellationToken)"/>
     Task<IKevaSession> OpenSessionAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default);
 

@@ -33,6 +33,9 @@ public sealed record KevaChange(KevaChangeKind Kind, string Key, ReadOnlyMemory<
     /// </summary>
     public bool IsLastOfRevision { get; init; }
 
+    /// <summary>Whether the key is not UTF-8, so that <see cref="Key"/> is not exact.</summary>
+    internal bool HasBinaryKey { get; init; }
+
     /// <summary>Returns a string that is safe to log: it leaves out the value, which may be a secret.</summary>
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{Kind} {Key} at revision {Revision}, {Value.Length} bytes");

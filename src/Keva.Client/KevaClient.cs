@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Keva.Client.Access;
+using Keva.Client.Mirroring;
 using Keva.Client.Operations;
 using Keva.Client.Requests;
 using Keva.Client.Routing;
@@ -152,7 +153,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     /// <summary>
     /// Returns a client for code that cannot await. The returned client does its work on the calling thread, so its methods return tasks
-    /// that are already complete. Only its watches and backups need the thread pool. By contrast, an ordinary client needs the pool for
+    /// that are already complete. Only its watches, mirrors and backups need the thread pool. An ordinary client needs the pool for
     /// every call. If the application blocks all pool threads, an ordinary client stalls until the pool grows. The returned client works
     /// only until this client is disposed of. Disposing the returned client does nothing.
     /// </summary>
@@ -332,6 +333,20 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
             }
         }
     }
+
+    /// <summary>Copies all keys that begin with the prefix into this process, and keeps the copy current until its disposal.</summary>
+    /// <param name="prefix">The key prefix; empty for all keys.</param>
+    /// <param name="options">Null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait for the first snapshot. It does not end the returned mirror.</param>
+    /// <exception cref="KevaException">The keys cannot be read, or they are <see cref="KevaMirror.TooLarge"/>.</exception>
+    public Task<KevaMirror> MirrorAsync(string prefix, KevaMirrorOptions? options = null, CancellationToken cancellationToken = default) =>
+        KevaMirror.OpenAsync(requester, prefix, options?.MaxBytes ?? KevaMirrorOptions.DefaultMaxBytes, cancellationToken);
+
+    async Task<IKevaMirror> IKevaClient.MirrorAsync(string prefix, KevaMirrorOptions? options, CancellationToken cancellationToken) =>
+        await MirrorAsync(prefix, options, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>For a recipe that must outlast a failed first list. The caller starts the loop.</summary>
+    internal MirrorLoop CreateMirror(string prefix, long maxBytes, IMirrorObserver observer) => new(requester, prefix, maxBytes, observer);
 
     /// <summary>
     /// Opens a session. Keys and locks can belong to the session. When the session ends, its keys are deleted and its locks are released.

@@ -28,6 +28,9 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
 
     public FullStore Room { get; } = new();
 
+    /// <summary>Changes with the token. It is a secret, so use it only for comparisons.</summary>
+    public string? Credentials => token.Header;
+
     /// <summary>The error of a recent write that found no room, or null. A large write fails before the store counts as full.</summary>
     public string? MissingRoom
     {

@@ -5,6 +5,9 @@ namespace Keva.Client.Telemetry;
 /// <summary>Logs when a session cannot be renewed, and when a session is lost together with its locks.</summary>
 internal sealed partial class SessionLog(ILogger logger)
 {
+    /// <summary>The client's logger.</summary>
+    public ILogger Logger => logger;
+
     /// <param name="lockName">The lock that the session holds; null for none.</param>
     public void OnTrouble(string? lockName, TimeSpan left, string reason) => LogTrouble(SubjectOf(lockName), left, reason);
 

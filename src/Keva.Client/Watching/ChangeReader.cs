@@ -15,6 +15,19 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
     private readonly List<KevaChange> changes = [];
     private string? cursor = since;
 
+    /// <summary>The reader has returned all changes up to this cursor.</summary>
+    public string? Cursor => cursor;
+
+    /// <inheritdoc cref="NodeEventStream{T}.HasLasted"/>
+    public bool HasLasted => events.HasLasted;
+
+    /// <summary>Called within <see cref="ReadAsync"/> before it waits for the node. The cursor may have moved without a change.</summary>
+    public Action<ChangeReader>? OnProgress { get; init; }
+
+    /// <summary>Returns null if the cursor has a revision for each Raft group.</summary>
+    public static long? RevisionOf(string? cursor) =>
+        long.TryParse(cursor, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : null;
+
     /// <summary>Begins a watch only to learn where it begins.</summary>
     public static async Task<string> GetCursorAsync(Requester requester, string prefix, CancellationToken cancellation)
     {
@@ -34,7 +47,7 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
         {
             if (!events.IsOpen)
             {
-                await events.OpenAsync(RequestFor(prefix, cursor), cancellation).ConfigureAwait(false);
+                await events.OpenAsync(RequestFor(prefix, cursor), cancellation, ReportProgress).ConfigureAwait(false);
             }
 
             changes.Clear();
@@ -55,6 +68,9 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
         }
     }
 
+    /// <summary>Continues with a new watch if the node has sent nothing for this time. Any thread may call this method.</summary>
+    public void ReopenIfIdle(TimeSpan time) => events.EndIfIdle(time);
+
     public ValueTask DisposeAsync() => events.DisposeAsync();
 
     private static KevaChange ToChange(SseItem<KeyMessage> item) => new(
@@ -69,7 +85,10 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
         },
         item.Data.Key,
         item.Data.Value,
-        item.Data.Revision);
+        item.Data.Revision)
+    {
+        HasBinaryKey = item.Data.Key64 is not null,
+    };
 
     private static NodeRequest RequestFor(string prefix, string? cursor)
     {
@@ -87,6 +106,12 @@ internal sealed class ChangeReader(Requester requester, string prefix, string? s
         var rest = cursor.IndexOf(label, StringComparison.Ordinal) is >= 0 and var at ? cursor[(at + label.Length)..] : [];
         var digits = rest.IndexOf(',') is >= 0 and var end ? rest[..end] : rest;
         return long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var revision) ? revision : null;
+    }
+
+    private void ReportProgress()
+    {
+        UpdateCursor();
+        OnProgress?.Invoke(this);
     }
 
     /// <summary>Notes up to where the node has sent all changes. The node sends that as an event id, even if no key has changed.</summary>

@@ -19,11 +19,16 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
     /// <summary>Heartbeats come every two seconds.</summary>
     private static readonly TimeSpan HeartbeatTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>A node that is cut off accepts a watch, but ends it after three seconds.</summary>
+    private static readonly TimeSpan CutOffTime = TimeSpan.FromSeconds(5);
+
     private readonly Requester requester = asker.Background;
     private HttpResponseMessage? response;
     private SseParser<T>? parser;
     private IAsyncEnumerator<SseItem<T>>? events;
     private CancellationTokenSource? left;
+    private IdleTimeoutStream? source;
+    private long openedAt;
 
     [MemberNotNullWhen(true, nameof(events))]
     public bool IsOpen => events is not null;
@@ -36,7 +41,11 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
     /// </summary>
     public string? LastId { get; private set; }
 
-    public async ValueTask OpenAsync(NodeRequest request, CancellationToken cancellation)
+    /// <summary>Whether the stream is so old that its node cannot have been cut off from the beginning.</summary>
+    public bool HasLasted => requester.Clock.GetElapsedTime(openedAt) >= CutOffTime;
+
+    /// <param name="onCaughtUp">Called when the caller has got all events that have arrived.</param>
+    public async ValueTask OpenAsync(NodeRequest request, CancellationToken cancellation, Action? onCaughtUp = null)
     {
         (var node, response) = await requester.OpenStreamAsync(request with { IsEndless = true }, cancellation).ConfigureAwait(false);
         var body = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
@@ -45,10 +54,30 @@ internal sealed class NodeEventStream<T>(Requester asker, JsonTypeInfo<T> type) 
         // The parser updates its last id as soon as it has read the line with the id. But the rest of the event may never arrive, so copy
         // the id only when the event is complete.
         var timeout = response.Headers.Contains(NodeMessage.HeartbeatHeader) ? HeartbeatTimeout : IdleTimeout;
-        var stream = new IdleTimeoutStream(body, timeout, requester.Clock, () => LastId = parser!.LastEventId, left.Token);
+        var stream = new IdleTimeoutStream(body, timeout, requester.Clock, OnEventBoundary, left.Token);
+        (source, openedAt) = (stream, requester.Clock.GetTimestamp());
         parser = SseParser.Create(stream, (_, data) => KevaJson.Read(data, type));
         events = parser.EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
         _ = MonitorAsync(node, stream, left);
+
+        void OnEventBoundary()
+        {
+            LastId = parser!.LastEventId;
+            onCaughtUp?.Invoke();
+        }
+    }
+
+    /// <summary>Ends the stream if the node has sent nothing for this time. Any thread may call this method.</summary>
+    public void EndIfIdle(TimeSpan time)
+    {
+        try
+        {
+            _ = source?.IdleTime >= time ? left?.CancelAsync() : null;
+        }
+        catch (ObjectDisposedException)
+        {
+            // The stream has just ended.
+        }
     }
 
     /// <summary>Waits for the next event. If the stream has ended, closes the stream and returns false.</summary>

@@ -1,0 +1,78 @@
+namespace Keva.Client.Mirroring;
+
+/// <summary>Builds snapshots from the pages of one list, and from the changes after that list.</summary>
+/// <remarks>
+/// The pages may have different revisions. The changes must then begin at the oldest page, and the copy shows one revision as soon as they
+/// have reached the newest page. So a list need not begin again, however busy the keys are.
+/// </remarks>
+internal sealed class PrefixCopy(string prefix, long maxBytes)
+{
+    private const int BytesPerEntry = 160;
+
+    private EntryTrie entries = EntryTrie.Empty;
+    private long bytes;
+    private long newestPage;
+
+    /// <summary>The copy has all changes up to this revision.</summary>
+    public long Revision { get; private set; } = long.MaxValue;
+
+    /// <summary>False if the keys are in Raft groups that count their own revisions. Such keys have no revision to wait for.</summary>
+    public bool HasOneOrder { get; set; } = true;
+
+    /// <inheritdoc cref="KevaSnapshot.ClusterId"/>
+    public string? ClusterId { get; set; }
+
+    /// <summary>Returns null while the copy may contain half a transaction.</summary>
+    public KevaSnapshot? ToSnapshot() => Revision >= newestPage || !HasOneOrder ? new(Revision, entries) { ClusterId = ClusterId } : null;
+
+    /// <exception cref="KevaException">The keys exceed the limit.</exception>
+    public void Add(KevaPage page)
+    {
+        (Revision, newestPage) = (Math.Min(Revision, page.Revision), Math.Max(newestPage, page.Revision));
+
+        // Keys that are not UTF-8 stay out, because several of them can have the same text.
+        foreach (var key in page.Keys.Where(static key => key.Bytes is null))
+        {
+            Put(key.Key, new KevaEntry(key.Key, key.Value, key.Revision));
+        }
+
+        CheckLimit();
+    }
+
+    /// <param name="changes">All changes of one revision, or none.</param>
+    /// <param name="reached">The revision that the watch has reached; null if the watch has one for each Raft group.</param>
+    /// <exception cref="KevaException">The keys exceed the limit.</exception>
+    public void Apply(IReadOnlyList<KevaChange> changes, long? reached)
+    {
+        foreach (var change in changes)
+        {
+            var isListedLater = entries.Find(change.Key)?.Revision > change.Revision;
+            if (!isListedLater && !change.HasBinaryKey)
+            {
+                Put(change.Key, change.Kind == KevaChangeKind.Set ? new KevaEntry(change.Key, change.Value, change.Revision) : null);
+            }
+        }
+
+        CheckLimit();
+        Revision = Math.Max(Revision, reached ?? 0);
+    }
+
+    private static long SizeOf(KevaEntry? entry) =>
+        entry is null ? 0 : BytesPerEntry + (sizeof(char) * entry.Key.Length) + entry.Value.Length;
+
+    private void Put(string key, KevaEntry? entry)
+    {
+        bytes += SizeOf(entry) - SizeOf(entries.Find(key));
+        entries = entries.With(key, entry);
+    }
+
+    private void CheckLimit()
+    {
+        if (bytes > maxBytes)
+        {
+            throw new KevaException(
+                KevaMirror.TooLarge,
+                FormattableString.Invariant($"The keys below '{prefix}' need more than the mirror's MaxBytes, which is {maxBytes}."));
+        }
+    }
+}

@@ -83,6 +83,6 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
             TokenFile = TokenFile ?? earlier[3],
             DiscoverMembers = ClientOptionsSetup.ReadSwitch("Keva:DiscoverMembers", earlier[4]) ?? true,
         };
-        return new KevaConfigurationProvider(this, nodes, ClientRuntime.System.Clock);
+        return new KevaConfigurationProvider(this, nodes);
     }
 }

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Extensions.Configuration;
 
 /// <summary>Provides the keys that begin with a prefix as settings, and updates the settings when the keys change.</summary>
-internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions nodes, TimeProvider clock)
+internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions nodes)
     : ConfigurationProvider, ILateLogging, IDisposable
 {
     /// <summary>How long one request may take. After that, the request fails, and the watch tries again.</summary>
@@ -33,7 +33,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < RequestTimeout
             ? source.LoadTimeout / 4
             : RequestTimeout;
-        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Publish, Warn, clock) { OnRecovered = LogRecovery };
+        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Publish, Warn) { OnRecovered = LogRecovery };
         SettingsWatch? former;
         bool hasSettings;
         lock (gate)
@@ -108,9 +108,9 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         }
     }
 
-    private void Publish(SettingsWatch watch, SettingKeys keys)
+    private void Publish(SettingsWatch watch, KevaSnapshot keys)
     {
-        var settings = keys.ToSettings(conflict =>
+        var settings = new SettingKeys(source.Prefix).ToSettings(keys, conflict =>
         {
             if (conflicts.TryAdd(conflict, true))
             {

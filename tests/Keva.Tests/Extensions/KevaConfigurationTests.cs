@@ -5,9 +5,9 @@ using Keva.Client;
 using Keva.Extensions;
 using Keva.Extensions.Configuration;
 using Keva.Node.Gateway;
+using Keva.Testing;
 using Keva.Tests.Client;
 using Keva.Tests.Node.Fronts.Http;
-using Keva.Tests.Node.Service.Access;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Memory;
 
@@ -157,28 +157,33 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_load_timeout_reports_the_last_refusal_of_a_node()
+    public void A_load_timeout_reports_the_last_refusal_of_a_node()
     {
-        var (clientClock, watchClock, timeout) = (new ManualTime(), new ManualTime(), TimeSpan.FromSeconds(15));
-        var node = new FakeNodeHandler((_, _) =>
-        {
-            // The client's time for retries is over.
-            clientClock.Skip(timeout);
-            return Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.ServiceUnavailable, "no_leader"));
-        });
-        using var watch = new SettingsWatch(node.CreateClient(clock: clientClock), "app/", (_, _) => { }, warnings.Enqueue, watchClock);
-        var loading = Task.Factory.StartNew(
-            () => watch.Start(timeout), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var silent = new FakeNodeHandler((_, end) => new TaskCompletionSource<HttpResponseMessage>().Task.WaitAsync(end));
+        using var watch = new SettingsWatch(silent.CreateClient(), "app/", (_, _) => { }, warnings.Enqueue);
 
-        // One timer limits the loading. The other one is the pause after a refusal.
-        await GuardedNode.UntilAsync(() => Task.FromResult(watchClock.TimersSet >= 2));
-        await GuardedNode.UntilAsync(() =>
-        {
-            watchClock.Advance(timeout);
-            return Task.FromResult(loading.IsCompleted);
-        });
+        watch.OnError(new KevaException("no_leader", "There is no leader.") { Status = (int)HttpStatusCode.ServiceUnavailable });
 
-        Assert.Equal("no_leader", Assert.IsType<KevaException>(await loading).Code);
+        Assert.Equal("no_leader", Assert.IsType<KevaException>(watch.Start(TimeSpan.Zero)).Code);
+    }
+
+    [Fact]
+    public async Task Settings_of_several_pages_show_a_transaction_between_two_pages_whole()
+    {
+        await using var node = await KevaTestNode.StartAsync();
+        await Task.WhenAll(Enumerable.Range(0, 1100).Select(number => node.Client.SetAsync($"app/m{number}", "")));
+        await SetBothAsync("old");
+        var nodes = new KevaClientOptions { Addresses = node.Address, Handler = new BeforeFirst("after=", () => SetBothAsync("new")) };
+        using var provider = new KevaConfigurationProvider(new KevaConfigurationSource("app/"), nodes);
+
+        provider.Load();
+
+        Assert.True(provider.TryGet("a", out var first));
+        Assert.True(provider.TryGet("z", out var last));
+        Assert.Equal(("new", "new"), (first, last));
+
+        Task SetBothAsync(string value) =>
+            node.Client.TransactAsync(new() { Then = [KevaCommand.Set("app/a", value), KevaCommand.Set("app/z", value)] });
     }
 
     [Fact]
@@ -204,7 +209,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
     public async Task The_provider_lists_the_keys_again_if_its_watch_was_compacted()
     {
         await SetAsync("app/a", "old");
-        var handler = new BeforeWatching(async () =>
+        var handler = new BeforeFirst("/watch", async () =>
         {
             for (var i = 0; i < 40; i++)
             {
@@ -214,8 +219,7 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
             await SetAsync("app/a", "new");
         });
         var source = new KevaConfigurationSource("app/") { OnWarning = warnings.Enqueue };
-        using var provider = new KevaConfigurationProvider(
-            source, new KevaClientOptions { Addresses = Url, Handler = handler }, TimeProvider.System);
+        using var provider = new KevaConfigurationProvider(source, new KevaClientOptions { Addresses = Url, Handler = handler });
         provider.Load();
         var reloaded = new TaskCompletionSource();
         using var registration = provider.GetReloadToken().RegisterChangeCallback(_ => reloaded.SetResult(), null);
@@ -273,13 +277,14 @@ public sealed class KevaConfigurationTests : IAsyncLifetime
             configure?.Invoke(source);
         }).Build();
 
-    private sealed class BeforeWatching(Func<Task> act) : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
+    /// <summary>Acts before the first request whose URL contains the text.</summary>
+    private sealed class BeforeFirst(string text, Func<Task> act) : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
     {
-        private int watches;
+        private int matches;
 
         protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            if (request.RequestUri!.AbsolutePath == "/v1/storage/watch" && Interlocked.Increment(ref watches) == 1)
+            if (request.RequestUri!.PathAndQuery.Contains(text, StringComparison.Ordinal) && Interlocked.Increment(ref matches) == 1)
             {
                 await act();
             }

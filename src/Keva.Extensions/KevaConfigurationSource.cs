@@ -49,6 +49,12 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     public bool Optional { get; set; }
 
     /// <summary>
+    /// Whether a value that is a JSON object or array becomes a section. With <c>{"FreeFrom":50}</c> in the key <c>app/Shipping</c>, the
+    /// setting <c>Shipping:FreeFrom</c> is 50. By default, each value is plain text.
+    /// </summary>
+    public bool ParseJson { get; set; }
+
+    /// <summary>
     /// How long the application waits for the settings at startup. <see cref="Timeout.InfiniteTimeSpan"/> means no limit.
     /// </summary>
     public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(15);

@@ -14,7 +14,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock gate = new();
-    private readonly ConcurrentDictionary<string, bool> conflicts = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> reported = new(StringComparer.Ordinal);
     private SettingsWatch? current;
     private Dictionary<string, string?>? published;
     private volatile ILogger? logger;
@@ -110,11 +110,11 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
 
     private void Publish(SettingsWatch watch, KevaSnapshot keys)
     {
-        var settings = new SettingKeys(source.Prefix).ToSettings(keys, conflict =>
+        var settings = new SettingKeys(source.Prefix, source.ParseJson).ToSettings(keys, problem =>
         {
-            if (conflicts.TryAdd(conflict, true))
+            if (reported.TryAdd(problem, true))
             {
-                Warn(conflict);
+                Warn(problem);
             }
         });
         lock (gate)

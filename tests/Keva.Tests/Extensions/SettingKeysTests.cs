@@ -17,6 +17,32 @@ public sealed class SettingKeysTests
             Assert.Single(warnings));
     }
 
+    [Theory]
+    [InlineData("""{"FreeFrom":50,"To":["de",{"On":true}]}""", "S:FreeFrom=50 S:To:0=de S:To:1:On=True")]
+    [InlineData("\uFEFF [1, /* two */ 2,]", "S:0=1 S:1=2")]
+    [InlineData("""{"A":null,"B":{},"C":[]}""", "S:A=(null) S:B=(null) S:C=")]
+    [InlineData("\"quoted\"", "S=\"quoted\"")]
+    public void JSON_becomes_a_section_only_on_request(string json, string settings)
+    {
+        Assert.Equal($"S={json}", Convert(new("app/"), ("app/S", json)));
+        Assert.Equal(settings, Convert(new("app/", parsesJson: true), ("app/S", json)));
+        Assert.Empty(warnings);
+    }
+
+    [Fact]
+    public void A_key_overrides_the_JSON_above_it() => Assert.Equal(
+        "s:a=1 s:b=2 s:c=3",
+        Convert(new("app", parsesJson: true), ("app", """{"s":{"a":1,"b":1}}"""), ("app/s", """{"b":2,"c":2}"""), ("app/S/c", "3")));
+
+    [Theory]
+    [InlineData("{secret")]
+    [InlineData("""["secret\uD800"]""")]
+    public void Invalid_JSON_stays_text_with_a_warning_that_hides_the_value(string text)
+    {
+        Assert.Equal($"S={text}", Convert(new("app/", parsesJson: true), ("app/S", text)));
+        Assert.DoesNotContain("secret", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
     private string Convert(SettingKeys converter, params (string Key, string Value)[] keys)
     {
         var snapshot = new KevaSnapshot(1, keys.Select(key => new KevaEntry(key.Key, Encoding.UTF8.GetBytes(key.Value), 1)));

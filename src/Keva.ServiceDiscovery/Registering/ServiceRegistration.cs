@@ -19,8 +19,11 @@ internal sealed partial class ServiceRegistration(
 
     private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(1);
 
+    private readonly KevaClient client = services.GetRequiredKeyedService<KevaClient>(options.ClientName);
     private readonly CancellationTokenSource stop = new();
     private Task<bool> running = Task.FromResult(false);
+
+    private TimeProvider Clock => client.Runtime.Clock;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -35,12 +38,11 @@ internal sealed partial class ServiceRegistration(
             throw new InvalidOperationException($"The service '{name}' listens on no TCP port. Name its URLs in the option Addresses.");
         }
 
-        var client = services.GetRequiredKeyedService<KevaClient>(options.ClientName);
         var folder = ServiceKeys.FolderOf(options, name);
         client.DeclareRight($"write:{folder}*");
 
         // If a node hangs, a renewal must reach another node before the session is over.
-        var key = new InstanceKey(client.WithTimeout(options.SessionTime), $"{folder}{Guid.NewGuid():N}", options.SessionTime);
+        var key = new InstanceKey(client.WithTimeout(options.SessionTime), $"{folder}{client.Runtime.NewGuid():N}", options.SessionTime);
         running = RunAsync(key, ServiceKeys.ValueOf(endpoints), stop.Token);
         return Task.CompletedTask;
     }
@@ -51,7 +53,7 @@ internal sealed partial class ServiceRegistration(
         await stop.CancelAsync().ConfigureAwait(false);
         if (await Interlocked.Exchange(ref running, Task.FromResult(false)).ConfigureAwait(false))
         {
-            await Task.Delay(options.DrainTime, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(options.DrainTime, Clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -73,14 +75,14 @@ internal sealed partial class ServiceRegistration(
                 wasRegistered |= await UpdateAsync(key, value, cancellation).ConfigureAwait(false);
                 lastError = null;
                 using var wake = CancellationTokenSource.CreateLinkedTokenSource(cancellation, key.LostToken);
-                await Task.Delay(options.CheckInterval, wake.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(options.CheckInterval, Clock, wake.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception exception) when (!cancellation.IsCancellationRequested)
             {
                 var error = (exception as KevaException)?.Code ?? exception.Message;
                 LogCannotRegister(error == lastError ? LogLevel.Debug : LogLevel.Warning, name, exception.Message);
                 lastError = error;
-                await Task.Delay(ErrorPause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(ErrorPause, Clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception)
             {
@@ -119,8 +121,8 @@ internal sealed partial class ServiceRegistration(
             return true;
         }
 
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(options.SessionTime);
+        using var timeout = new CancellationTokenSource(options.SessionTime, Clock);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
             var checking = checks.CheckHealthAsync(static check => !check.Tags.Contains(KevaCheckTag), deadline.Token);

@@ -1,52 +1,57 @@
+using Keva.Client;
+
 namespace Keva.ServiceDiscovery.Resolving;
 
 /// <summary>
 /// What a caller believes about one service. An outage or a restore may end the sessions of healthy instances, which need time to register
-/// again. So the endpoints from before an outage count beside the listed ones for a while.
+/// again. So the instances from before an outage count beside the listed ones for a while.
 /// </summary>
-/// <param name="graceTime">How long the old endpoints count after the outage.</param>
+/// <param name="graceTime">How long the old instances count after the outage.</param>
 internal sealed class KnownEndpoints(TimeSpan graceTime, TimeProvider clock)
 {
-    private readonly Dictionary<string, Uri[]> listed = new(StringComparer.Ordinal);
-    private Uri[] old = [];
+    private readonly Dictionary<string, KevaEntry> old = new(StringComparer.Ordinal);
+    private KevaSnapshot listed = new(0, []);
     private long? backSince;
 
     /// <summary>Sorted, so that equal sets are equal lists.</summary>
     public Uri[] Current =>
     [
-        .. listed.Values.SelectMany(static endpoints => endpoints).Concat(GraceLeft == TimeSpan.Zero ? [] : old)
+        .. listed.Entries.Concat(GraceLeft == TimeSpan.Zero ? [] : old.Values)
+            .SelectMany(static instance => ServiceKeys.EndpointsIn(instance.Text))
             .Distinct()
-            .OrderBy(static url => url.AbsoluteUri, StringComparer.Ordinal),
+            .OrderBy(static endpoint => endpoint.ToString(), StringComparer.Ordinal),
     ];
 
-    /// <summary>How long the old endpoints still count; null during an outage.</summary>
+    /// <summary>How long the old instances still count; null during an outage.</summary>
     public TimeSpan? GraceLeft =>
         backSince is { } since ? TimeSpan.FromTicks(Math.Max(0, (graceTime - clock.GetElapsedTime(since)).Ticks)) : null;
 
-    public void OnOutage() => (old, backSince) = (Current, null);
-
-    /// <summary>A list of all keys ends an outage.</summary>
-    public void OnListed(IEnumerable<(string Key, string Value)> keys)
+    public void OnOutage()
     {
-        listed.Clear();
-        foreach (var (key, value) in keys)
+        if (GraceLeft == TimeSpan.Zero)
         {
-            OnChanged(key, value);
+            old.Clear();
         }
 
-        backSince ??= clock.GetTimestamp();
+        backSince = null;
+        foreach (var instance in listed.Entries)
+        {
+            old[instance.Key] = instance;
+        }
     }
 
-    /// <param name="value">Null if the key is gone.</param>
-    public void OnChanged(string key, string? value)
+    /// <summary>Call this when a majority has answered.</summary>
+    public void OnServed() => backSince ??= clock.GetTimestamp();
+
+    /// <param name="changes">Null after a new list, which does not tell why an instance is gone.</param>
+    public void OnSnapshot(KevaSnapshot snapshot, IReadOnlyList<KevaChange>? changes)
     {
-        if (value is null)
+        if (changes is null)
         {
-            listed.Remove(key);
+            OnOutage();
+            OnServed();
         }
-        else
-        {
-            listed[key] = ServiceKeys.EndpointsIn(value);
-        }
+
+        listed = snapshot;
     }
 }

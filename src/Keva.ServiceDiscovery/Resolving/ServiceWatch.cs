@@ -1,21 +1,22 @@
 using System.Diagnostics;
 using Keva.Client;
+using Keva.Client.Mirroring;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
 namespace Keva.ServiceDiscovery.Resolving;
 
-/// <summary>Follows the keys of one service, and notices when Keva is away.</summary>
-internal sealed partial class ServiceWatch(KevaClient client, string name, KevaServiceOptions options, ILogger logger)
+/// <summary>Mirrors the keys of one service, and notices when Keva is away.</summary>
+internal sealed partial class ServiceWatch(KevaClient client, string name, KevaServiceOptions options, ILogger logger) : IMirrorObserver
 {
-    private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(1);
-
     private readonly Lock gate = new();
     private readonly string folder = ServiceKeys.FolderOf(options, name);
-    private readonly KnownEndpoints known = new(2 * options.SessionTime, TimeProvider.System);
+    private readonly KnownEndpoints known = new(2 * options.SessionTime, client.Runtime.Clock);
     private readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Uri[] published = [];
     private CancellationTokenSource changed = new();
+    private volatile bool isFollowing;
+    private bool isAway;
 
     /// <summary>Waits only for the first attempt to list the service.</summary>
     public async Task<(Uri[] Endpoints, IChangeToken Changed)> ReadAsync(CancellationToken cancellation)
@@ -32,66 +33,62 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
         // The watch outlives the request that has started it.
         Activity.Current = null;
         client.DeclareRight($"read:{folder}*");
-        var isAway = false;
-        while (!stop.IsCancellationRequested)
-        {
-            try
-            {
-                var cursor = await ListAsync(stop).ConfigureAwait(false);
-                LogFollows(isAway ? LogLevel.Information : LogLevel.Debug, name);
-                isAway = false;
-                started.TrySetResult();
-                await FollowAsync(cursor, stop).ConfigureAwait(false);
-            }
-            catch (Exception exception)
-            {
-                LogAway(isAway || stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning, name, exception.Message);
-                isAway = true;
-                Update(known.OnOutage);
-                started.TrySetResult();
-                await Task.Delay(ErrorPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
-
-    /// <summary>Returns the cursor from which a watch misses no change.</summary>
-    private async Task<string> ListAsync(CancellationToken stop)
-    {
-        var cursor = await client.GetCursorAsync(folder, stop).ConfigureAwait(false);
-        var keys = await client.ListAsync(folder, stop).Select(static key => (key.Key, key.Text)).ToListAsync(stop).ConfigureAwait(false);
-        Update(() => known.OnListed(keys));
-        return cursor;
-    }
-
-    /// <summary>Ends only with an exception.</summary>
-    private async Task FollowAsync(string cursor, CancellationToken stop)
-    {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task[] both = [WatchAsync(cursor, end.Token), ProbeAsync(end.Token)];
-        var first = await Task.WhenAny(both).ConfigureAwait(false);
-        await end.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(both).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first.ConfigureAwait(false);
-    }
-
-    private async Task WatchAsync(string cursor, CancellationToken end)
-    {
-        await foreach (var change in client.WatchFromAsync(folder, cursor, end).ConfigureAwait(false))
-        {
-            Update(() => known.OnChanged(change.Key, change.Kind == KevaChangeKind.Set ? change.Text : null));
-        }
-    }
-
-    /// <summary>A watch stays open while all nodes hang. The probe notices that before the sessions of the instances end.</summary>
-    private async Task ProbeAsync(CancellationToken end)
-    {
-        while (true)
+        using var mirror = client.CreateMirror(folder, KevaMirrorOptions.DefaultMaxBytes, this);
+        mirror.Start();
+        while (!stop.IsCancellationRequested && !mirror.Completion.IsCompleted)
         {
             var pause = options.CheckInterval;
             Update(() => pause = known.GraceLeft is { Ticks: > 0 } left && left < pause ? left + TimeSpan.FromMilliseconds(1) : pause);
-            await Task.Delay(pause, end).ConfigureAwait(false);
-            await client.GetAsync(folder, KevaConsistency.Linearizable, end).ConfigureAwait(false);
+            await Task.Delay(pause, client.Runtime.Clock, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (isFollowing)
+            {
+                await ProbeAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
+
+        started.TrySetResult();
+    }
+
+    public void OnSnapshot(KevaSnapshot snapshot, IReadOnlyList<KevaChange>? changes)
+    {
+        isFollowing = true;
+        if (changes is not [])
+        {
+            Update(() => known.OnSnapshot(snapshot, changes));
+        }
+
+        started.TrySetResult();
+    }
+
+    public void OnError(KevaException exception)
+    {
+        isFollowing = false;
+        OnAway(exception);
+        started.TrySetResult();
+    }
+
+    /// <summary>A watch stays open while all nodes hang. The probe notices that before the sessions of the instances end.</summary>
+    private async Task ProbeAsync(CancellationToken stop)
+    {
+        try
+        {
+            await client.GetAsync(folder, KevaConsistency.Linearizable, stop).ConfigureAwait(false);
+            Update(known.OnServed);
+            if (Interlocked.Exchange(ref isAway, false))
+            {
+                LogFollows(name);
+            }
+        }
+        catch (KevaException exception)
+        {
+            OnAway(exception);
+        }
+    }
+
+    private void OnAway(KevaException exception)
+    {
+        LogAway(Interlocked.Exchange(ref isAway, true) ? LogLevel.Debug : LogLevel.Warning, name, exception.Message);
+        Update(known.OnOutage);
     }
 
     /// <summary>Also tells the callers if the endpoints have changed.</summary>
@@ -114,6 +111,6 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
     [LoggerMessage(EventId = 93, Message = "Keva does not tell the endpoints of '{Service}', so calls use the last known ones: {Reason}")]
     private partial void LogAway(LogLevel level, string service, string reason);
 
-    [LoggerMessage(EventId = 94, Message = "The endpoints of '{Service}' are up to date.")]
-    private partial void LogFollows(LogLevel level, string service);
+    [LoggerMessage(94, LogLevel.Information, "The endpoints of '{Service}' are up to date.")]
+    private partial void LogFollows(string service);
 }

@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text;
+using Keva.Client;
 using Keva.ServiceDiscovery.Registering;
 using Keva.ServiceDiscovery.Resolving;
 
@@ -14,8 +16,8 @@ public sealed class KnownEndpointsTests
     public void Old_endpoints_outlast_an_outage_and_count_beside_the_new_ones_until_the_grace_is_over()
     {
         var known = new KnownEndpoints(Grace, clock);
-        known.OnListed([("1", "http://a"), ("2", "http://b")]);
-        known.OnChanged("2", null);
+        known.OnSnapshot(Instances(1, "http://a", "http://b"), changes: null);
+        known.OnSnapshot(Instances(1, "http://a"), [Gone("http://b", KevaChangeKind.Expired)]);
         Assert.Equal("a", HostsOf(known));
 
         known.OnOutage();
@@ -23,10 +25,10 @@ public sealed class KnownEndpointsTests
         known.OnOutage();
         Assert.Equal("a", HostsOf(known));
 
-        known.OnListed([("3", "http://c")]);
+        known.OnSnapshot(Instances(1, "http://c"), changes: null);
         clock.Advance(Grace - TimeSpan.FromSeconds(1));
         Assert.Equal("a c", HostsOf(known));
-        known.OnChanged("3", null);
+        known.OnSnapshot(Instances(1), [Gone("http://c", KevaChangeKind.Expired)]);
         Assert.Equal("a", HostsOf(known));
 
         clock.Advance(TimeSpan.FromSeconds(1));
@@ -40,7 +42,7 @@ public sealed class KnownEndpointsTests
     {
         var known = new KnownEndpoints(Grace, clock);
 
-        known.OnChanged("1", value);
+        known.OnSnapshot(Instances(1, value), changes: null);
 
         Assert.Equal(hosts, HostsOf(known));
     }
@@ -57,6 +59,12 @@ public sealed class KnownEndpointsTests
             "http://10.0.0.7/ https://10.0.0.7:81/ http://10.0.0.7:82/ http://[::1]:83/", string.Join(' ', endpoints.AsEnumerable()));
         Assert.DoesNotContain(ServerEndpoints.FindOwnAddress(), new[] { IPAddress.Any, IPAddress.IPv6Any });
     }
+
+    /// <summary>Each value is also its key.</summary>
+    private static KevaSnapshot Instances(long revision, params string[] values) =>
+        new(revision, values.Select(value => new KevaEntry(value, Encoding.UTF8.GetBytes(value), revision)));
+
+    private static KevaChange Gone(string key, KevaChangeKind kind) => new(kind, key, default, Revision: 0);
 
     private static string HostsOf(KnownEndpoints known) => string.Join(' ', known.Current.Select(url => url.Host));
 }

@@ -5,7 +5,10 @@ namespace Keva.ServiceDiscovery.Registering;
 /// <summary>The key that lists one instance of a service. It belongs to a session, so it disappears with its process.</summary>
 internal sealed class InstanceKey(KevaClient client, string key, TimeSpan sessionTime)
 {
+    private static readonly TimeSpan DeletionTimeout = TimeSpan.FromSeconds(2);
+
     private KevaSession? session;
+    private long revision;
 
     /// <summary>Cancelled when the session may have ended. It is never cancelled while there is no session.</summary>
     public CancellationToken LostToken => session?.LostToken ?? CancellationToken.None;
@@ -23,7 +26,7 @@ internal sealed class InstanceKey(KevaClient client, string key, TimeSpan sessio
         var opened = await client.OpenSessionAsync(sessionTime, cancellation).ConfigureAwait(false);
         try
         {
-            await opened.SetAsync(key, value, cancellation).ConfigureAwait(false);
+            revision = await opened.SetAsync(key, value, cancellation).ConfigureAwait(false);
         }
         catch
         {
@@ -31,8 +34,11 @@ internal sealed class InstanceKey(KevaClient client, string key, TimeSpan sessio
             throw;
         }
 
-        await RemoveAsync().ConfigureAwait(false);
-        session = opened;
+        if (Interlocked.Exchange(ref session, opened) is { } former)
+        {
+            await former.DisposeAsync().ConfigureAwait(false);
+        }
+
         return true;
     }
 
@@ -44,6 +50,9 @@ internal sealed class InstanceKey(KevaClient client, string key, TimeSpan sessio
             return false;
         }
 
+        // The end of a session looks like an expiry, which callers distrust after an outage. A deletion shows that the instance has left.
+        Task deleting = client.WithTimeout(DeletionTimeout).TryDeleteAsync(key, revision, CancellationToken.None);
+        await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ended.DisposeAsync().ConfigureAwait(false);
         return true;
     }

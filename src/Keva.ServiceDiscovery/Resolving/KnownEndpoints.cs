@@ -52,6 +52,10 @@ internal sealed class KnownEndpoints(TimeSpan graceTime, TimeProvider clock)
             OnServed();
         }
 
+        // Only an expiry can be the outage's fault. An instance that has left, or has registered again, needs no grace.
         listed = snapshot;
+        var left = (changes ?? []).Where(static change => change.Kind == KevaChangeKind.Deleted).Select(static change => change.Key);
+        var renewed = old.Values.Where(instance => snapshot.Get(instance.Key)?.Revision > instance.Revision).Select(static one => one.Key);
+        left.Concat(renewed).ToList().ForEach(key => old.Remove(key));
     }
 }

@@ -35,6 +35,20 @@ public sealed class KnownEndpointsTests
         Assert.Equal("", HostsOf(known));
     }
 
+    [Fact]
+    public void An_instance_gets_no_grace_once_it_has_left_or_has_registered_again()
+    {
+        var known = new KnownEndpoints(Grace, clock);
+        known.OnSnapshot(Instances(1, "http://a", "http://b", "http://c"), changes: null);
+        known.OnOutage();
+
+        known.OnSnapshot(Instances(2, "http://c"), [Gone("http://a", KevaChangeKind.Expired), Gone("http://b", KevaChangeKind.Deleted)]);
+        Assert.Equal("a c", HostsOf(known));
+
+        known.OnSnapshot(Instances(3), [Gone("http://c", KevaChangeKind.Expired)]);
+        Assert.Equal("a", HostsOf(known));
+    }
+
     [Theory]
     [InlineData("\uFEFFhttp://a:80, https://b\r\n", "a b")]
     [InlineData("http://0.0.0.0:80,http://[::]:80,http://*:80,/etc/passwd,a:80,file:///x,http://c", "c")]

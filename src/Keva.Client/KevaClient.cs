@@ -122,6 +122,9 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         requester.Access.Declare(right);
     }
 
+    /// <inheritdoc cref="AccessMonitor.DeclareOptional"/>
+    internal void DeclareOptionalRight(string right) => requester.Access.DeclareOptional(right);
+
     /// <summary>Returns a call after which the failed write can no longer happen; null if no such call is needed.</summary>
     internal Func<Task>? SettlerOf(KevaException? error) => error?.Unsettled is { } write ? () => write.SettleAsync(requester) : null;
 

@@ -22,6 +22,7 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
 
     private readonly Lock gate = new();
     private readonly HashSet<string> declared = new(StringComparer.Ordinal);
+    private readonly HashSet<string> optional = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (long RefusedAt, string? Header)> missing = new(StringComparer.Ordinal);
     private bool isRefused;
     private (long RefusedAt, string Message)? full;
@@ -67,9 +68,22 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
 
         lock (gate)
         {
+            optional.Remove(right);
             if (declared.Count < MaxDeclared)
             {
                 declared.Add(right);
+            }
+        }
+    }
+
+    /// <summary>Until <see cref="Declare"/> names this right, the application only tries it, and a refusal is no problem.</summary>
+    public void DeclareOptional(string right)
+    {
+        lock (gate)
+        {
+            if (!declared.Contains(right))
+            {
+                optional.Add(right);
             }
         }
     }
@@ -107,7 +121,7 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
 
         var cure = CureFor(needed ?? named);
         refusal = refusal with { Right = cure, Message = refusal.Message.Replace($"'{named}'", $"'{cure}'", StringComparison.Ordinal) };
-        if (Remember(cure))
+        if (!IsOptional(needed ?? named) && Remember(cure))
         {
             LogMissing(refusal.Message);
         }
@@ -133,6 +147,14 @@ internal sealed partial class AccessMonitor(TokenSource token, TimeProvider cloc
         lock (gate)
         {
             return declared.Where(wide => Covers(wide, right)).MaxBy(static wide => wide.Length) ?? right;
+        }
+    }
+
+    private bool IsOptional(string right)
+    {
+        lock (gate)
+        {
+            return optional.Any(wide => Covers(wide, right));
         }
     }
 

@@ -18,6 +18,8 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
     private volatile bool isFollowing;
     private bool isAway;
 
+    private string Right => $"read:{folder}*";
+
     /// <summary>Waits only for the first attempt to list the service.</summary>
     public async Task<(Uri[] Endpoints, IChangeToken Changed)> ReadAsync(CancellationToken cancellation)
     {
@@ -32,7 +34,9 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
     {
         // The watch outlives the request that has started it.
         Activity.Current = null;
-        client.DeclareRight($"read:{folder}*");
+
+        // Until Keva has shown an instance, the name may be a host in DNS, for which the token rightly has no right.
+        client.DeclareOptionalRight(Right);
         using var mirror = client.CreateMirror(folder, KevaMirrorOptions.DefaultMaxBytes, this);
         mirror.Start();
         while (!stop.IsCancellationRequested && !mirror.Completion.IsCompleted)
@@ -52,6 +56,11 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
     public void OnSnapshot(KevaSnapshot snapshot, IReadOnlyList<KevaChange>? changes)
     {
         isFollowing = true;
+        if (snapshot.Count > 0)
+        {
+            client.DeclareRight(Right);
+        }
+
         if (changes is not [])
         {
             Update(() => known.OnSnapshot(snapshot, changes));
@@ -108,7 +117,7 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
         }
     }
 
-    [LoggerMessage(EventId = 93, Message = "Keva does not tell the endpoints of '{Service}', so calls use the last known ones: {Reason}")]
+    [LoggerMessage(EventId = 93, Message = "Keva does not tell the endpoints of '{Service}', so calls use known ones or DNS: {Reason}")]
     private partial void LogAway(LogLevel level, string service, string reason);
 
     [LoggerMessage(94, LogLevel.Information, "The endpoints of '{Service}' are up to date.")]

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Keva.Tests.Extensions;
 
@@ -45,6 +46,26 @@ public sealed class ApplicationAccessTests(GuardedNode node) : IClassFixture<Gua
         await admin.SetAsync("shop/settings/Greeting", "hello");
         await WaitForHealthAsync(host, HealthStatus.Healthy, "");
         await InProcessNode.UntilAsync(() => Task.FromResult(host.Services.GetRequiredService<IConfiguration>()["Greeting"] == "hello"));
+    }
+
+    [Fact]
+    public async Task A_refused_name_degrades_the_application_only_if_Keva_has_resolved_that_name_before()
+    {
+        await using var admin = ClientWith(node.SecretOf("admin"));
+        await admin.SetAsync("services/orders/1", "http://127.0.0.1:1");
+        await ReplaceTokenAsync(admin, "caller", "read:services/orders/*");
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddKevaClient(options => (options.Addresses, options.TokenFile) = (Url, tokenFile));
+        builder.Services.AddKevaServiceDiscovery().AddHealthChecks().AddKeva(timeout: TimeSpan.FromSeconds(30));
+        using var host = builder.Build();
+        var resolver = host.Services.GetRequiredService<ServiceEndpointResolver>();
+
+        await resolver.GetEndpointsAsync("http://orders", CancellationToken.None);
+        await resolver.GetEndpointsAsync("http://seq", CancellationToken.None);
+        Assert.Equal(HealthStatus.Healthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
+
+        await ReplaceTokenAsync(admin, "stranger", "read:other/*");
+        await WaitForHealthAsync(host, HealthStatus.Degraded, "'read:services/orders/*'");
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using Keva.ServiceDiscovery;
 using Keva.ServiceDiscovery.Registering;
 using Keva.ServiceDiscovery.Resolving;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
@@ -47,6 +48,8 @@ public static class KevaDiscoveryServices
         configure?.Invoke(options);
         options.Validate();
         services.AddKevaClient().AddServiceDiscovery().ConfigureHttpClientDefaults(static http => http.AddServiceDiscovery());
+        services.PostConfigureAll<HttpClientFactoryOptions>(
+            static http => http.HttpMessageHandlerBuilderActions.Add(HandlerOrder.ResolveOnceAndLast));
 
         // The pass-through provider answers for every name, so it must come after Keva. Its type is not public.
         var position = services.TakeWhile(static service => service.ServiceType != typeof(IServiceEndpointProviderFactory)

@@ -1,5 +1,6 @@
 using Keva.Client;
 using Keva.ServiceDiscovery;
+using Keva.Tests.Client;
 using Keva.Tests.Queues;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -85,6 +86,30 @@ public sealed class ServiceDiscoveryTests(InProcessNode shared) : IClassFixture<
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Each_retry_resolves_the_name_anew_and_only_once(bool retriesByDefault)
+    {
+        await keva.SetAsync($"services/{name}/1", $"http://{name}:1/base,http://{name}:2/base");
+        var (builder, sent) = (CreateBuilder(), new List<string>());
+        builder.Services.AddKevaServiceDiscovery(options => options.SessionTime = TimeSpan.FromMinutes(3));
+        builder.Services.ConfigureHttpClientDefaults(all => (retriesByDefault ? AddRetry(all) : all).AddServiceDiscovery());
+        var own = builder.Services.AddHttpClient("own").ConfigurePrimaryHttpMessageHandler(() => new FakeNodeHandler((request, _) =>
+        {
+            sent.Add($"{request.RequestUri!.Port}{request.RequestUri.AbsolutePath}");
+            return Task.FromResult(new HttpResponseMessage());
+        }));
+        _ = retriesByDefault ? own : AddRetry(own);
+        await using var caller = builder.Build();
+
+        await caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient("own").GetStringAsync($"http://{name}/list");
+
+        Assert.Equal(["1/base/list", "2/base/list"], sent.Order(StringComparer.Ordinal));
+
+        static IHttpClientBuilder AddRetry(IHttpClientBuilder http) => http.AddHttpMessageHandler(() => new SendsTwice());
+    }
+
+    [Theory]
     [InlineData("Orders", "http://10.0.0.7")]
     [InlineData("orders", "http://0.0.0.0:80")]
     [InlineData("orders", "10.0.0.7:80")]
@@ -132,5 +157,14 @@ public sealed class ServiceDiscoveryTests(InProcessNode shared) : IClassFixture<
         app.MapReverseProxy();
         await app.StartAsync();
         return app;
+    }
+
+    private sealed class SendsTwice : DelegatingHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            (await base.SendAsync(request, cancellationToken)).Dispose();
+            return await base.SendAsync(request, cancellationToken);
+        }
     }
 }

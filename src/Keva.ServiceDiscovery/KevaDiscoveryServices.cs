@@ -29,9 +29,9 @@ public static class KevaDiscoveryServices
         configure?.Invoke(options);
         options.Validate();
         ArgumentOutOfRangeException.ThrowIfLessThan(options.DrainTime, TimeSpan.Zero);
-        Uri[] given =
+        InstanceEndpoint[] given =
         [
-            .. options.Addresses.Select(address => ServiceKeys.ParseEndpoint(address) ?? throw new ArgumentException(
+            .. options.Addresses.Select(address => InstanceEndpoint.Parse(address) ?? throw new ArgumentException(
                 $"Callers cannot reach '{address}'. An address is a URL such as http://10.0.0.7:8080.", nameof(configure))),
         ];
         return services.AddKevaClient().AddSingleton<IHostedService>(provider =>

@@ -15,18 +15,11 @@ internal static class ServiceKeys
 
     public static string FolderOf(KevaServiceOptions options, string name) => $"{options.KeyPrefix}{name}/";
 
-    public static string ValueOf(IEnumerable<Uri> endpoints) =>
-        string.Join(',', endpoints.Select(static url => url.AbsoluteUri.TrimEnd('/')));
+    public static string ValueOf(IEnumerable<InstanceEndpoint> endpoints) => string.Join(',', endpoints);
 
     /// <summary>Leaves out all that is no URL of a server.</summary>
-    public static Uri[] EndpointsIn(string value) =>
-        [.. value.Split([',', ' ', '\t', '\r', '\n', '\uFEFF'], StringSplitOptions.RemoveEmptyEntries).Select(ParseEndpoint).OfType<Uri>()];
-
-    /// <summary>Returns null if the text is no URL with a host, or if that host is a wildcard.</summary>
-    public static Uri? ParseEndpoint(string text) =>
-        text.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(text, UriKind.Absolute, out var url) && !IsWildcard(url.Host)
-            ? url
-            : null;
+    public static IEnumerable<InstanceEndpoint> EndpointsIn(string value) =>
+        value.Split([',', ' ', '\t', '\r', '\n', '\uFEFF']).Select(InstanceEndpoint.Parse).OfType<InstanceEndpoint>();
 
     public static bool IsWildcard(string host) => host is "" or "*" or "+"
         || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));

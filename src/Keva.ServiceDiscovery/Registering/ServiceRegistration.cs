@@ -11,7 +11,7 @@ namespace Keva.ServiceDiscovery.Registering;
 /// <summary>Keeps an instance registered while it is healthy: from the start of its web server until shortly before its stop.</summary>
 /// <param name="given">The endpoints from the options; empty for those of the web server.</param>
 internal sealed partial class ServiceRegistration(
-    IServiceProvider services, string name, Uri[] given, KevaRegistrationOptions options, ILogger<ServiceRegistration> logger)
+    IServiceProvider services, string name, InstanceEndpoint[] given, KevaRegistrationOptions options, ILogger<ServiceRegistration> logger)
     : IHostedLifecycleService, IDisposable
 {
     // The health check of Keva.Extensions has this tag. If it counted, an outage of Keva would unregister every instance.
@@ -32,7 +32,9 @@ internal sealed partial class ServiceRegistration(
     public Task StartedAsync(CancellationToken cancellationToken)
     {
         var listening = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
-        var endpoints = given.Length > 0 ? given : ServerEndpoints.Of(listening, ServerEndpoints.FindOwnAddress);
+        var endpoints = given.Length > 0
+            ? given
+            : [.. KestrelPorts.Read(services).ToEndpoints(ServerEndpoints.Of(listening, ServerEndpoints.FindOwnAddress))];
         if (endpoints.Length == 0)
         {
             throw new InvalidOperationException($"The service '{name}' listens on no TCP port. Name its URLs in the option Addresses.");

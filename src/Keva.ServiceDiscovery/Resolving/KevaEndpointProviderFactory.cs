@@ -24,8 +24,8 @@ internal sealed partial class KevaEndpointProviderFactory(
 
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
-        var isOurs = string.IsNullOrEmpty(query.EndpointName) && ServiceKeys.IsName(query.ServiceName);
-        provider = isOurs && WatchOf(query.ServiceName) is { } watch ? new Provider(watch, query.IncludedSchemes, framework) : null;
+        var isOurs = ServiceKeys.IsName(query.ServiceName);
+        provider = isOurs && WatchOf(query.ServiceName) is { } watch ? new Provider(watch, query, framework) : null;
         return provider is not null;
     }
 
@@ -55,8 +55,7 @@ internal sealed partial class KevaEndpointProviderFactory(
     [LoggerMessage(95, LogLevel.Warning, "This application has asked Keva for {Count} services, so it does not ask for '{Service}'.")]
     private partial void LogTooMany(int count, string service);
 
-    /// <param name="schemes">The caller's schemes, the preferred one first, as in <c>https+http://orders</c>.</param>
-    private sealed class Provider(ServiceWatch watch, IReadOnlyList<string> schemes, ServiceDiscoveryOptions framework)
+    private sealed class Provider(ServiceWatch watch, ServiceEndpointQuery query, ServiceDiscoveryOptions framework)
         : IServiceEndpointProvider
     {
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
@@ -69,7 +68,10 @@ internal sealed partial class KevaEndpointProviderFactory(
 
             var (known, changed) = await watch.ReadAsync(cancellationToken).ConfigureAwait(false);
             endpoints.AddChangeToken(changed);
-            var allowed = known.Where(IsAllowed).ToList();
+            var allowed = known.Where(one => one.AnswersTo(query.EndpointName)).Select(static one => one.Url).Where(IsAllowed).ToList();
+
+            // The preferred scheme comes first, as in https+http://orders.
+            var schemes = query.IncludedSchemes;
             var preferred = schemes.FirstOrDefault(scheme => allowed.Exists(url => Has(url, scheme)));
             foreach (var url in allowed.Where(url => schemes.Count == 0 || Has(url, preferred)))
             {

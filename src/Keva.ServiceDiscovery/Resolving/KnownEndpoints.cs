@@ -14,7 +14,7 @@ internal sealed class KnownEndpoints(TimeSpan graceTime, TimeProvider clock)
     private long? backSince;
 
     /// <summary>Sorted, so that equal sets are equal lists.</summary>
-    public Uri[] Current =>
+    public InstanceEndpoint[] Current =>
     [
         .. listed.Entries.Concat(GraceLeft == TimeSpan.Zero ? [] : old.Values)
             .SelectMany(static instance => ServiceKeys.EndpointsIn(instance.Text))

@@ -13,7 +13,7 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
     private readonly string folder = ServiceKeys.FolderOf(options, name);
     private readonly KnownEndpoints known = new(2 * options.SessionTime, client.Runtime.Clock);
     private readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Uri[] published = [];
+    private InstanceEndpoint[] published = [];
     private CancellationTokenSource changed = new();
     private volatile bool isFollowing;
     private bool isAway;
@@ -21,7 +21,7 @@ internal sealed partial class ServiceWatch(KevaClient client, string name, KevaS
     private string Right => $"read:{folder}*";
 
     /// <summary>Waits only for the first attempt to list the service.</summary>
-    public async Task<(Uri[] Endpoints, IChangeToken Changed)> ReadAsync(CancellationToken cancellation)
+    public async Task<(InstanceEndpoint[] Endpoints, IChangeToken Changed)> ReadAsync(CancellationToken cancellation)
     {
         await started.Task.WaitAsync(cancellation).ConfigureAwait(false);
         lock (gate)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Keva.Client;
+using Keva.ServiceDiscovery;
 using Keva.ServiceDiscovery.Registering;
 using Keva.ServiceDiscovery.Resolving;
 
@@ -74,11 +75,27 @@ public sealed class KnownEndpointsTests
         Assert.DoesNotContain(ServerEndpoints.FindOwnAddress(), new[] { IPAddress.Any, IPAddress.IPv6Any });
     }
 
+    [Theory]
+    [InlineData("http://a:1 http://a:2", "http://a:1,grpc=http://a:2")]
+    [InlineData("http://a:2", "http://a:2,grpc=http://a:2")]
+    [InlineData("http://a:1 https://a:2", "http://a:1,https://a:2,grpc=https://a:2")]
+    [InlineData("http://a:3", "http://a:3,admin=http://a:3")]
+    public void Each_scheme_keeps_a_URL_that_callers_of_earlier_releases_understand(string urls, string value)
+    {
+        var ports = new KestrelPorts(WithoutHttp1: [2], Names: [(1, "Http"), (2, "Grpc"), (3, "Admin"), (3, "no name")]);
+
+        var endpoints = ports.ToEndpoints([.. urls.Split(' ').Select(url => new Uri(url))]).ToList();
+
+        Assert.Equal(value, ServiceKeys.ValueOf(endpoints));
+        Assert.Equal(endpoints, ServiceKeys.EndpointsIn(value));
+        Assert.All(endpoints, endpoint => Assert.Equal(endpoint.Name is null, Uri.TryCreate(endpoint.ToString(), UriKind.Absolute, out _)));
+    }
+
     /// <summary>Each value is also its key.</summary>
     private static KevaSnapshot Instances(long revision, params string[] values) =>
         new(revision, values.Select(value => new KevaEntry(value, Encoding.UTF8.GetBytes(value), revision)));
 
     private static KevaChange Gone(string key, KevaChangeKind kind) => new(kind, key, default, Revision: 0);
 
-    private static string HostsOf(KnownEndpoints known) => string.Join(' ', known.Current.Select(url => url.Host));
+    private static string HostsOf(KnownEndpoints known) => string.Join(' ', known.Current.Select(endpoint => endpoint.Url.Host));
 }

@@ -1,9 +1,11 @@
+using System.Net;
 using Keva.Client;
 using Keva.ServiceDiscovery;
 using Keva.Tests.Client;
 using Keva.Tests.Queues;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
@@ -82,6 +84,26 @@ public sealed class ServiceDiscoveryTests(InProcessNode shared) : IClassFixture<
         {
             var found = await resolver.GetEndpointsAsync(query, CancellationToken.None);
             Assert.Contains(expected, Assert.Single(found.Endpoints).ToString(), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_port_for_gRPC_gets_only_the_calls_that_name_it()
+    {
+        var (builder, web, grpc) = (CreateBuilder(), FreePorts.Next(), FreePorts.Next());
+        builder.Configuration["Kestrel:Endpoints:Web:Url"] = $"http://127.0.0.1:{web}";
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, grpc, port => port.Protocols = HttpProtocols.Http2));
+        builder.Services.AddKevaServiceRegistration(name);
+        await using var app = builder.Build();
+        await app.StartAsync();
+        await WaitForInstancesAsync(1);
+        await using var caller = await StartProxyAsync();
+        var resolver = caller.Services.GetRequiredService<ServiceEndpointResolver>();
+
+        foreach (var (endpoint, port) in new[] { ("", web), ("_web.", web), ("_http.", web), ("_grpc.", grpc) })
+        {
+            var found = await resolver.GetEndpointsAsync($"http://{endpoint}{name}", CancellationToken.None);
+            Assert.Equal(port, Assert.IsType<UriEndPoint>(Assert.Single(found.Endpoints).EndPoint).Uri.Port);
         }
     }
 

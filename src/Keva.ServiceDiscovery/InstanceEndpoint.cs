@@ -1,0 +1,26 @@
+namespace Keva.ServiceDiscovery;
+
+/// <summary>One URL in the value of an instance's key: <c>http://10.0.0.7:8080</c>, or <c>grpc=http://10.0.0.7:8081</c>.</summary>
+/// <param name="Name">In lower case; null if the URL serves the calls that name no endpoint. Callers of 1.1.0 skip named URLs.</param>
+internal sealed record InstanceEndpoint(Uri Url, string? Name = null)
+{
+    /// <summary>Returns null if the text has no URL with a host, or if that host is a wildcard.</summary>
+    public static InstanceEndpoint? Parse(string text)
+    {
+        var (name, rest) = text.Split('=', 2) is [var first, var second] && NameOf(first) is { } valid ? (valid, second) : (null, text);
+        return rest.Contains("://", StringComparison.Ordinal)
+            && Uri.TryCreate(rest, UriKind.Absolute, out var url)
+            && !ServiceKeys.IsWildcard(url.Host)
+                ? new InstanceEndpoint(url, name)
+                : null;
+    }
+
+    /// <summary>Returns null if the text cannot be the name in a host such as <c>_grpc.orders</c>.</summary>
+    public static string? NameOf(string text) => text.ToLowerInvariant() is var name && ServiceKeys.IsName(name) ? name : null;
+
+    /// <summary>As in Microsoft's configuration provider, a URL without a name also answers to its scheme and to <c>default</c>.</summary>
+    public bool AnswersTo(string? wanted) => (string.IsNullOrEmpty(wanted) ? "default" : NameOf(wanted)) is { } name
+        && (Name is null ? name == "default" || name == Url.Scheme : name == Name);
+
+    public override string ToString() => (Name is null ? "" : Name + "=") + Url.AbsoluteUri.TrimEnd('/');
+}

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.ServiceDiscovery;
+
 namespace Keva.ServiceDiscovery;
 
 /// <summary>The settings that services and their callers share. Give both sides the same values.</summary>
@@ -12,12 +14,19 @@ public class KevaServiceOptions
     /// <summary>The name of the client that <c>AddKeyedKevaClient</c> has added. Null means the client without a name.</summary>
     public string? ClientName { get; set; }
 
+    /// <summary>
+    /// For callers: whether a call to an endpoint has the service's name in its <c>Host</c> header. TLS then expects that name in the
+    /// certificate, instead of the instance's address. The default is false for all endpoints, as in Microsoft's providers.
+    /// </summary>
+    public Func<ServiceEndpoint, bool> ShouldApplyHostNameMetadata { get; set; } = static _ => false;
+
     /// <summary>How often an instance checks its health, and how often a caller checks that Keva is there.</summary>
     internal TimeSpan CheckInterval => SessionTime / 5;
 
     internal void Validate()
     {
         ArgumentNullException.ThrowIfNull(KeyPrefix);
+        ArgumentNullException.ThrowIfNull(ShouldApplyHostNameMetadata);
         ArgumentOutOfRangeException.ThrowIfLessThan(SessionTime, TimeSpan.FromSeconds(2));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(SessionTime, TimeSpan.FromDays(1));
     }

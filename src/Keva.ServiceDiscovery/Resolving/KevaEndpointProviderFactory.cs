@@ -25,7 +25,7 @@ internal sealed partial class KevaEndpointProviderFactory(
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
         var isOurs = ServiceKeys.IsName(query.ServiceName);
-        provider = isOurs && WatchOf(query.ServiceName) is { } watch ? new Provider(watch, query, framework) : null;
+        provider = isOurs && WatchOf(query.ServiceName) is { } watch ? new Provider(watch, query, options, framework) : null;
         return provider is not null;
     }
 
@@ -55,9 +55,12 @@ internal sealed partial class KevaEndpointProviderFactory(
     [LoggerMessage(95, LogLevel.Warning, "This application has asked Keva for {Count} services, so it does not ask for '{Service}'.")]
     private partial void LogTooMany(int count, string service);
 
-    private sealed class Provider(ServiceWatch watch, ServiceEndpointQuery query, ServiceDiscoveryOptions framework)
-        : IServiceEndpointProvider
+    private sealed class Provider(
+        ServiceWatch watch, ServiceEndpointQuery query, KevaServiceOptions options, ServiceDiscoveryOptions framework)
+        : IServiceEndpointProvider, IHostNameFeature
     {
+        public string HostName => query.ServiceName;
+
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
         {
             // An earlier provider, such as the configuration, overrides Keva.
@@ -75,7 +78,9 @@ internal sealed partial class KevaEndpointProviderFactory(
             var preferred = schemes.FirstOrDefault(scheme => allowed.Exists(url => Has(url, scheme)));
             foreach (var url in allowed.Where(url => schemes.Count == 0 || Has(url, preferred)))
             {
-                endpoints.Endpoints.Add(ServiceEndpoint.Create(new UriEndPoint(url)));
+                var endpoint = ServiceEndpoint.Create(new UriEndPoint(url));
+                endpoint.Features.Set<IHostNameFeature>(options.ShouldApplyHostNameMetadata(endpoint) ? this : null);
+                endpoints.Endpoints.Add(endpoint);
             }
         }
 

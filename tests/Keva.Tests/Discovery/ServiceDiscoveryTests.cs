@@ -107,6 +107,24 @@ public sealed class ServiceDiscoveryTests(InProcessNode shared) : IClassFixture<
         }
     }
 
+    [Fact]
+    public async Task On_request_a_call_names_the_service_as_the_host_that_TLS_checks()
+    {
+        await keva.SetAsync($"services/{name}/1", "http://127.0.0.1:1,https://127.0.0.1:2");
+        var builder = CreateBuilder();
+        builder.Services.AddKevaServiceDiscovery(options =>
+        {
+            options.SessionTime = TimeSpan.FromMinutes(3);
+            options.ShouldApplyHostNameMetadata = endpoint => endpoint.EndPoint is UriEndPoint { Uri.Scheme: "https" };
+        });
+        builder.Services.AddHttpClient("echo").ConfigurePrimaryHttpMessageHandler(() =>
+            new FakeNodeHandler((request, _) => Task.FromResult(FakeNodeHandler.Json(request.Headers.Host ?? "none"))));
+        await using var caller = builder.Build();
+        using var http = caller.Services.GetRequiredService<IHttpClientFactory>().CreateClient("echo");
+
+        Assert.Equal((name, "none"), (await http.GetStringAsync($"https+http://{name}"), await http.GetStringAsync($"http://{name}")));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -31,7 +31,14 @@ internal sealed partial class ServiceRegistration(
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        var listening = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        var server = services.GetService<IServer>();
+        var listening = server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        if (server is not null && listening.Count == 0 && given.Length == 0)
+        {
+            LogNoAddress(name);
+            return Task.CompletedTask;
+        }
+
         var endpoints = given.Length > 0
             ? given
             : [.. KestrelPorts.Read(services).ToEndpoints(ServerEndpoints.Of(listening, ServerEndpoints.FindOwnAddress))];
@@ -144,4 +151,7 @@ internal sealed partial class ServiceRegistration(
 
     [LoggerMessage(EventId = 92, Message = "This instance cannot register as '{Service}', and keeps trying: {Reason}")]
     private partial void LogCannotRegister(LogLevel level, string service, string reason);
+
+    [LoggerMessage(96, LogLevel.Warning, "The web server has no address, as in a test, so this instance does not register as '{Service}'.")]
+    private partial void LogNoAddress(string service);
 }

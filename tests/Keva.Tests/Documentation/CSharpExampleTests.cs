@@ -42,6 +42,15 @@ public sealed class CSharpExampleTests
     }
 
     [Fact]
+    public void The_recipe_for_a_whole_test_compiles_beside_a_program()
+    {
+        var blocks = File.ReadAllText(Repository.PathOf("docs", "RECIPES.md")).ReplaceLineEndings("\n").Split("```");
+        var test = blocks.Single(block => block.Contains("[Fact]", StringComparison.Ordinal))["cs".Length..];
+
+        Assert.Empty(CSharpExample.Errors("builder.Build().Run();" + test));
+    }
+
+    [Fact]
     public void The_example_check_detects_a_compile_error()
     {
         var examples = CSharpExample.In(

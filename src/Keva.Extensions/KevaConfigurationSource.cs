@@ -15,6 +15,9 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     // The setting is a text, or an array. The client finds further members by itself, so the first elements are enough.
     private static readonly string[] AddressSettings = ["Keva:Addresses", .. "012345678".Select(index => $"Keva:Addresses:{index}")];
 
+    private static readonly string[] ClientSettings =
+        ["ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile", "Keva:TokenFile", "Keva:DiscoverMembers", .. AddressSettings];
+
     /// <summary>The key prefix.</summary>
     public string Prefix { get; } = prefix;
 
@@ -76,19 +79,33 @@ public sealed class KevaConfigurationSource(string prefix) : IConfigurationSourc
     /// <inheritdoc/>
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
-        var earlier = EarlierSources.Read(
-            builder,
-            this,
-            ["ConnectionStrings:keva", "Keva:Token", "Keva:AuthorityFile", "Keva:TokenFile", "Keva:DiscoverMembers", .. AddressSettings]);
-        var listed = string.Join(',', earlier[5..].Where(address => !string.IsNullOrEmpty(address)));
-        var nodes = new KevaClientOptions
+        if (!TestHost.Configures(builder, this))
         {
-            Addresses = Addresses ?? new[] { earlier[0], listed }.FirstOrDefault(addresses => addresses is { Length: > 0 }),
-            Token = Token ?? earlier[1],
-            AuthorityFile = AuthorityFile ?? earlier[2],
-            TokenFile = TokenFile ?? earlier[3],
-            DiscoverMembers = ClientOptionsSetup.ReadSwitch("Keva:DiscoverMembers", earlier[4]) ?? true,
+            return new KevaConfigurationProvider(this, NodesOf(EarlierSources.Read(builder, this, ClientSettings)));
+        }
+
+        var provider = new KevaConfigurationProvider(this, FindNodes());
+        if (builder is IConfiguration growing)
+        {
+            provider.FollowUntilStart(growing, FindNodes);
+        }
+
+        return provider;
+
+        KevaClientOptions FindNodes() => NodesOf(TestHost.Read(builder, ClientSettings));
+    }
+
+    /// <param name="values">The values of <see cref="ClientSettings"/>.</param>
+    private KevaClientOptions NodesOf(string?[] values)
+    {
+        var listed = string.Join(',', values[5..].Where(address => !string.IsNullOrEmpty(address)));
+        return new KevaClientOptions
+        {
+            Addresses = Addresses ?? new[] { values[0], listed }.FirstOrDefault(addresses => addresses is { Length: > 0 }),
+            Token = Token ?? values[1],
+            AuthorityFile = AuthorityFile ?? values[2],
+            TokenFile = TokenFile ?? values[3],
+            DiscoverMembers = ClientOptionsSetup.ReadSwitch("Keva:DiscoverMembers", values[4]) ?? true,
         };
-        return new KevaConfigurationProvider(this, nodes);
     }
 }

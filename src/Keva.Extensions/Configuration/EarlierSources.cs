@@ -9,7 +9,8 @@ namespace Keva.Extensions.Configuration;
 internal static class EarlierSources
 {
     /// <summary>Returns the values of the settings; null for each one that no source has.</summary>
-    public static string?[] Read(IConfigurationBuilder builder, IConfigurationSource source, params string[] keys)
+    /// <param name="source">The first source to leave out; null for none.</param>
+    public static string?[] Read(IConfigurationBuilder builder, IConfigurationSource? source, params string[] keys)
     {
         // A ConfigurationManager has already loaded the earlier sources.
         if (builder is IConfiguration loaded)

@@ -3,11 +3,12 @@ using Keva.Client;
 using Keva.Client.Telemetry;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
 
 namespace Keva.Extensions.Configuration;
 
 /// <summary>Provides the keys that begin with a prefix as settings, and updates the settings when the keys change.</summary>
-internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions nodes)
+internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource source, KevaClientOptions firstNodes)
     : ConfigurationProvider, ILateLogging, IDisposable
 {
     /// <summary>How long one request may take. After that, the request fails, and the watch tries again.</summary>
@@ -15,16 +16,33 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
 
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<string, bool> reported = new(StringComparer.Ordinal);
+    private KevaClientOptions nodes = firstNodes;
     private SettingsWatch? current;
     private Dictionary<string, string?>? published;
     private volatile ILogger? logger;
+
+    // Not null while a test may still name other nodes.
+    private IDisposable? following;
 
     /// <summary>Says why the cluster refuses to show the settings; null if it does not refuse.</summary>
     public string? Refusal => Volatile.Read(ref current)?.LastError is KevaException { Status: 401 or 403 } refusal
         ? $"The settings below '{source.Prefix}' cannot be read: {refusal.Message}"
         : null;
 
-    public void LogTo(ILoggerFactory loggers) => logger = loggers.CreateLogger<KevaConfigurationSource>();
+    /// <summary>The client calls this method when the application starts, so the configuration is complete.</summary>
+    /// <exception cref="InvalidOperationException">The settings of a <see cref="TestHost"/> still cannot be read.</exception>
+    public void LogTo(ILoggerFactory loggers)
+    {
+        logger = loggers.CreateLogger<KevaConfigurationSource>();
+        if (StopFollowing() && Volatile.Read(ref published) is null && !source.Optional)
+        {
+            Load();
+        }
+    }
+
+    /// <summary>For a <see cref="TestHost"/>: loads the settings anew if a source names other nodes, and postpones errors.</summary>
+    public void FollowUntilStart(IConfiguration configuration, Func<KevaClientOptions> findNodes) =>
+        following = ChangeToken.OnChange(configuration.GetReloadToken, () => SwitchTo(findNodes()));
 
     /// <summary>Loads or reloads the settings, and then watches them for changes.</summary>
     /// <exception cref="InvalidOperationException">The settings cannot be read, and they are not optional.</exception>
@@ -33,7 +51,11 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
         nodes.Timeout = source.LoadTimeout > TimeSpan.Zero && source.LoadTimeout / 4 < RequestTimeout
             ? source.LoadTimeout / 4
             : RequestTimeout;
-        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Publish, Warn) { OnRecovered = LogRecovery };
+        var watch = new SettingsWatch(new KevaClient(nodes), source.Prefix, Publish, Warn)
+        {
+            OnRecovered = LogRecovery,
+            IsImpatient = following is not null,
+        };
         SettingsWatch? former;
         bool hasSettings;
         lock (gate)
@@ -56,7 +78,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
             return;
         }
 
-        if (source.Optional)
+        if (source.Optional || watch.IsImpatient)
         {
             Warn(message + " The application gets them as soon as a node answers.");
             return;
@@ -73,6 +95,7 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
 
     public void Dispose()
     {
+        StopFollowing();
         lock (gate)
         {
             current?.Dispose();
@@ -87,6 +110,32 @@ internal sealed partial class KevaConfigurationProvider(KevaConfigurationSource 
 
     [LoggerMessage(81, LogLevel.Information, "The settings below '{Prefix}' are up to date again.")]
     private static partial void LogUpToDate(ILogger logger, string prefix);
+
+    private static (string?, string?, string?, string?, bool) IdentityOf(KevaClientOptions options) =>
+        (options.Addresses, options.Token, options.TokenFile, options.AuthorityFile, options.DiscoverMembers);
+
+    private bool StopFollowing()
+    {
+        using var former = Interlocked.Exchange(ref following, null);
+        return former is not null;
+    }
+
+    private void SwitchTo(KevaClientOptions others)
+    {
+        lock (gate)
+        {
+            if (current is null || IdentityOf(others) == IdentityOf(nodes))
+            {
+                return;
+            }
+
+            current.Dispose();
+            (nodes, current, published) = (others, null, null);
+            Data = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        }
+
+        Load();
+    }
 
     private void Warn(string problem)
     {

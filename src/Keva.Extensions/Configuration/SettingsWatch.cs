@@ -35,6 +35,9 @@ internal sealed class SettingsWatch : IMirrorObserver, IDisposable
     /// <summary>Called when the watch has read the settings after an error.</summary>
     public Action? OnRecovered { get; init; }
 
+    /// <summary>Whether <see cref="Start"/> returns after the first error, even if that error is transient.</summary>
+    public bool IsImpatient { get; init; }
+
     /// <summary>Starts the watch and waits for the first settings.</summary>
     /// <returns>
     /// Null if the settings have arrived; otherwise the error that kept them from being read. After an error, the watch keeps trying.
@@ -85,7 +88,7 @@ internal sealed class SettingsWatch : IMirrorObserver, IDisposable
         // A refusal after an outage needs another cure, so it gets a warning of its own.
         var isNew = Interlocked.Exchange(ref lastError, exception) is not { } earlier
             || (!exception.IsTransient && exception.Code != (earlier as KevaException)?.Code);
-        if (exception.Status is >= 400 and < 500 && first.TrySetResult(exception))
+        if ((IsImpatient || exception.Status is >= 400 and < 500) && first.TrySetResult(exception))
         {
             return;
         }

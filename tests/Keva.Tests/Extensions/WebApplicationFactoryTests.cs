@@ -1,6 +1,8 @@
+using Keva.Testing;
 using Keva.Tests.Queues;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
+using Microsoft.Extensions.Configuration;
 
 namespace Keva.Tests.Extensions;
 
@@ -15,6 +17,31 @@ public sealed class WebApplicationFactoryTests(InProcessNode shared) : IClassFix
         Assert.Equal("Hello.", await GreetAsync(web => web.UseSetting(Address, shared.Node.Address)));
         Assert.Empty(await shared.Node.Client.ListAsync("services/").ToListAsync());
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Settings_come_from_the_node_that_the_test_adds_to_the_configuration(bool ownAddressAnswers)
+    {
+        await using var other = ownAddressAnswers ? await KevaTestNode.StartAsync() : null;
+
+        var greeting = await GreetAsync(web => web
+            .UseSetting(Address, other?.Address ?? UnusedAddress())
+            .ConfigureAppConfiguration(configuration => configuration.AddInMemoryCollection([new(Address, shared.Node.Address)])));
+
+        Assert.Equal("Hello.", greeting);
+    }
+
+    [Fact]
+    public async Task Required_settings_still_stop_an_application_without_a_node()
+    {
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => GreetAsync(web => web.UseSetting(Address, UnusedAddress()).UseSetting("LoadTimeout", "00:00:00.4")));
+
+        Assert.Contains("'app/'", error.Message, StringComparison.Ordinal);
+    }
+
+    private static string UnusedAddress() => $"http://127.0.0.1:{FreePorts.Next()}";
 
     private async Task<string> GreetAsync(Action<IWebHostBuilder> configure)
     {

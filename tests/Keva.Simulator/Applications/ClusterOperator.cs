@@ -28,10 +28,10 @@ internal sealed class ClusterOperator(ApplicationWorld world)
     public Restore? Restore { get; private set; }
 
     /// <summary>The route for tokens would draw a random secret. So this method writes the records of a first token itself.</summary>
-    public void CreateToken()
+    public void CreateToken(string right = "write:*")
     {
         var now = world.Terminal.Clock.GetUtcNow();
-        var token = new AccessToken(TokenName, TokenSecret.HashOf(Secret), new AccessRights(["write:*"]), now, null, ExpiresAt: null);
+        var token = new AccessToken(TokenName, TokenSecret.HashOf(Secret), new AccessRights([right]), now, null, ExpiresAt: null);
         Write("create the token", TransactionStep.Set(TokenKey(), token.Write()), TransactionStep.Set(SystemKeys.Tokens, default));
     }
 

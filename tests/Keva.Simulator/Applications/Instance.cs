@@ -33,8 +33,9 @@ internal sealed class Instance
         collection.AddLogging(logging => logging
             .AddFilter((category, _) => category?.StartsWith("Keva", StringComparison.Ordinal) == true)
             .AddProvider(new LoggerProvider(new TraceLogger(Log))));
+        var handler = new ShortPages(Link, Random);
         collection.AddKevaClient(options =>
-            (options.Addresses, options.Token, options.Handler, options.Runtime) = (addresses, ClusterOperator.Secret, Link, Runtime));
+            (options.Addresses, options.Token, options.Handler, options.Runtime) = (addresses, ClusterOperator.Secret, handler, Runtime));
         configure(collection);
         services = collection.BuildServiceProvider();
     }
@@ -58,6 +59,8 @@ internal sealed class Instance
 
     public CancellationToken Stopping => stopping.Token;
 
+    private IEnumerable<IHostedLifecycleService> Lifecycles => services.GetServices<IHostedService>().OfType<IHostedLifecycleService>();
+
     public bool WasPausedSince(TimeSpan moment) => resumedAt >= moment;
 
     public T Get<T>()
@@ -72,6 +75,8 @@ internal sealed class Instance
             await service.StartAsync(CancellationToken.None);
             _ = FailRunOnErrorAsync((service as BackgroundService)?.ExecuteTask ?? Task.CompletedTask);
         }
+
+        await Task.WhenAll(Lifecycles.Select(service => service.StartedAsync(CancellationToken.None)));
     });
 
     /// <summary>Begins a call in this process, and lets no time pass.</summary>
@@ -144,6 +149,7 @@ internal sealed class Instance
     {
         Log("stops");
         await stopping.CancelAsync();
+        await Task.WhenAll(Lifecycles.Select(service => service.StoppingAsync(CancellationToken.None)));
         await Task.WhenAll([.. loops, .. services.GetServices<IHostedService>().Select(one => one.StopAsync(CancellationToken.None))]);
         await services.DisposeAsync();
     });

@@ -44,5 +44,6 @@ internal static class BatchRequest
     }
 
     /// <summary>Whether the node has refused a shared request, and would refuse it again.</summary>
-    public static bool IsRefusal(KevaException exception) => exception.Status is (>= 400 and < 500) or 501 && !exception.IsTransient;
+    public static bool IsRefusal(KevaException exception) =>
+        exception.Code == "store_full" || (exception.Status is (>= 400 and < 500) or 501 && !exception.IsTransient);
 }

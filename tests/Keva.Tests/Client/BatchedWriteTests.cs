@@ -65,9 +65,11 @@ public sealed class BatchedWriteTests
         Assert.All(await Task.WhenAll(sets.Where((_, number) => number != 25)), revision => Assert.True(revision > 0));
     }
 
-    /// <summary>This happens when the keys are in different spaces.</summary>
-    [Fact]
-    public async Task After_a_refused_batch_the_client_sends_sets_unbatched()
+    /// <summary>This happens when the keys are in different spaces, or when only some of the values fit into a full store.</summary>
+    [Theory]
+    [InlineData(HttpStatusCode.BadRequest, "bad_request")]
+    [InlineData(HttpStatusCode.InsufficientStorage, "store_full")]
+    public async Task After_a_refused_batch_the_client_sends_sets_unbatched(HttpStatusCode status, string code)
     {
         var transactions = 0;
         var areAllAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -80,7 +82,7 @@ public sealed class BatchedWriteTests
             }
 
             Interlocked.Increment(ref transactions);
-            return FakeNodeHandler.Refusal(HttpStatusCode.BadRequest, "bad_request");
+            return FakeNodeHandler.Refusal(status, code);
         });
         await using var keva = nodes.CreateClient();
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Specialized;
 
 namespace Keva.Client;
@@ -14,6 +15,9 @@ internal interface IObservableCache : INotifyCollectionChanged
 
     /// <summary>After this time, a read has ended.</summary>
     TimeSpan MaxReadTime { get; }
+
+    /// <summary>The cache skips these sets, because the backplane repairs them in a safer way.</summary>
+    FailedValues Unrepeatable { get; }
 }
 
 /// <param name="error">Null if the caller has cancelled the call.</param>
@@ -22,6 +26,9 @@ internal sealed class CacheFailure(string key, KevaException? error) : EventArgs
     public string Key => key;
 
     public KevaException? Error => error;
+
+    /// <summary>The value of a set. It is valid only during the event.</summary>
+    public ReadOnlySequence<byte> Value { get; init; }
 
     /// <inheritdoc cref="KevaClient.SettlerOf"/>
     public Func<Task>? Settle { get; init; }

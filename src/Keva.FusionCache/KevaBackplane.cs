@@ -73,6 +73,7 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
     {
         if (KeyOf(sharedCache, failure) is { } key)
         {
+            ((IObservableCache)sharedCache!).Unrepeatable.Add(failure.Key, failure.Value);
             failed.OnSetFailed(key, failure);
         }
     }

@@ -74,6 +74,8 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
 
     public TimeSpan MaxReadTime { get; }
 
+    public FailedValues Unrepeatable { get; } = new();
+
     public byte[]? Get(string key) => Blocking.Wait(() => onCallingThread.GetAsync(key));
 
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
@@ -111,6 +113,11 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(options);
+        if (original.Unrepeatable.Contains(key, value))
+        {
+            return;
+        }
+
         var now = clock.GetUtcNow();
         var lifetime = CacheLifetime.FromOptions(options, now);
         var entry = CacheEntry.Write(lifetime, value);
@@ -123,7 +130,7 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
         }
         catch (Exception exception) when (exception is KevaException or OperationCanceledException)
         {
-            original.OnSetFailed(key, exception as KevaException);
+            original.OnSetFailed(key, value, exception as KevaException);
             throw;
         }
     }
@@ -160,8 +167,8 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
 
     private void OnReadFailed(string key, KevaException error) => ReadFailed?.Invoke(this, new CacheFailure(key, error));
 
-    private void OnSetFailed(string key, KevaException? error) =>
-        SetFailed?.Invoke(this, new CacheFailure(key, error) { Settle = client.SettlerOf(error) });
+    private void OnSetFailed(string key, ReadOnlySequence<byte> value, KevaException? error) =>
+        SetFailed?.Invoke(this, new CacheFailure(key, error) { Value = value, Settle = client.SettlerOf(error) });
 
     private Task<bool> DeleteAsync(string key, CancellationToken token) =>
         writes.CallAsync(() => client.DeleteAsync(key, token), addsData: false).AsTask();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Keva.Client;
 using Keva.Simulator.Applications;
 using Keva.Simulator.Applications.Features;
@@ -19,6 +20,21 @@ public sealed class CacheStories
         world.Operator.WhileFrozen(world.Cluster.Machines, () => Set(writer, "price", "new"));
 
         AssertGoneSoon(world, "old", writer, reader);
+    });
+
+    [Fact]
+    public void A_failed_set_that_FusionCache_repeats_overwrites_no_newer_value() => ApplicationStory.Run(static world =>
+    {
+        var (writer, _) = StartWithOldPrice(world);
+        var (shared, key, bytes) = (writer.Get<IDistributedCache>(), "", Array.Empty<byte>());
+        ((IObservableCache)shared).SetFailed += (_, failure) => (key, bytes) = (failure.Key, failure.Value.ToArray());
+        world.CrashAllWhile(() => Set(writer, "price", "failed"));
+        world.Wait(8);
+        Set(writer, "price", "new");
+
+        writer.Call(() => shared.SetAsync(key, bytes));
+
+        Assert.Equal("new", Get(world.Start(CacheFeature.AddCache)));
     });
 
     [Fact]

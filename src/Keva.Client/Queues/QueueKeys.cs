@@ -47,15 +47,16 @@ internal sealed class QueueKeys
     /// <param name="adding">The span that adds the job, if there is one.</param>
     public (string Id, string Key) NewJob(ClientRuntime runtime, TimeSpan delay, Activity? adding = null)
     {
-        var id = JobTelemetry.Identify(adding, runtime.NewJobId());
-        return (id, delay > TimeSpan.Zero ? DelayedKey(id, attempts: 0, runtime.Clock.GetUtcNow(), delay) : Jobs + id);
+        var due = delay > TimeSpan.Zero ? DueAfter(runtime.Clock.GetUtcNow(), delay) : 0;
+        var id = JobTelemetry.Identify(adding, JobIds.WithDue(runtime.NewJobId(), due));
+        return (id, due > 0 ? DelayedKey(id, attempts: 0, due) : Jobs + id);
     }
 
-    public string DelayedKey(string id, int attempts, DateTimeOffset now, TimeSpan delay)
-    {
-        var due = Math.Min(MaxDue, (long)Math.Ceiling((now - DateTimeOffset.UnixEpoch).TotalMilliseconds + delay.TotalMilliseconds));
-        return string.Create(CultureInfo.InvariantCulture, $"{Delayed}{due:D13}-{attempts}-{id}");
-    }
+    public string DelayedKey(string id, int attempts, DateTimeOffset now, TimeSpan delay) => DelayedKey(id, attempts, DueAfter(now, delay));
+
+    /// <param name="due">The Unix time in milliseconds.</param>
+    public string DelayedKey(string id, int attempts, long due) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Delayed}{due:D13}-{attempts}-{id}");
 
     /// <summary>Parses a key under <see cref="Jobs"/> or <see cref="Delayed"/>. Returns null if the key breaks the layout.</summary>
     public ListedJob? Parse(KevaKey key)
@@ -63,6 +64,9 @@ internal sealed class QueueKeys
         var job = key.Key.StartsWith(Jobs, StringComparison.Ordinal) ? new ListedJob(key, key.Key[Jobs.Length..]) : ParseDelayed(key);
         return job is not null && key.Bytes is null && IsId(job.Id) ? job : null;
     }
+
+    private static long DueAfter(DateTimeOffset now, TimeSpan delay) =>
+        Math.Min(MaxDue, (long)Math.Ceiling((now - DateTimeOffset.UnixEpoch).TotalMilliseconds + delay.TotalMilliseconds));
 
     private static bool IsId(string id) => Encoding.UTF8.GetByteCount(id) is > 0 and <= MaxIdBytes && !id.Any(char.IsControl);
 

@@ -9,6 +9,9 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
     // One transaction can read the errors of such a page.
     private const int PageSize = 32;
 
+    // No retry is due later than this, even if its worker's clock is an hour ahead.
+    private static readonly TimeSpan RetryHorizon = KevaWorkerOptions.MaxRetryDelay + TimeSpan.FromHours(1);
+
     public Task<QueueCounts> CountAsync(CancellationToken cancellation)
     {
         return new QueueCounter(ListCountedAsync).CountAsync(keys.Name, clock.GetUtcNow());
@@ -93,7 +96,16 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
 
     private async Task<KevaEntry?> FindDelayedAsync(string id, CancellationToken cancellation)
     {
-        await foreach (var job in JobsAsync(keys.Delayed, withValues: false, cancellation).ConfigureAwait(false))
+        var due = JobIds.DueOf(id);
+        if (due > 0 && await client.GetAsync(keys.DelayedKey(id, attempts: 0, due.Value), cancellation).ConfigureAwait(false) is { } first)
+        {
+            return first;
+        }
+
+        // A job leaves its first key only for a retry. But if the id has no due time, that first key may be anywhere.
+        var candidates = JobsAsync(keys.Delayed, withValues: false, cancellation)
+            .TakeWhile(job => due is null || job.Due <= clock.GetUtcNow() + RetryHorizon);
+        await foreach (var job in candidates.ConfigureAwait(false))
         {
             if (job.Id == id && await client.GetAsync(job.Stored.Key, cancellation).ConfigureAwait(false) is { } entry)
             {

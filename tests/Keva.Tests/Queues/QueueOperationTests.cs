@@ -63,6 +63,41 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
     }
 
     [Fact]
+    public async Task Deleting_a_delayed_job_needs_no_list_and_a_missing_job_only_the_list_of_the_next_retries()
+    {
+        foreach (var chunk in Enumerable.Range(0, 2 * new KevaRange().Limit).Chunk(128))
+        {
+            await keva.TransactAsync(new() { Then = [.. chunk.Select(_ => Queue.CreateAddCommand("other", TimeSpan.FromDays(1)))] });
+        }
+
+        using var counter = new RequestCounter();
+        await using var counted = new KevaClient(new KevaClientOptions { Addresses = shared.Node.Address, Handler = counter });
+        foreach (var delay in new[] { TimeSpan.Zero, TimeSpan.FromDays(2), TimeSpan.MaxValue })
+        {
+            var id = await Queue.AddAsync("job", delay);
+            Assert.Equal((true, 0), await DeleteAsync(id));
+            Assert.Equal((false, 1), await DeleteAsync(id));
+        }
+
+        async Task<(bool WasFound, int Lists)> DeleteAsync(string id)
+        {
+            counter.Paths.Clear();
+            return (await new KevaQueue<string>(counted, name).DeleteAsync(id), counter.Paths.Count(path => path == "/v1/storage/keys"));
+        }
+    }
+
+    [Theory]
+    [InlineData("1700000000000000000-0123456789ab", 0, 1000)]
+    [InlineData("1700000000000000000-0123456789ab-t0", 3, 1)]
+    [InlineData("1700000000000000000-0123456789ab-t1700000060000", 3, 1)]
+    public async Task A_job_is_deleted_even_if_its_id_does_not_lead_to_its_key(string id, int attempts, int hours)
+    {
+        await keva.SetAsync(Queue.Keys.DelayedKey(id, attempts, DateTimeOffset.UtcNow, TimeSpan.FromHours(hours)), "1");
+
+        Assert.True(await Queue.DeleteAsync(id));
+    }
+
+    [Fact]
     public async Task With_six_workers_a_lone_job_costs_at_most_ten_requests()
     {
         const int Workers = 6;

@@ -18,10 +18,12 @@ internal static class JobTelemetry
             $"{operation} {queue}", ActivityKind.Producer, default(ActivityContext), TagsOf(operation, queue))
         : null;
 
-    /// <summary>Returns the id under which the job is stored.</summary>
+    /// <summary>Returns the job's whole id. An unsampled trace travels, too, so the worker's sampler can follow it.</summary>
     public static string Identify(Activity? adding, string id)
     {
-        id = adding is { Recorded: true, IdFormat: ActivityIdFormat.W3C } ? $"{id}.{adding.Id}" : id;
+        // ASP.NET makes a span for each request even if nobody traces. Such a span is no sampler's decision.
+        var origin = adding ?? (ClientTelemetry.Source.HasListeners() ? Activity.Current : null);
+        id = origin is { IdFormat: ActivityIdFormat.W3C } ? $"{id}.{origin.Id}" : id;
         adding?.SetTag("messaging.message.id", id);
         return id;
     }

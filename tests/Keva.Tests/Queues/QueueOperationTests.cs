@@ -189,6 +189,32 @@ public sealed class QueueOperationTests(InProcessNode shared) : IClassFixture<In
     }
 
     [Fact]
+    public async Task The_sampler_of_a_job_learns_that_its_request_was_not_sampled()
+    {
+        var parents = new ConcurrentQueue<ActivityContext>();
+        using var listener = new ActivityListener { ShouldListenTo = source => source.Name == KevaClient.TelemetryName, Sample = Sample };
+        ActivitySource.AddActivityListener(listener);
+        using var request = new Activity("request").Start();
+        await Queue.AddAsync("sent");
+        await keva.TransactAsync(new() { Then = [Queue.CreateAddCommand("created")] });
+        using var stop = new CancellationTokenSource(Deadline);
+
+        await Queue.WorkAsync((_, _) => parents.Count == 2 ? stop.CancelAsync() : Task.CompletedTask, null, stop.Token);
+
+        Assert.Equal(2, parents.Count(parent => parent.TraceId == request.TraceId && parent.TraceFlags == request.ActivityTraceFlags));
+
+        ActivitySamplingResult Sample(ref ActivityCreationOptions<ActivityContext> span)
+        {
+            if (span.Name == $"process {name}")
+            {
+                parents.Enqueue(span.Parent);
+            }
+
+            return ActivitySamplingResult.None;
+        }
+    }
+
+    [Fact]
     public async Task Requests_outside_a_trace_make_no_span_and_HttpClient_makes_none_at_all()
     {
         var isMine = new AsyncLocal<bool> { Value = true };

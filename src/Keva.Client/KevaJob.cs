@@ -34,6 +34,8 @@ public sealed class KevaJob<T>(string id, T value, int attempt, Func<KevaTransac
 public interface IKevaJobHandler<T>
 {
     /// <summary>If this method returns, the job is finished. If it throws, the job is retried.</summary>
-    /// <param name="cancellationToken">Cancelled when the application stops, or when another worker may have taken over the job.</param>
+    /// <param name="cancellationToken">
+    /// Cancelled when the application stops, when the job exceeds its time limit, or when another worker may have taken over the job.
+    /// </param>
     Task HandleAsync(KevaJob<T> job, CancellationToken cancellationToken);
 }

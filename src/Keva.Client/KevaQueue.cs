@@ -77,8 +77,8 @@ public sealed class KevaQueue<T>
 
     /// <summary>Runs jobs until the token is cancelled. The worker outlasts outages of the cluster.</summary>
     /// <param name="handler">
-    /// If the handler returns, the job is finished. If it throws, the job is retried. Its token is cancelled when the worker stops, or
-    /// when another worker may have taken over the job.
+    /// If the handler returns, the job is finished. If it throws, the job is retried. Its token is cancelled when the worker stops, after
+    /// <see cref="KevaWorkerOptions.JobTimeout"/>, or when another worker may have taken over the job.
     /// </param>
     /// <param name="cancellationToken">Stops the worker. The task completes without an exception once all handlers have ended.</param>
     /// <exception cref="KevaException">The cluster refuses the worker for good, for example because its token lacks a right.</exception>

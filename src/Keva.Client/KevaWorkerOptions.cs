@@ -8,6 +8,8 @@ public sealed record KevaWorkerOptions
     internal static readonly TimeSpan MaxRetryDelay = TimeSpan.FromHours(1);
     internal static readonly TimeSpan MinClaimTime = TimeSpan.FromSeconds(2);
     internal static readonly TimeSpan MaxClaimTime = TimeSpan.FromDays(1);
+    internal static readonly TimeSpan MinJobTimeout = TimeSpan.FromMilliseconds(1);
+    internal static readonly TimeSpan MaxJobTimeout = TimeSpan.FromDays(30);
 
     /// <summary>How many jobs the worker runs at once. The default is 1.</summary>
     public int Concurrency { get; init => field = InRange(value, 1, int.MaxValue, nameof(Concurrency)); } = 1;
@@ -31,6 +33,16 @@ public sealed record KevaWorkerOptions
         get;
         init => field = InRange(value, MinClaimTime, MaxClaimTime, nameof(ClaimTime));
     } = TimeSpan.FromSeconds(15);
+
+    /// <summary>
+    /// How long an attempt may run before the handler's token is cancelled: up to 30 days. The attempt fails if the handler then throws, or
+    /// still runs 10 s later. The worker abandons such a handler, which may then run beside the next attempt. The default is no limit.
+    /// </summary>
+    public TimeSpan? JobTimeout
+    {
+        get;
+        init => field = value is { } limit ? InRange(limit, MinJobTimeout, MaxJobTimeout, nameof(JobTimeout)) : null;
+    }
 
     /// <summary>
     /// How long running jobs may go on after the worker was told to stop: up to one day. Then their tokens are cancelled. The default is

@@ -58,7 +58,7 @@ internal sealed class JobClaim : IAsyncDisposable
     {
         if (ended.IsCancellationRequested)
         {
-            throw new InvalidOperationException("The job is finished already, or its handler has returned.");
+            throw new InvalidOperationException("The job is finished already, or its attempt has ended.");
         }
 
         HasTriedToFinish = true;

@@ -29,7 +29,8 @@ internal sealed class QueueWorker
         taken = new TakenJobs(context.Clock);
         scanner = new QueueScanner(context, taken);
         picker = new JobPicker(taken, context.Clock, context.Runtime.Random);
-        runner = new JobRunner(context, picker, handler);
+        var limited = context.Options.JobTimeout is { } limit ? new TimedHandler(handler, limit, context.Clock).RunAsync : handler;
+        runner = new JobRunner(context, picker, limited);
     }
 
     /// <summary>Whether to stop once the queue has no jobs, not even delayed or running ones.</summary>

@@ -40,6 +40,19 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
     }
 
     [FactOnLinux]
+    public async Task A_command_that_exceeds_its_time_limit_fails_even_if_it_then_exits_with_0()
+    {
+        await shared.Client.SetAsync($"queue/{name}/jobs/hung", "");
+        var words = Work("trap 'exit 0' TERM; sleep 600 & wait");
+
+        var result = await KevaProcess.RunAsync([.. words[..3], "--job-timeout", "500ms", .. words[3..]]);
+
+        Assert.Equal(0, result.ExitCode);
+        var error = await shared.Client.GetAsync($"queue/{name}/errors/hung");
+        Assert.StartsWith(nameof(TimeoutException), error?.Text, StringComparison.Ordinal);
+    }
+
+    [FactOnLinux]
     public async Task Neither_a_mistyped_command_nor_a_stopped_worker_uses_an_attempt()
     {
         await shared.Client.SetAsync($"queue/{name}/jobs/large", new byte[200_000]);
@@ -71,6 +84,7 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
     [InlineData("add mail job --delay 10")]
     [InlineData("work mail cat --max-attempts 0")]
     [InlineData("work mail cat --claim-time 1s")]
+    [InlineData("work mail cat --job-timeout 0s")]
     public async Task An_invalid_name_or_option_is_a_usage_error(string words)
     {
         var result = await node.OperateAsync(["queue", .. words.Split(' ')]);

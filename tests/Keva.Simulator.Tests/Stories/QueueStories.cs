@@ -50,6 +50,35 @@ public sealed class QueueStories
     });
 
     [Fact]
+    public void A_job_that_exceeds_its_time_limit_is_cancelled_and_uses_up_an_attempt() => ApplicationStory.Run(static world =>
+    {
+        var options = new KevaWorkerOptions { JobTimeout = TimeSpan.FromSeconds(5), MaxAttempts = 2 };
+        var worker = new Worker(world, static (_, cancellation) => new TaskCompletionSource().Task.WaitAsync(cancellation), options);
+
+        worker.Add("job");
+        world.Wait(12);
+
+        Assert.Equal([(1, 0), (2, 6)], worker.Begun.Select(one => (one.Job.Attempt, one.Second)));
+        Assert.StartsWith(nameof(TimeoutException), Assert.Single(worker.List("errors/")), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_handler_that_ignores_its_time_limit_frees_its_worker_and_cannot_finish_its_job() => ApplicationStory.Run(static world =>
+    {
+        var options = new KevaWorkerOptions { JobTimeout = TimeSpan.FromSeconds(5), MaxAttempts = 1 };
+        var worker = new Worker(
+            world, static (job, _) => job.Value == "hung" ? new TaskCompletionSource().Task : Task.CompletedTask, options);
+
+        worker.Add("hung");
+        worker.Add("next");
+        world.Wait(17);
+
+        Assert.Equal([("hung", 0), ("next", 15)], worker.Begun.Select(one => (one.Job.Value, one.Second)));
+        worker.Instance.Call(() => Assert.ThrowsAsync<InvalidOperationException>(() => worker.Begun[0].Job.FinishAsync(new())));
+        Assert.Equal(["\"hung\""], worker.List("dead/"));
+    });
+
+    [Fact]
     public void An_idle_worker_runs_jobs_after_its_queue_was_spread() => ApplicationStory.Run(static world =>
     {
         var worker = new Worker(world, static (job, _) => job.FinishAsync(new() { Then = [KevaCommand.Increment("sold")] }));

@@ -22,22 +22,27 @@ internal sealed class JobProcess(string[] words, CancellationToken stop) : IDisp
     // Taken while a command runs, or while its descendants are ended.
     private readonly SemaphoreSlim turn = new(1);
 
-    /// <param name="cancellation">Cancelled if the worker stops, or has lost its claim.</param>
+    /// <param name="cancellation">Cancelled if the worker stops, has lost its claim, or if the job's time is up.</param>
     /// <exception cref="JobFailedException">The command's exit code is not 0.</exception>
     public async Task RunAsync(JobClaim claim, CancellationToken cancellation)
     {
         var limits = new CommandLimits(cancellation) { WasCutShort = _ => cancellation.IsCancellationRequested };
         var errors = new ErrorTail();
         using var command = await RunInTurnAsync(claim, errors, limits);
+        var wasCutShort = cancellation.IsCancellationRequested;
         claim.LetNextJobStart();
-        await Task.Delay(StopDelay, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(StopDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested)
         {
             await EndDescendantsAsync(command);
             throw new OperationCanceledException(stop);
         }
 
-        cancellation.ThrowIfCancellationRequested();
+        if (wasCutShort)
+        {
+            throw new OperationCanceledException(cancellation);
+        }
+
         if (command.Process.ExitCode is not 0 and var exitCode)
         {
             throw new JobFailedException(

@@ -41,18 +41,26 @@ internal static class QueueWorkCommand
             HelpName = "time",
             Description = "how long a job stays claimed if this worker dies (default: 15s)",
         };
+        var jobTimeout = new Option<string?>("--job-timeout")
+        {
+            HelpName = "time",
+            Description = "end the command after this time; the attempt has then failed (default: no limit)",
+        };
         var untilEmpty = new Option<bool>("--until-empty")
         {
             Description = "exit when no job is left, not even a delayed one; after an earlier stop, exit with 1",
         };
         var node = new NodeOptions(printsNothing: true);
-        var work = new Command("work", Description) { name, command, attempts, retryDelay, claimTime, untilEmpty };
+        var work = new Command("work", Description) { name, command, attempts, retryDelay, claimTime, jobTimeout, untilEmpty };
         node.AddTo(work);
         work.SetAction((parsed, cancellation) =>
         {
             var keys = QueueCommand.KeysOf(parsed.GetValue(name)!);
             var options = OptionsOf(
-                parsed.GetValue(attempts), QueueCommand.ReadTime(parsed, retryDelay), QueueCommand.ReadTime(parsed, claimTime));
+                parsed.GetValue(attempts),
+                QueueCommand.ReadTime(parsed, retryDelay),
+                QueueCommand.ReadTime(parsed, claimTime),
+                QueueCommand.ReadTime(parsed, jobTimeout));
             var words = parsed.GetValue(command) is [{ Length: > 0 }, ..] given ? given : throw new InputException("the command is empty");
             return node.RunAsync(
                 parsed,
@@ -62,17 +70,21 @@ internal static class QueueWorkCommand
         return work;
     }
 
-    private static KevaWorkerOptions OptionsOf(int? attempts, TimeSpan? retryDelay, TimeSpan? claimTime)
+    private static KevaWorkerOptions OptionsOf(int? attempts, TimeSpan? retryDelay, TimeSpan? claimTime, TimeSpan? jobTimeout)
     {
         Refuse(attempts < 1, "--max-attempts is at least 1");
         Refuse(retryDelay > KevaWorkerOptions.MaxRetryDelay, "--retry-delay is at most 1h");
         Refuse(claimTime < KevaWorkerOptions.MinClaimTime || claimTime > KevaWorkerOptions.MaxClaimTime, "--claim-time is from 2s to 1d");
+        Refuse(
+            jobTimeout < KevaWorkerOptions.MinJobTimeout || jobTimeout > KevaWorkerOptions.MaxJobTimeout,
+            "--job-timeout is from 1ms to 30d");
         var defaults = new KevaWorkerOptions();
         return new KevaWorkerOptions
         {
             MaxAttempts = attempts ?? defaults.MaxAttempts,
             RetryDelay = retryDelay ?? defaults.RetryDelay,
             ClaimTime = claimTime ?? defaults.ClaimTime,
+            JobTimeout = jobTimeout,
             Logger = new ErrorLogger(),
         };
 

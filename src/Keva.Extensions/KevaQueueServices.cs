@@ -49,7 +49,8 @@ public static class KevaQueueServices
 
     /// <summary>
     /// Adds a job to a queue at each occurrence of a cron expression: once, however many instances run. If several occurrences were missed,
-    /// only the latest is added. A new or changed schedule begins with its next occurrence.
+    /// only the latest is added. A new or changed schedule begins with its next occurrence. An occurrence does not wait for the previous
+    /// one, so slow jobs can overlap.
     /// </summary>
     /// <param name="queue">The name of a queue that <c>AddKevaWorker</c> or <c>AddKevaQueue</c> adds.</param>
     /// <param name="name">Identifies the recurring job within its queue. It follows the rules for the names of queues.</param>

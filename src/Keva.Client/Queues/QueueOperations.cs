@@ -8,6 +8,7 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
 {
     // One transaction can read the errors of such a page.
     private const int PageSize = 32;
+    private const int LettersAtOnce = 64;
 
     // No retry is due later than this, even if its worker's clock is an hour ahead.
     private static readonly TimeSpan RetryHorizon = KevaWorkerOptions.MaxRetryDelay + TimeSpan.FromHours(1);
@@ -65,6 +66,20 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
             ],
         };
         return (await client.TransactAsync(move, cancellation).ConfigureAwait(false)).Succeeded;
+    }
+
+    /// <summary>Changes all dead letters, a whole page at once. A page's limit in bytes bounds the data under way.</summary>
+    public async IAsyncEnumerable<(string Id, bool IsDone)> ChangeDeadLettersAsync(
+        Func<KevaEntry, CancellationToken, Task<bool>> tryChange, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var page in PagesAsync(keys.Dead, LettersAtOnce, withValues: true, cancellation).ConfigureAwait(false))
+        {
+            var changes = page.Select(letter => tryChange(new KevaEntry(letter.Key, letter.Value, letter.Revision), cancellation));
+            foreach (var (letter, isDone) in page.Zip(await Task.WhenAll(changes).ConfigureAwait(false)))
+            {
+                yield return (letter.Key[keys.Dead.Length..], isDone);
+            }
+        }
     }
 
     public async Task<bool> DeleteAsync(string id, CancellationToken cancellation)

@@ -27,6 +27,19 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
         await shared.Client.WaitForKeysAsync($"queue/{name}/", 0);
     }
 
+    [Fact]
+    public async Task A_dead_letter_that_cannot_be_retried_holds_back_no_other()
+    {
+        await AddDeadLettersAsync(150);
+        await shared.Client.SetAsync($"queue/{name}/jobs/17", "waiting");
+
+        var result = await node.OperateAsync("queue", "retry", name);
+
+        Assert.Equal((5, "retried 149"), (result.ExitCode, result.Output.Trim()));
+        Assert.Contains("'17'", Assert.Single(result.ErrorLines), StringComparison.Ordinal);
+        Assert.Equal(149, await shared.Client.ListAsync($"queue/{name}/jobs/").CountAsync(job => job.Text == "dead"));
+    }
+
     [FactOnLinux]
     public async Task A_job_that_kills_its_worker_becomes_a_dead_letter()
     {
@@ -92,6 +105,11 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
         Assert.Equal(2, result.ExitCode);
         Assert.Single(result.ErrorLines);
     }
+
+    private Task AddDeadLettersAsync(int count) => Task.WhenAll(
+        from id in Enumerable.Range(0, count)
+        from folder in new[] { "dead", "errors" }
+        select shared.Client.SetAsync($"queue/{name}/{folder}/{id}", folder));
 
     private string[] Work(string script, string claimTime = "1h") =>
     [

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using Keva.Cli.Commands.Backups;
 using Keva.Cli.Outputs;
 using Keva.Client;
 using Keva.Client.Queues;
@@ -84,30 +85,39 @@ internal static class QueueCommand
     private static async Task<int> RetryAsync(
         KevaClient keva, QueueKeys keys, string? only, CommandOutput output, CancellationToken cancellation)
     {
-        var retried = 0;
         var operations = new QueueOperations(keva, keys, TimeProvider.System);
-        var exitCode = ExitCode.Ok;
-        var letters = only is null
-            ? keva.ListAsync(keys.Dead, cancellation)
-            : AsyncEnumerable.Repeat(
-                await keva.GetAsync(keys.Dead + only, cancellation)
-                    ?? throw new InputException($"the queue '{keys.Name}' has no dead letter '{only}'", ExitCode.NotFound),
-                1);
-        await foreach (var letter in letters.WithCancellation(cancellation))
+        var outcomes = only is null
+            ? operations.ChangeDeadLettersAsync(operations.TryRetryAsync, cancellation)
+            : AsyncEnumerable.Repeat((only, await operations.TryRetryAsync(await ReadLetterAsync(), cancellation)), 1);
+        var (retried, exitCode) = await CountAsync(outcomes, "retried", "a job has the same id, or the dead letter has just changed");
+        output.Print(new QueueRetryOutput(retried), CliJson.Default.QueueRetryOutput, FormattableString.Invariant($"retried {retried}"));
+        return exitCode;
+
+        async Task<KevaEntry> ReadLetterAsync() => await keva.GetAsync(keys.Dead + only, cancellation)
+            ?? throw new InputException($"the queue '{keys.Name}' has no dead letter '{only}'", ExitCode.NotFound);
+    }
+
+    /// <summary>Shows the progress, and names each dead letter that stays.</summary>
+    private static async Task<(int Count, int ExitCode)> CountAsync(
+        IAsyncEnumerable<(string Id, bool IsDone)> outcomes, string done, string whyNot)
+    {
+        var (count, exitCode) = (0, ExitCode.Ok);
+        using var progress = new ProgressLine();
+        await foreach (var (id, isDone) in outcomes)
         {
-            var id = letter.Key[keys.Dead.Length..];
-            if (await operations.TryRetryAsync(letter, cancellation))
+            if (isDone)
             {
-                retried++;
+                count++;
+                progress.Print(() => FormattableString.Invariant($"{done} {count:N0} dead letters"));
             }
             else
             {
-                Terminal.Error($"'{Terminal.OneLine(id)}' was not retried: a job has the same id, or the dead letter has just changed");
+                progress.Clear();
+                Terminal.Error($"'{Terminal.OneLine(id)}' was not {done}: {whyNot}");
                 exitCode = ExitCode.ConditionFailed;
             }
         }
 
-        output.Print(new QueueRetryOutput(retried), CliJson.Default.QueueRetryOutput, FormattableString.Invariant($"retried {retried}"));
-        return exitCode;
+        return (count, exitCode);
     }
 }

@@ -40,6 +40,7 @@ namespace Keva.Cli;
 [JsonSerializable(typeof(QueryOutput))]
 [JsonSerializable(typeof(QueueAddOutput))]
 [JsonSerializable(typeof(QueueRetryOutput))]
+[JsonSerializable(typeof(QueueDeleteOutput))]
 [JsonSerializable(typeof(QueuesOutput))]
 [JsonSerializable(typeof(ReachabilityOutput))]
 [JsonSerializable(typeof(RebuildOutput))]

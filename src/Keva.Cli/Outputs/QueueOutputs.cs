@@ -4,6 +4,8 @@ internal sealed record QueueAddOutput(string Id);
 
 internal sealed record QueueRetryOutput(int Retried);
 
+internal sealed record QueueDeleteOutput(int Deleted);
+
 /// <param name="DeadLetters">The first dead letters of the queue that the user has named.</param>
 internal sealed record QueuesOutput(IReadOnlyList<QueueOutput> Queues, IReadOnlyList<DeadLetterOutput> DeadLetters);
 

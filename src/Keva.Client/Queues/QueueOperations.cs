@@ -87,19 +87,28 @@ internal sealed class QueueOperations(IKevaClient client, QueueKeys keys, TimePr
         // A worker may move the job meanwhile.
         while (await FindAsync(id, cancellation).ConfigureAwait(false) is { } job)
         {
-            var companion = job.Key == keys.Dead + id ? keys.Errors + id : keys.Claims + id;
-            var deletion = new KevaTransaction
-            {
-                If = [KevaCondition.RevisionIs(job.Key, job.Revision)],
-                Then = [.. JobDeletion.CommandsFor(job), KevaCommand.Delete(companion)],
-            };
-            if ((await client.TransactAsync(deletion, cancellation).ConfigureAwait(false)).Succeeded)
+            if (await TryDeleteAsync(job, id, cancellation).ConfigureAwait(false))
             {
                 return true;
             }
         }
 
         return false;
+    }
+
+    /// <summary>Returns false if the dead letter has changed since it was read.</summary>
+    public Task<bool> TryDeleteLetterAsync(KevaEntry letter, CancellationToken cancellation) =>
+        TryDeleteAsync(letter, letter.Key[keys.Dead.Length..], cancellation);
+
+    private async Task<bool> TryDeleteAsync(KevaEntry job, string id, CancellationToken cancellation)
+    {
+        var companion = job.Key == keys.Dead + id ? keys.Errors + id : keys.Claims + id;
+        var deletion = new KevaTransaction
+        {
+            If = [KevaCondition.RevisionIs(job.Key, job.Revision)],
+            Then = [.. JobDeletion.CommandsFor(job), KevaCommand.Delete(companion)],
+        };
+        return (await client.TransactAsync(deletion, cancellation).ConfigureAwait(false)).Succeeded;
     }
 
     /// <summary>Looks at the dead letters first, which is the usual case, and last, because the job may die during the search.</summary>

@@ -40,6 +40,19 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
         Assert.Equal(149, await shared.Client.ListAsync($"queue/{name}/jobs/").CountAsync(job => job.Text == "dead"));
     }
 
+    [Fact]
+    public async Task Deleting_dead_letters_removes_their_errors_and_keeps_the_waiting_jobs()
+    {
+        await AddDeadLettersAsync(150);
+        await shared.Client.SetAsync($"queue/{name}/jobs/17", "waiting");
+
+        await node.DoAsync("queue", "delete", name, "3");
+        Assert.Equal(4, (await node.OperateAsync("queue", "delete", name, "3")).ExitCode);
+        Assert.Equal("deleted 149", (await node.DoAsync("queue", "delete", name, "--all-dead")).Trim());
+
+        Assert.Equal("waiting", (await shared.Client.ListAsync($"queue/{name}/").SingleAsync()).Text);
+    }
+
     [FactOnLinux]
     public async Task A_job_that_kills_its_worker_becomes_a_dead_letter()
     {
@@ -95,6 +108,8 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
     [Theory]
     [InlineData("add a/b job")]
     [InlineData("add mail job --delay 10")]
+    [InlineData("delete mail")]
+    [InlineData("delete mail 17 --all-dead")]
     [InlineData("work mail cat --max-attempts 0")]
     [InlineData("work mail cat --claim-time 1s")]
     [InlineData("work mail cat --job-timeout 0s")]

@@ -9,7 +9,7 @@ using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Cli.Commands.Queues;
 
-/// <summary><c>keva queue add|work|show|retry</c>: uses the same job queues as the .NET client.</summary>
+/// <summary><c>keva queue add|work|show|retry|delete</c>: uses the same job queues as the .NET client.</summary>
 internal static class QueueCommand
 {
     private const string AddDescription = """
@@ -28,10 +28,18 @@ internal static class QueueCommand
           keva queue retry mail
         """;
 
+    private const string DeleteDescription = """
+        Deletes one job in any state, or all dead letters of a queue. The worker of a running job loses its claim. Exits with 4 if the
+        id names no job, and with 5 if a dead letter has changed meanwhile.
+
+        Example:
+          keva queue delete mail --all-dead
+        """;
+
     public static Command Create() =>
-        new("queue", "Adds, runs and shows the jobs of queues.")
+        new("queue", "Adds, runs, shows and deletes the jobs of queues.")
         {
-            CreateAdd(), QueueWorkCommand.Create(), QueueShowCommand.Create(), CreateRetry(),
+            CreateAdd(), QueueWorkCommand.Create(), QueueShowCommand.Create(), CreateRetry(), CreateDelete(),
         };
 
     public static Argument<string> NameArgument() => new("name") { Description = "the name of the queue" };
@@ -80,6 +88,33 @@ internal static class QueueCommand
             (connection, output) =>
                 RetryAsync(connection.Keys, KeysOf(parsed.GetValue(name)!), parsed.GetValue(id), output, cancellation)));
         return retry;
+    }
+
+    private static Command CreateDelete()
+    {
+        var name = NameArgument();
+        var id = new Argument<string?>("id") { Description = "one job or dead letter", Arity = ArgumentArity.ZeroOrOne };
+        var allDead = new Option<bool>("--all-dead") { Description = "delete all dead letters, with their errors" };
+        var node = new NodeOptions();
+        var delete = new Command("delete", DeleteDescription) { name, id, allDead };
+        node.AddTo(delete);
+        delete.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
+        {
+            var keys = KeysOf(parsed.GetValue(name)!);
+            var operations = new QueueOperations(connection.Keys, keys, TimeProvider.System);
+            var (count, exitCode) = (parsed.GetValue(id), parsed.GetValue(allDead)) switch
+            {
+                (null, true) => await CountAsync(
+                    operations.ChangeDeadLettersAsync(operations.TryDeleteLetterAsync, cancellation), "deleted", "it has just changed"),
+                ({ Length: > 0 } only, false) => await operations.DeleteAsync(only, cancellation)
+                    ? (1, ExitCode.Ok)
+                    : throw new InputException($"the queue '{keys.Name}' has no job '{only}'", ExitCode.NotFound),
+                _ => throw new InputException("give either a job's id or --all-dead", ExitCode.Usage),
+            };
+            output.Print(new QueueDeleteOutput(count), CliJson.Default.QueueDeleteOutput, FormattableString.Invariant($"deleted {count}"));
+            return exitCode;
+        }));
+        return delete;
     }
 
     private static async Task<int> RetryAsync(

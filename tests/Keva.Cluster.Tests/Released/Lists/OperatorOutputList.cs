@@ -52,6 +52,7 @@ internal sealed class OperatorOutputList(ClusterUnderTest cluster)
         await Node.Client.SetAsync("queue/mail/dead/1", "job");
         await AskAsync("queue show", "mail");
         await AskAsync("queue retry", "mail");
+        await AskAsync("queue delete", "mail", "--all-dead");
 
         await using var keva = new KevaClient(Node.Url);
         await using var held = await keva.AcquireLockAsync("report");

@@ -14,6 +14,7 @@ internal readonly record struct JobOutcome(bool LostRace, TimeSpan SkipFor, bool
 internal sealed class JobPicker(TakenJobs taken, TimeProvider clock, Random random)
 {
     private const int MinJobs = 32;
+    private const int MaxJobs = 512;
     private const int MaxOffset = 256;
 
     // About one start in this many is at the head, so that the oldest job does not starve.
@@ -25,17 +26,21 @@ internal sealed class JobPicker(TakenJobs taken, TimeProvider clock, Random rand
     private readonly Lock gate = new();
     private Queue<ListedJob> candidates = new();
     private long listedAt;
+    private int length = MinJobs;
     private int offsetRange;
     private bool hasLostRace;
 
     /// <summary>How many free jobs the next list should have.</summary>
-    public int Wanted => MinJobs + Volatile.Read(ref offsetRange);
+    public int Wanted => Volatile.Read(ref length) + Volatile.Read(ref offsetRange);
 
     /// <param name="jobs">The free jobs, oldest first.</param>
     public void Refill(IReadOnlyList<ListedJob> jobs)
     {
         lock (gate)
         {
+            // No job begins while the worker lists. So a worker that uses up its lists gets longer ones.
+            var wasUsedUp = !hasLostRace && clock.GetElapsedTime(listedAt) < ListLifetime;
+            length = Math.Clamp(wasUsedUp ? 2 * Math.Min(length, jobs.Count) : length / 2, MinJobs, MaxJobs);
             offsetRange = hasLostRace ? offsetRange : offsetRange / 2;
             hasLostRace = false;
             listedAt = clock.GetTimestamp();

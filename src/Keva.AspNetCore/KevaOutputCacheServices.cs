@@ -19,6 +19,7 @@ public static class KevaOutputCacheServices
         configure?.Invoke(options);
         ArgumentNullException.ThrowIfNull(options.KeyPrefix);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.MaxPageBytes);
         return services.AddKevaClient().AddOutputCache().Replace(ServiceDescriptor.Singleton<IOutputCacheStore>(provider =>
             new KevaOutputCacheStore(
                 provider.GetRequiredKeyedService<KevaClient>(options.ClientName),

@@ -12,14 +12,17 @@ namespace Keva.AspNetCore.OutputCaching;
 internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
 {
     private const int MaxNameBytes = 2048;
+    private const int LargePageBytes = 16 * 1024;
 
     private static readonly TimeSpan MaxPageTime = TimeSpan.FromDays(180);
 
     private readonly KevaClient patient;
     private readonly KevaClient client;
-    private readonly ClusterCircuitBreaker breaker;
+    private readonly ClusterCircuitBreaker reads;
+    private readonly ClusterCircuitBreaker writes;
     private readonly ILogger logger;
     private readonly string prefix;
+    private readonly int maxPageBytes;
     private readonly WarningThrottle warnings = new();
 
     public KevaOutputCacheStore(KevaClient client, KevaOutputCacheOptions options, ILogger logger)
@@ -28,33 +31,47 @@ internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
         this.logger = logger;
         patient = client;
         prefix = options.KeyPrefix;
+        maxPageBytes = options.MaxPageBytes;
         client.DeclareRight($"write:{prefix}*");
-        breaker = new ClusterCircuitBreaker("the output cache", () => this.client.GetAsync(PageKey("")), TimeProvider.System, logger);
+        var (probe, clock) = (PageKey(""), TimeProvider.System);
+        reads = new ClusterCircuitBreaker("the output cache's reads", () => this.client.GetAsync(probe), clock, logger);
+        writes = new ClusterCircuitBreaker(
+            "the output cache's writes", () => this.client.TrySetAsync(probe, "", ifRevision: long.MaxValue), clock, logger, reads);
     }
 
     public async ValueTask<byte[]?> GetAsync(string key, CancellationToken cancellationToken)
     {
         try
         {
-            return await breaker.CallAsync(() => ReadAsync(PageKey(key), cancellationToken), addsData: false).ConfigureAwait(false);
+            return await reads.CallAsync(() => ReadAsync(PageKey(key), cancellationToken)).ConfigureAwait(false);
         }
         catch (KevaException exception)
         {
-            Warn(exception);
+            Warn(exception.Message);
             return null;
         }
     }
 
     public async ValueTask SetAsync(string key, byte[] value, string[]? tags, TimeSpan validFor, CancellationToken cancellationToken)
     {
+        var pageKey = PageKey(key);
+        string[] tagKeys = [.. (tags ?? []).Distinct(StringComparer.Ordinal).Select(TagKey)];
+        var length = StoredPage.LengthOf(tagKeys, value);
+        if (length > maxPageBytes)
+        {
+            Warn(FormattableString.Invariant($"A page has {length} bytes, and MaxPageBytes is {maxPageBytes}."));
+            return;
+        }
+
         var time = TimeSpan.FromTicks(Math.Clamp(validFor.Ticks, TimeSpan.TicksPerMillisecond, MaxPageTime.Ticks));
         try
         {
-            await breaker.CallAsync(() => WriteAsync(PageKey(key), value, tags ?? [], time, cancellationToken)).ConfigureAwait(false);
+            await writes.CallAsync(() => WriteAsync(pageKey, value, tagKeys, time, cancellationToken), isLong: length > LargePageBytes)
+                .ConfigureAwait(false);
         }
         catch (KevaException exception)
         {
-            Warn(exception);
+            Warn(exception.Message);
         }
     }
 
@@ -78,10 +95,9 @@ internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
         return page.Tags.Zip(tags).All(pair => pair.First.Revision == pair.Second?.Revision) ? page.Content : null;
     }
 
-    private async Task<long> WriteAsync(string key, byte[] content, string[] tags, TimeSpan time, CancellationToken cancellation)
+    private async Task<long> WriteAsync(string key, byte[] content, string[] tagKeys, TimeSpan time, CancellationToken cancellation)
     {
-        var kept = await Task.WhenAll(tags.Distinct(StringComparer.Ordinal).Select(tag => KeepTagAsync(TagKey(tag), time, cancellation)))
-            .ConfigureAwait(false);
+        var kept = await Task.WhenAll(tagKeys.Select(tag => KeepTagAsync(tag, time, cancellation))).ConfigureAwait(false);
         return await client.SetAsync(key, new StoredPage(kept, content).ToBytes(), time, cancellation).ConfigureAwait(false);
     }
 
@@ -108,11 +124,11 @@ internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
         }
     }
 
-    private void Warn(KevaException exception)
+    private void Warn(string reason)
     {
         if (warnings.TryWarn())
         {
-            LogUncached(exception.Message);
+            LogUncached(reason);
         }
     }
 

@@ -8,6 +8,9 @@ internal sealed record StoredPage(IReadOnlyList<PageTag> Tags, byte[] Content)
 {
     private const byte Format = 1;
 
+    public static long LengthOf(string[] tagKeys, byte[] content) =>
+        new StoredPage([.. tagKeys.Select(key => new PageTag(key, Revision: 0))], []).ToBytes().Length + content.LongLength;
+
     /// <summary>Returns null if the value has another format.</summary>
     public static StoredPage? Parse(ReadOnlyMemory<byte> value)
     {

@@ -77,6 +77,17 @@ public sealed class OutputCacheTests(InProcessNode shared) : IClassFixture<InPro
     }
 
     [Fact]
+    public async Task A_page_that_is_too_large_with_its_tags_is_not_sent()
+    {
+        var store = CreateStore();
+
+        await store.SetAsync("tagged", new byte[(1 << 20) - 2], ["tag"], Hour, default);
+        await store.SetAsync("largest", new byte[(1 << 20) - 2], null, Hour, default);
+
+        Assert.Equal(prefix + "pages/largest", (await keva.ListAsync(prefix).SingleAsync()).Key);
+    }
+
+    [Fact]
     public async Task In_an_outage_pages_are_misses_and_an_eviction_throws()
     {
         using var nodes = new FakeNodeHandler((_, _) => throw new HttpRequestException("refused"));

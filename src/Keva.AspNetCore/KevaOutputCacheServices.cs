@@ -4,6 +4,7 @@ using Keva.Client;
 using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -12,6 +13,7 @@ public static class KevaOutputCacheServices
 {
     /// <summary>
     /// Adds ASP.NET's output caching, with its pages and tags in Keva. Adds the <see cref="KevaClient"/> if the application has none.
+    /// All instances together store about <see cref="OutputCacheOptions.SizeLimit"/>, or a quarter of Keva's store if that is less.
     /// </summary>
     public static IServiceCollection AddKevaOutputCache(this IServiceCollection services, Action<KevaOutputCacheOptions>? configure = null)
     {
@@ -24,6 +26,7 @@ public static class KevaOutputCacheServices
             new KevaOutputCacheStore(
                 provider.GetRequiredKeyedService<KevaClient>(options.ClientName),
                 options,
+                provider.GetRequiredService<IOptions<OutputCacheOptions>>().Value.SizeLimit,
                 provider.GetRequiredService<ILogger<KevaOutputCacheStore>>())));
     }
 }

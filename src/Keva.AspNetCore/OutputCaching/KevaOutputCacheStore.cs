@@ -20,12 +20,13 @@ internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
     private readonly KevaClient client;
     private readonly ClusterCircuitBreaker reads;
     private readonly ClusterCircuitBreaker writes;
+    private readonly CacheRoom room;
     private readonly ILogger logger;
     private readonly string prefix;
     private readonly int maxPageBytes;
     private readonly WarningThrottle warnings = new();
 
-    public KevaOutputCacheStore(KevaClient client, KevaOutputCacheOptions options, ILogger logger)
+    public KevaOutputCacheStore(KevaClient client, KevaOutputCacheOptions options, long sizeLimit, ILogger logger)
     {
         this.client = client.WithTimeout(options.Timeout);
         this.logger = logger;
@@ -33,10 +34,11 @@ internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
         prefix = options.KeyPrefix;
         maxPageBytes = options.MaxPageBytes;
         client.DeclareRight($"write:{prefix}*");
-        var (probe, clock) = (PageKey(""), TimeProvider.System);
+        var (probe, clock) = (PageKey(""), client.Runtime.Clock);
         reads = new ClusterCircuitBreaker("the output cache's reads", () => this.client.GetAsync(probe), clock, logger);
         writes = new ClusterCircuitBreaker(
             "the output cache's writes", () => this.client.TrySetAsync(probe, "", ifRevision: long.MaxValue), clock, logger, reads);
+        room = new CacheRoom(this.client, reads, options, sizeLimit);
     }
 
     public async ValueTask<byte[]?> GetAsync(string key, CancellationToken cancellationToken)
@@ -66,13 +68,23 @@ internal sealed partial class KevaOutputCacheStore : IOutputCacheStore
         var time = TimeSpan.FromTicks(Math.Clamp(validFor.Ticks, TimeSpan.TicksPerMillisecond, MaxPageTime.Ticks));
         try
         {
-            await writes.CallAsync(() => WriteAsync(pageKey, value, tagKeys, time, cancellationToken), isLong: length > LargePageBytes)
-                .ConfigureAwait(false);
+            var bytes = CacheRoom.BytesOf(pageKey, length) + tagKeys.Sum(tag => CacheRoom.BytesOf(tag, valueBytes: 0));
+            if (!await room.TryWriteAsync(bytes, SendAsync, cancellationToken).ConfigureAwait(false))
+            {
+                Warn(CacheRoom.Full);
+            }
+        }
+        catch (TimeoutException)
+        {
+            Warn("This instance is still counting the stored pages.");
         }
         catch (KevaException exception)
         {
             Warn(exception.Message);
         }
+
+        ValueTask<long> SendAsync() =>
+            writes.CallAsync(() => WriteAsync(pageKey, value, tagKeys, time, cancellationToken), isLong: length > LargePageBytes);
     }
 
     /// <summary>Has the client's whole timeout, because a failed eviction is the caller's problem.</summary>

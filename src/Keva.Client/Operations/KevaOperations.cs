@@ -36,6 +36,11 @@ public sealed class KevaOperations
     public async Task<KevaCluster> GetClusterAsync(CancellationToken cancellationToken = default) =>
         (await GetAsync("cluster", "/v1/cluster", ApiJson.Default.ClusterModel, cancellationToken).ConfigureAwait(false)).ToPublic();
 
+    /// <summary>Returns the smallest <c>store.max-bytes</c> among the members; null if the node knows none.</summary>
+    internal async Task<long?> ReadStoreLimitAsync(CancellationToken cancellation) =>
+        (await GetAsync("cluster", "/v1/cluster", ApiJson.Default.ClusterModel, cancellation).ConfigureAwait(false))
+            .Members.Min(static member => member.MaxBytes);
+
     /// <summary>Returns the events of the cluster as they happen. The watch continues even if nodes fail.</summary>
     /// <param name="since">
     /// The id of the last event that the caller knows; 0 for all stored events. If this is null, the watch begins now.

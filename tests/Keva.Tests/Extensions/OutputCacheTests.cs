@@ -1,4 +1,5 @@
 using Keva.Client;
+using Keva.Testing;
 using Keva.Tests.Client;
 using Keva.Tests.Queues;
 using Microsoft.AspNetCore.OutputCaching;
@@ -87,6 +88,36 @@ public sealed class OutputCacheTests(InProcessNode shared) : IClassFixture<InPro
         Assert.Equal(prefix + "pages/largest", (await keva.ListAsync(prefix).SingleAsync()).Key);
     }
 
+    [Theory]
+    [InlineData(null, 4 << 20)]
+    [InlineData(2_000_000L, 2_000_000)]
+    public async Task All_instances_together_keep_to_the_size_limit_and_to_a_quarter_of_the_store(long? sizeLimit, int expected)
+    {
+        await using var node = await KevaTestNode.StartAsync(["store.max-bytes=16MiB"]);
+        IOutputCacheStore[] stores = [CreateStore(node, sizeLimit), CreateStore(node, sizeLimit), CreateStore(node, sizeLimit)];
+
+        for (var query = 0; query < 250; query++)
+        {
+            await stores[query % stores.Length].SetAsync($"/news?{query}", new byte[70_000], null, Hour, default);
+        }
+
+        var pages = (await node.Client.ListPageAsync(new KevaRange { Prefix = prefix })).Keys;
+        Assert.InRange(pages.Sum(page => page.Size), 0.9 * expected, 1.25 * expected);
+        Assert.NotNull(await stores[1].GetAsync("/news?0", default));
+    }
+
+    [Fact]
+    public async Task A_page_that_is_replaced_again_and_again_counts_once()
+    {
+        var store = CreateStore(sizeLimit: 10_000);
+
+        for (var length = 1000; length < 1020; length++)
+        {
+            await store.SetAsync("page", new byte[length], ["tag"], Hour, default);
+            Assert.Equal(length, (await store.GetAsync("page", default))?.Length);
+        }
+    }
+
     [Fact]
     public async Task In_an_outage_pages_are_misses_and_an_eviction_throws()
     {
@@ -105,9 +136,10 @@ public sealed class OutputCacheTests(InProcessNode shared) : IClassFixture<InPro
     private static Task<byte[]?[]> ReadAllAsync(IOutputCacheStore store, string[] pages) =>
         Task.WhenAll(pages.Select(page => store.GetAsync(page, default).AsTask()));
 
-    private IOutputCacheStore CreateStore()
+    private IOutputCacheStore CreateStore(KevaTestNode? node = null, long? sizeLimit = null)
     {
-        instances.Add(new ServiceCollection().AddLogging().AddKevaClient(shared.Node.Address)
+        instances.Add(new ServiceCollection().AddLogging().AddKevaClient((node ?? shared.Node).Address)
+            .AddOutputCache(cache => cache.SizeLimit = sizeLimit ?? cache.SizeLimit)
             .AddKevaOutputCache(cache => (cache.KeyPrefix, cache.Timeout) = (prefix, TimeSpan.FromMinutes(1)))
             .BuildServiceProvider());
         return instances[^1].GetRequiredService<IOutputCacheStore>();

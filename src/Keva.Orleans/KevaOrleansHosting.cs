@@ -19,7 +19,7 @@ public static class KevaOrleansHosting
     public static ISiloBuilder UseKevaClustering(this ISiloBuilder builder, Action<KevaOrleansOptions>? configure = null)
     {
         var options = Create(configure);
-        builder.Services.AddKevaClient().AddSingleton<IMembershipTable>(services => CreateTable(services, options));
+        builder.Services.AddClientFor(options).AddSingleton<IMembershipTable>(services => CreateTable(services, options));
         return builder;
     }
 
@@ -27,7 +27,7 @@ public static class KevaOrleansHosting
     public static IClientBuilder UseKevaClustering(this IClientBuilder builder, Action<KevaOrleansOptions>? configure = null)
     {
         var options = Create(configure);
-        builder.Services.AddKevaClient().AddSingleton<IGatewayListProvider>(services =>
+        builder.Services.AddClientFor(options).AddSingleton<IGatewayListProvider>(services =>
             new KevaGatewayListProvider(
                 CreateTable(services, options, right: "read"), services.GetRequiredService<IOptions<GatewayOptions>>().Value));
         return builder;
@@ -39,7 +39,7 @@ public static class KevaOrleansHosting
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         var options = Create(configure);
-        builder.Services.AddKevaClient().AddGrainStorage(name, (services, _) => new KevaGrainStorage(
+        builder.Services.AddClientFor(options).AddGrainStorage(name, (services, _) => new KevaGrainStorage(
             ServiceStore.Of(services, options),
             name,
             options.GrainStorageSerializer
@@ -57,7 +57,7 @@ public static class KevaOrleansHosting
     public static ISiloBuilder UseKevaReminderService(this ISiloBuilder builder, Action<KevaOrleansOptions>? configure = null)
     {
         var options = Create(configure);
-        builder.AddReminders().Services.AddKevaClient()
+        builder.AddReminders().Services.AddClientFor(options)
             .AddSingleton<IReminderTable>(services => new KevaReminderTable(ServiceStore.Of(services, options)));
         return builder;
     }

@@ -8,7 +8,9 @@ public class KevaOrleansOptions
     /// <summary>All keys begin with this prefix, the <see cref="ClusterOptions.ServiceId"/> and a slash.</summary>
     public string KeyPrefix { get; set; } = "orleans/";
 
-    /// <summary>The name of the client that <c>AddKeyedKevaClient</c> has added. Null means the client without a name.</summary>
+    /// <summary>
+    /// The name of a client that <c>AddKeyedKevaClient</c> has added, or else of a connection string. Null means the client without a name.
+    /// </summary>
     public string? ClientName { get; set; }
 }
 

@@ -1,3 +1,4 @@
+using Keva.Client;
 using Keva.Orleans;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,17 +17,17 @@ namespace Keva.Orleans;
 internal sealed class ClusteringBuilder : IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseKevaClustering(configurationSection.ApplyTo);
+        builder.UseKevaClustering(options => configurationSection.ApplyTo(options, builder.Services));
 
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseKevaClustering(configurationSection.ApplyTo);
+        builder.UseKevaClustering(options => configurationSection.ApplyTo(options, builder.Services));
 }
 
 internal sealed class GrainStorageBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)
     {
-        builder.AddKevaGrainStorage(name!, configurationSection.ApplyTo);
+        builder.AddKevaGrainStorage(name!, options => configurationSection.ApplyTo(options, builder.Services));
         if (configurationSection["SerializerKey"] is { Length: > 0 } key && key != name)
         {
             builder.Services.AddKeyedSingleton(name, (services, _) => services.GetRequiredKeyedService<IGrainStorageSerializer>(key));
@@ -37,14 +38,36 @@ internal sealed class GrainStorageBuilder : IProviderBuilder<ISiloBuilder>
 internal sealed class RemindersBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.UseKevaReminderService(configurationSection.ApplyTo);
+        builder.UseKevaReminderService(options => configurationSection.ApplyTo(options, builder.Services));
 }
 
 file static class ProviderSection
 {
-    public static void ApplyTo(this IConfigurationSection section, KevaOrleansOptions options)
+    public static void ApplyTo(this IConfigurationSection section, KevaOrleansOptions options, IServiceCollection services)
     {
         options.KeyPrefix = section["KeyPrefix"] ?? options.KeyPrefix;
-        options.ClientName = section["ServiceKey"] is { Length: > 0 } key ? key : null;
+
+        // Orleans' providers for Redis have the same precedence.
+        options.ClientName = section.Read("ServiceKey") ?? section.AddOwnConnection(services) ?? section.Read("ConnectionName");
     }
+
+    /// <summary>Returns the name of the client's options; null if the section has no connection string.</summary>
+    private static string? AddOwnConnection(this IConfigurationSection section, IServiceCollection services)
+    {
+        if (section.Read("ConnectionString") is not { } addresses)
+        {
+            return null;
+        }
+
+        services.Configure<KevaClientOptions>(section.Path, client =>
+        {
+            client.Addresses = addresses;
+            client.Token = section.Read("Token");
+            client.TokenFile = section.Read("TokenFile");
+            client.AuthorityFile = section.Read("AuthorityFile");
+        });
+        return section.Path;
+    }
+
+    private static string? Read(this IConfigurationSection section, string key) => section[key] is { Length: > 0 } value ? value : null;
 }

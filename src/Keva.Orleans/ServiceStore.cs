@@ -19,7 +19,7 @@ internal sealed record ServiceStore(KevaClient Client, string Prefix)
     /// <param name="right">What the provider needs for the service's keys: <c>read</c> or <c>write</c>.</param>
     public static ServiceStore Of(IServiceProvider services, KevaOrleansOptions options, string right = "write")
     {
-        var client = services.GetRequiredKeyedService<KevaClient>(options.ClientName);
+        var client = services.GetClientFor(options);
         var prefix = $"{options.KeyPrefix}{Segment(services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId)}/";
         client.DeclareRight($"{right}:{prefix}*");
         return new ServiceStore(client, prefix);

@@ -18,12 +18,20 @@ var builder = Host.CreateApplicationBuilder();
 builder.Logging.AddFilter("Orleans", LogLevel.Warning);
 builder.Services.Configure<ClusterOptions>(cluster => (cluster.ServiceId, cluster.ClusterId) = ("shop", "blue"));
 int[] numbers = [.. args[1..].Select(number => int.Parse(number, CultureInfo.InvariantCulture))];
-if (args[0] == "silo")
+if (args[0] is "silo" or "burst")
 {
     builder.UseOrleans(silo => silo.UseKevaClustering().AddKevaGrainStorageAsDefault().UseKevaReminderService()
         .ConfigureEndpoints(IPAddress.Loopback, siloPort: numbers[0], gatewayPort: numbers[1])
         .Configure<ReminderOptions>(reminders => reminders.MinimumReminderPeriod = TimeSpan.FromSeconds(1)));
-    await builder.Build().RunAsync();
+    using var running = builder.Build();
+    await running.StartAsync();
+    if (args[0] == "burst")
+    {
+        await GrainBurst.RunAsync(running.Services, grains: numbers[2]);
+        Console.WriteLine("the bursts have passed");
+    }
+
+    await running.WaitForShutdownAsync();
     return;
 }
 

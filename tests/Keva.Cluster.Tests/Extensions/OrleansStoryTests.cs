@@ -15,9 +15,6 @@ public sealed class OrleansStoryTests(ITestOutputHelper output) : IAsyncLifetime
     // Orleans needs several missed probes to declare a silo dead.
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
-    private static readonly string ProgramPath =
-        Path.Combine(AppContext.BaseDirectory.Replace("Keva.Cluster.Tests", "Keva.Silo", StringComparison.Ordinal), "Keva.Silo");
-
     private readonly ClusterUnderTest cluster = new(output);
     private readonly List<KevaProcess> processes = [];
 
@@ -119,7 +116,7 @@ public sealed class OrleansStoryTests(ITestOutputHelper output) : IAsyncLifetime
             ["KEVA_TOKEN"] = token,
         };
         string[] arguments = [role, .. numbers.Select(number => number.ToString(CultureInfo.InvariantCulture))];
-        processes.Add(KevaProcess.Start(arguments, environment, cluster.DirectoryPath, program: ProgramPath));
+        processes.Add(KevaProcess.Start(arguments, environment, cluster.DirectoryPath, program: SiloProgram.Location));
         return processes[^1];
     }
 }

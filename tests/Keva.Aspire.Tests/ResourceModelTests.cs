@@ -126,6 +126,29 @@ public sealed class ResourceModelTests : IDisposable
         Assert.Empty(directory.GetFiles("keva.toml", SearchOption.AllDirectories));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_silo_gets_the_provider_type_and_the_name_of_the_connection_string(bool isLocal)
+    {
+        var builder = CreateBuilder("--operation", "publish", "--publisher", "manifest");
+        var keva = isLocal ? builder.AddKeva("keva") : builder.AddConnectionString("keva").WithOrleansProviderType("Keva");
+        var orleans = builder.AddOrleans("shop").WithClustering(keva).WithGrainStorage("Default", keva).WithReminders(keva);
+        var silo = builder.AddExecutable("silo", "silo", ".").WithReference(orleans).Resource;
+
+        var context = new EnvironmentCallbackContext(builder.ExecutionContext, silo);
+        foreach (var annotation in silo.Annotations.OfType<EnvironmentCallbackAnnotation>().ToArray())
+        {
+            await annotation.Callback(context);
+        }
+
+        var variables = context.EnvironmentVariables;
+        Assert.Contains("ConnectionStrings__keva", variables.Keys, StringComparer.Ordinal);
+        Assert.All(
+            ["Orleans__Clustering", "Orleans__GrainStorage__Default", "Orleans__Reminders"],
+            section => Assert.Equal(("Keva", "keva"), (variables[$"{section}__ProviderType"], variables[$"{section}__ServiceKey"])));
+    }
+
     [Fact]
     public void A_cluster_has_at_least_one_node() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => CreateBuilder().AddKeva("keva", nodes: 0));

@@ -44,7 +44,8 @@ internal sealed record CallRound(CallKind Kind, int Callers, double Seconds) : R
                 now = await call() ? Stopwatch.GetTimestamp() : throw new InvalidDataException("a wrong answer");
                 lock (counts)
                 {
-                    counts.Success(isWrite: Kind != CallKind.Get, (long)Stopwatch.GetElapsedTime(sent, now).TotalNanoseconds);
+                    var isWrite = Kind is not (CallKind.Get or CallKind.MirrorRead);
+                    counts.Success(isWrite, (long)Stopwatch.GetElapsedTime(sent, now).TotalNanoseconds);
                 }
             }
             while (now < end);

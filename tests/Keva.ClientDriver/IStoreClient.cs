@@ -7,6 +7,9 @@ internal enum CallKind
     Set,
     ConditionalSet,
     Increment,
+
+    /// <summary>Redis' client has no local copy, so it makes a get.</summary>
+    MirrorRead,
 }
 
 /// <summary>Makes one call, and returns whether the answer is right.</summary>

@@ -20,6 +20,7 @@ internal sealed class KevaCalls(string addresses) : IStoreClient
             CallKind.Set => async () => await keva.SetAsync(key, value) > revision,
             CallKind.ConditionalSet => async () => (revision = await keva.TrySetAsync(key, value, revision) ?? 0) > 0,
             CallKind.Increment => async () => await keva.IncrementAsync(key) == ++count,
+            CallKind.MirrorRead => await MirrorReads.PrepareAsync(keva, key, value),
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };
     }

@@ -30,7 +30,8 @@ internal sealed class RedisCalls(ConnectionMultiplexer connection) : IStoreClien
         });
         return kind switch
         {
-            CallKind.Get => async () => ((ReadOnlyMemory<byte>)await redis.StringGetAsync(key)).Span.SequenceEqual(value),
+            CallKind.Get or CallKind.MirrorRead =>
+                async () => ((ReadOnlyMemory<byte>)await redis.StringGetAsync(key)).Span.SequenceEqual(value),
             CallKind.Set => async () => await redis.StringSetAsync(key, value),
             CallKind.ConditionalSet => async () => (long)await redis.ScriptEvaluateAsync(SetIfVersion, keys, [count, ++count, value]) == 1,
             CallKind.Increment => async () => await redis.StringIncrementAsync(key) == ++count,

@@ -22,12 +22,13 @@ internal sealed class CallScenario : IScenario
         ("increment", "increments", CallKind.Increment),
     ];
 
-    // The bursts come last, because a burst may leave a client with thousands of connections.
+    // The bursts come late, because a burst may leave a client with thousands of connections.
     private static readonly Row[] Rows =
     [
         .. Calls.Select(call => new Row($"call-{call.Name}-1", $"{call.Title} of one caller", call.Kind, Callers: 1)),
         .. Calls.Select(call => new Row($"call-{call.Name}-64", $"{call.Title} of 64 callers", call.Kind, ManyCallers)),
         .. Calls.Select(call => new Row($"call-{call.Name}-burst", $"10,000 {call.Title} at once", call.Kind, BurstCalls, IsBurst: true)),
+        new("call-mirror", "reads of one caller from a mirror of 1,000 keys", CallKind.MirrorRead, Callers: 1),
     ];
 
     public IReadOnlyList<(string Name, string Title)> Workloads => [.. Rows.Select(row => (row.Name, row.Title))];
@@ -49,7 +50,7 @@ internal sealed class CallScenario : IScenario
         }
 
         var rows = Array.FindAll(Rows, row => context.IsWanted(row.Name));
-        foreach (var kind in rows.Select(row => row.Kind).Distinct())
+        foreach (var kind in rows.Select(row => row.Kind).Except([CallKind.MirrorRead]))
         {
             await WarmUpAsync(context, stores, new CallRound(kind, ManyCallers, context.Options.ClusterWarmUpSeconds));
         }
@@ -62,15 +63,19 @@ internal sealed class CallScenario : IScenario
         }
     }
 
+    // The client of an older commit may have no mirror.
+    private static DrivenStore[] StoresFor(CallRound calls, DrivenStores stores) =>
+        [.. stores.All.Where(store => calls.Kind != CallKind.MirrorRead || store.Cluster is RedisServer or { Name: KevaBuild.Name })];
+
     private static Task WarmUpAsync(BenchContext context, DrivenStores stores, CallRound calls) =>
-        context.TakeTurnsAsync(stores.All, rounds: 1, (store, _) => store.RunAsync(calls, context.Cancellation));
+        context.TakeTurnsAsync(StoresFor(calls, stores), rounds: 1, (store, _) => store.RunAsync(calls, context.Cancellation));
 
     private static Task MeasureAsync(BenchContext context, DrivenStores stores, Row row)
     {
         var load = new LoadMeasurement(context);
         var calls = new CallRound(row.Kind, row.Callers, row.IsBurst ? 0 : context.Options.Seconds);
         context.Figures.Describe(row.Name, row.Title);
-        return context.TakeTurnsAsync(stores.All, context.Options.Rounds, async (store, round) =>
+        return context.TakeTurnsAsync(StoresFor(calls, stores), context.Options.Rounds, async (store, round) =>
         {
             await load.WaitUntilQuietAsync(stores.Clusters);
             var result = await store.RunAsync(calls, context.Cancellation);

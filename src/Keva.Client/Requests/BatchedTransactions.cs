@@ -8,7 +8,7 @@ namespace Keva.Client.Requests;
 /// <summary>Lets the attempts of independent calls share a request.</summary>
 internal interface IAttemptBatcher<T>
 {
-    /// <summary>Runs the call's next attempt. Returns null if no node has executed the attempt, and the caller must send it alone.</summary>
+    /// <summary>Runs the call's next attempt. Returns null if no node has executed the attempt, which must then go alone.</summary>
     ValueTask<AttemptOutcome<T>?> AttemptAsync(Call call, CancellationToken cancellation);
 }
 

@@ -48,9 +48,14 @@ internal sealed class MomentKeeper(TimeProvider clock)
 
         unbrokenSince = steady - currentUntil > MomentRecord.MaxLag ? timestamp : unbrokenSince;
 
+        // If the clock was set back during a stall, the times of the moments may still rise. So this moment keeps the former setting, and
+        // the next one shows the step.
+        var hidesStep = hasStepped && now < steady && now >= last?.Time && (revision > Revision || HasNewChanges);
+        var time = hidesStep ? steady : now;
+
         // Rounded up, so that no write of the moment has begun after the moment's time.
-        var moment = new MomentRecord(revision, now.AddMilliseconds(1), now - age, currentUntil);
-        (Revision, HasNewChanges, IsMomentDue, last, currentUntil) = (revision, false, false, (now, timestamp), now - age);
+        var moment = new MomentRecord(revision, time.AddMilliseconds(1), time - age, currentUntil);
+        (Revision, HasNewChanges, IsMomentDue, last, currentUntil) = (revision, false, hidesStep, (now, timestamp), now - age);
         return moment;
     }
 }

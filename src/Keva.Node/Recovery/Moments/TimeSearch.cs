@@ -18,6 +18,9 @@ internal sealed class TimeSearch
     // Of each chain that has the time: whether its clock was set back afterwards, and the chain ends before the time came again.
     private readonly List<bool> endsBefore = [];
 
+    // Whether a chain has the time, then a clearly later one, and then the time again with more writes.
+    private bool isShownTwice;
+
     public TimeSearch(IReadOnlyList<SavedChain> chains, DateTimeOffset time)
     {
         (this.chains, this.time) = (chains, time);
@@ -41,7 +44,8 @@ internal sealed class TimeSearch
 
     /// <summary>Whether a revision was there before the time by one clock, and only clearly after it by another.</summary>
     public bool IsContradictory =>
-        readings.Exists(state => state.Moment.Revision > ceiling || IsDatedTooEarly(state))
+        isShownTwice
+        || readings.Exists(state => state.Moment.Revision > ceiling || IsDatedTooEarly(state))
         || (endsBefore.Count > 0 && !endsBefore.Contains(false));
 
     /// <summary>The states among which the user must choose if the chains contradict each other.</summary>
@@ -106,6 +110,8 @@ internal sealed class TimeSearch
         {
             if (state.Moment.Time <= time && !(state.Next?.Time <= time && state.Next.Time >= state.Moment.Time))
             {
+                isShownTwice |= IsClose(state) && found.Exists(one =>
+                    IsClose(one.State) && one.Ceiling < long.MaxValue && one.State.Moment.Revision < state.Moment.Revision);
                 found.Add(new Reading(state));
             }
 

@@ -142,6 +142,31 @@ public sealed class RestoreProofTests : IDisposable
         Assert.Equal(22, (await FindAsync(directory.Path, RestoreTarget.Latest)).Moment.Revision);
     }
 
+    [Fact]
+    public async Task A_time_is_ambiguous_if_the_clock_was_set_back_during_a_stall()
+    {
+        var chain = Begin().Work(5);
+        chain.Now += TimeSpan.FromSeconds(7);
+        chain.Work(1);
+        chain.Now = Start.AddSeconds(5);
+        chain.Save().Save().Save().Work(5);
+
+        Assert.Equal([5, 6], await OffersAsync(At(6.5)));
+    }
+
+    [Fact]
+    public void A_step_back_of_the_clock_shows_in_the_moments_even_after_a_longer_stall()
+    {
+        var clock = new SteppedClock();
+        var keeper = new MomentKeeper(clock);
+        var first = keeper.OnReached(1, TimeSpan.Zero)!;
+        clock.Pass(TimeSpan.FromSeconds(9), step: TimeSpan.FromSeconds(-8));
+
+        var times = new[] { keeper.OnReached(2, TimeSpan.Zero)!, keeper.OnReached(2, TimeSpan.Zero)! }.Select(one => one.Time - first.Time);
+
+        Assert.Equal([TimeSpan.FromSeconds(9), TimeSpan.FromSeconds(1)], times);
+    }
+
     [Theory]
     [InlineData(11)]
     [InlineData(20)]
@@ -217,5 +242,19 @@ public sealed class RestoreProofTests : IDisposable
         var refusal = await Assert.ThrowsAsync<UnrestorableException>(() => FindAsync(directory.Path, target));
         var points = await Task.WhenAll(refusal.Alternatives.Select(offer => FindAsync(directory.Path, offer.Target)));
         return [.. points.Select(point => point.Moment.Revision)];
+    }
+
+    private sealed class SteppedClock : TimeProvider
+    {
+        private TimeSpan elapsed;
+        private DateTimeOffset now = Start;
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public void Pass(TimeSpan time, TimeSpan step) => (elapsed, now) = (elapsed + time, now + time + step);
+
+        public override long GetTimestamp() => elapsed.Ticks;
+
+        public override DateTimeOffset GetUtcNow() => now;
     }
 }

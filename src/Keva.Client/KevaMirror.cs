@@ -17,6 +17,8 @@ public sealed partial class KevaMirror : IKevaMirror, IMirrorObserver
     private static readonly TimeSpan MinHurryInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxHurryInterval = TimeSpan.FromSeconds(2);
 
+    private static readonly KevaException ClientIsGone = new(KevaException.NoAnswer, "The mirror's client was disposed of.");
+
     private readonly Requester requester;
     private readonly string prefix;
     private readonly ILogger logger;
@@ -43,7 +45,7 @@ public sealed partial class KevaMirror : IKevaMirror, IMirrorObserver
     public DateTimeOffset LastContact => loop.LastContact;
 
     /// <summary>Why the mirror cannot follow its keys; null if it has met no error, or has recovered. The mirror keeps trying.</summary>
-    public KevaException? Error => error;
+    public KevaException? Error => requester.Ended.IsCancellationRequested ? ClientIsGone : error;
 
     /// <summary>
     /// Returns a token that fires when the keys may have changed. Get the token before you read <see cref="Snapshot"/>, as
@@ -52,7 +54,8 @@ public sealed partial class KevaMirror : IKevaMirror, IMirrorObserver
     public IChangeToken GetChangeToken() => new CancellationChangeToken(Volatile.Read(ref changed).Token);
 
     /// <summary>Waits for a snapshot of this revision or a later one. Pass the revision of your own write to read that write.</summary>
-    /// <exception cref="KevaException">No node answers, or the mirror has an <see cref="Error"/> that is not transient.</exception>
+    /// <remarks>While the mirror follows its keys, a wait for a revision that the cluster has not reached has no time limit.</remarks>
+    /// <exception cref="KevaException">No node answers, or the mirror cannot follow its keys.</exception>
     /// <exception cref="ObjectDisposedException">The mirror or its client was disposed of.</exception>
     public async Task<KevaSnapshot> WaitForRevisionAsync(long revision, CancellationToken cancellationToken = default)
     {
@@ -63,6 +66,7 @@ public sealed partial class KevaMirror : IKevaMirror, IMirrorObserver
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var hurrying = KeepHurryingAsync(revision, end.Token);
+        var known = error;
         try
         {
             while (true)
@@ -76,7 +80,11 @@ public sealed partial class KevaMirror : IKevaMirror, IMirrorObserver
                 cancellationToken.ThrowIfCancellationRequested();
                 ObjectDisposedException.ThrowIf(loop.Completion.IsCompleted, this);
                 var failure = hurrying.IsCompletedSuccessfully ? await hurrying.ConfigureAwait(false) : null;
-                if ((error is { IsTransient: false } lasting ? lasting : failure) is { } cause)
+
+                // The first failure of the watch may stem from an outage that is over. Behind a proxy that buffers, it fails for ever.
+                var lasting = error is { } last && (!last.IsTransient || (known is not null && last != known)) ? last : null;
+                known ??= error;
+                if ((lasting ?? failure) is { } cause)
                 {
                     throw new KevaException(cause.Code, cause.Message, cause) { Status = cause.Status, Right = cause.Right };
                 }

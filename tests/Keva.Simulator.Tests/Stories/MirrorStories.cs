@@ -24,6 +24,17 @@ public sealed class MirrorStories
     });
 
     [Fact]
+    public void A_mirror_says_that_it_has_stopped_with_its_client() => ApplicationStory.Run(static world =>
+    {
+        var (app, mirror) = StartWithOldPrice(world);
+
+        app.Stop();
+        world.Wait(6);
+
+        Assert.NotNull(mirror.Error);
+    });
+
+    [Fact]
     public void A_wait_for_the_revision_of_another_key_ends_soon_on_any_layout() => ApplicationStory.Run(static world =>
     {
         var (app, mirror) = StartWithOldPrice(world);

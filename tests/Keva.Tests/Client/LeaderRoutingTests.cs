@@ -69,12 +69,14 @@ public sealed class LeaderRoutingTests : IDisposable
         first[0].Answer.SetResult();
         var second = await NextAsync(repeats);
         calls.Add(keva.SetAsync("shop/late", "1"));
-        first[1].Answer.SetResult();
+
+        // After so large a batch, the next one waits for all running requests.
+        Assert.All(first.Skip(1).Concat(second), request => Assert.True(request.Answer.TrySetResult()));
         var third = await NextAsync(1);
 
         Assert.Equal(Enumerable.Repeat(1, repeats - 1).Append(20), second.Select(request => request.Keys.Length).Order());
         Assert.Equal(["shop/9", "shop/late"], third[0].Keys);
-        Assert.All(first.Skip(2).Concat(second).Concat(third), request => Assert.True(request.Answer.TrySetResult()));
+        third[0].Answer.SetResult();
         await Task.WhenAll(calls).WaitAsync(Deadline);
 
         Task<List<(string[] Keys, TaskCompletionSource Answer)>> NextAsync(int count) =>

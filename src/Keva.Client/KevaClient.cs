@@ -128,6 +128,10 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// <summary>Returns a call after which the failed write can no longer happen; null if no such call is needed.</summary>
     internal Func<Task>? SettlerOf(KevaException? error) => error?.Unsettled is { } write ? () => write.SettleAsync(requester) : null;
 
+    /// <summary>Like <see cref="TryTouchAsync"/>, but it also works if other clients have used up the idempotency records.</summary>
+    internal Task<bool> RenewAsync(string key, TimeSpan ttl, long ifRevision, CancellationToken cancellation) =>
+        keys.TouchAsync(key, ttl, ifRevision, cancellation, mayRepeat: true);
+
     /// <summary>Whether the cluster reports room, and has not just refused a write of this client for lack of room.</summary>
     internal async Task<bool> HasRoomAsync(CancellationToken cancellation) => requester.Access.MissingRoom is null
         && FullStore.Describe(await requester.ReadClusterAsync(cancellation).ConfigureAwait(false)) is null;

@@ -147,7 +147,9 @@ internal sealed class JobClaim : IAsyncDisposable
             try
             {
                 asked = context.Clock.GetTimestamp();
-                var renewal = context.Client.TryTouchAsync(claimKey, context.Options.ClaimTime, Entry.Revision, ended.Token);
+                var renewal = context.Client is KevaClient client
+                    ? client.RenewAsync(claimKey, context.Options.ClaimTime, Entry.Revision, ended.Token)
+                    : context.Client.TryTouchAsync(claimKey, context.Options.ClaimTime, Entry.Revision, ended.Token);
                 if (await renewal.ConfigureAwait(false))
                 {
                     lost.CancelAfter(TimeLeftSince(asked));

@@ -110,19 +110,20 @@ internal sealed class KeyRequests(Requester requester, string extraQuery = "")
     }
 
     /// <summary>Returns whether the key exists and has this revision.</summary>
-    public async Task<bool> TouchAsync(string key, TimeSpan ttl, long? ifRevision, CancellationToken cancellation)
+    /// <param name="mayRepeat">Whether a late second renewal would do no harm, so that the write needs no idempotency record.</param>
+    public async Task<bool> TouchAsync(string key, TimeSpan ttl, long? ifRevision, CancellationToken cancellation, bool mayRepeat = false)
     {
         var request = new NodeRequest("touch", HttpMethod.Patch, $"{PathOf(key)}?ttl={RequestText.FormatDuration(ttl)}")
         {
             Key = key,
             IfRevision = ifRevision,
-            NeedsIdempotencyKey = true,
+            NeedsIdempotencyKey = !mayRepeat,
         };
         try
         {
             return (await requester.AskAsync(request, cancellation, PreconditionFailed).ConfigureAwait(false)).Status == 200;
         }
-        catch (KevaException refusal) when (refusal.Code == "store_full")
+        catch (KevaException refusal) when (refusal.Code == "store_full" && !mayRepeat)
         {
             // Only the idempotency record needs capacity. A renewal that happens twice does less harm than a key that expires too early.
             request = request with { NeedsIdempotencyKey = false };

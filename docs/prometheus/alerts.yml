@@ -137,6 +137,24 @@ groups:
           summary: "The data of {{ $labels.instance }} is close to its limit"
           action: "Delete keys, or give the nodes more memory. Let a cache make room by itself with store.evict-prefixes."
 
+      # The node warns at 80 % of a quota, or later if the prefix evicts its keys.
+      - alert: KevaQuotaFillsUp
+        expr: keva_warning_active{code="quota_almost_full"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A prefix on {{ $labels.instance }} is close to its quota, or has reached it"
+          action: "keva top names the prefix. Delete keys, or raise store.quotas."
+
+      # The node warns at 80 % of its connections, watches, bytes of requests or idempotency records.
+      - alert: KevaSharedLimit
+        expr: keva_warning_active{code="shared_limit"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clients of {{ $labels.instance }} are close to a limit that they share"
+          action: "keva top names the token that holds most. At the limit, that token is refused, and the others use a reserve."
+
       # One full voter is enough to stop the writes that add data.
       - alert: KevaStoreFull
         expr: keva_warning_active{code="store_full"} == 1

@@ -4,7 +4,7 @@ namespace Keva.Api;
 /// <param name="Layout">The number of the layout.</param>
 /// <param name="Parts">The number of parts.</param>
 /// <param name="Move">Null if all keys are where they should be.</param>
-/// <param name="Nodes">Null unless the client may operate the cluster.</param>
+/// <param name="Nodes">Null unless the client may observe the cluster.</param>
 internal sealed record SpreadModel(
     long Layout,
     int Parts,

@@ -21,3 +21,8 @@ internal sealed record TokensModel(IReadOnlyList<TokenModel> Tokens, IReadOnlyLi
 /// <param name="By">The token that created this token; null for the first token.</param>
 /// <param name="Ttl">The remaining time to live in seconds; null if the token never expires.</param>
 internal sealed record TokenModel(string Name, IReadOnlyList<string> Allow, DateTimeOffset Created, string? By, long? Ttl);
+
+/// <summary>The answer to <c>GET /v1/token</c>: the caller's own token.</summary>
+/// <param name="Name">Null for a request without a token.</param>
+/// <param name="Ttl">The remaining time to live in seconds; null if the token never expires.</param>
+internal sealed record OwnTokenModel(string? Name, IReadOnlyList<string> Allow, DateTimeOffset? Expires, long? Ttl);

@@ -9,7 +9,7 @@ internal static class CommandGroups
     [
         ("Keys and locks", ["kv", "lock", "locks", "queue", "shell"]),
         ("Running nodes", ["dev", "init", "start", "restart", "config"]),
-        ("The cluster", ["cluster", "space", "spread", "unspread", "health", "verify", "actor"]),
+        ("The cluster", ["cluster", "top", "space", "spread", "unspread", "health", "verify", "actor"]),
         ("Copies of the data", ["backup", "restore", "export", "import"]),
         ("Security", ["login", "cert", "token"]),
         ("Gossip, as in Serf", ["members", "event", "query", "monitor", "reachability", "rtt", "force-leave", "info", "keys", "keygen"]),

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using Keva.Store.Rounds;
 using Keva.Store.Spaces;
@@ -28,6 +29,11 @@ internal sealed class DerivedState
 
     /// <summary>The total size in bytes of the idempotency records (<see cref="KeptAnswers"/>).</summary>
     public long IdempotencyBytes { get; private set; }
+
+    public AnswerOwners AnswerOwners { get; } = new();
+
+    /// <summary>The share of <see cref="UsedBytes"/> of some prefixes. Unlike all else here, it depends on the node's settings.</summary>
+    public PrefixSizes PrefixSizes { get; set; } = PrefixSizes.None;
 
     /// <summary>How many idempotency records do not name a key, and so cannot move to another group.</summary>
     public int KeylessIdempotencyCount { get; private set; }
@@ -74,10 +80,12 @@ internal sealed class DerivedState
 
     private void Count(KeyValueRecord record, int change)
     {
-        UsedBytes += change * RecordCharge.Of(record);
+        var charge = change * RecordCharge.Of(record);
+        UsedBytes += charge;
         var key = record.KeySpan;
         if (!SystemKeys.Contains(key))
         {
+            PrefixSizes.Add(key, charge);
             return;
         }
 
@@ -88,7 +96,8 @@ internal sealed class DerivedState
         {
             IdempotencyCount += change;
             KeylessIdempotencyCount += KeptAnswers.RoutingKeyOf(record).IsEmpty ? change : 0;
-            IdempotencyBytes += change * (long)record.ContentSize;
+            IdempotencyBytes += change * KeptAnswers.SizeOf(record);
+            AnswerOwners.Add(KeptAnswers.OwnerOf(record), change, change * KeptAnswers.SizeOf(record));
         }
         else if (key.SequenceEqual(SystemKeys.Spaces.Span))
         {

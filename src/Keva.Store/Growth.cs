@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Ranges;
@@ -34,6 +35,13 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     /// </summary>
     public bool OnlyDeletes { get; init; }
 
+    /// <summary>The share of <see cref="Data"/> of each prefix that was asked for.</summary>
+    public IReadOnlyList<long>? DataByPrefix { get; init; }
+
+    /// <summary>Like <see cref="Estimate"/>, for the data of one prefix. A command contains each key that it sets.</summary>
+    public static long EstimateBelow(ReadOnlySpan<byte> prefix, ReadOnlyMemory<byte> payload) =>
+        payload.Span.IndexOf(prefix) < 0 ? 0 : Math.Min(Estimate(payload), (long)payload.Length * MaxBytesPerLogByte);
+
     /// <summary>Returns a quick and generous estimate, which needs no state and does not decode the command.</summary>
     public static long Estimate(ReadOnlyMemory<byte> payload) => !CommandCodec.TryReadEnvelope(payload, out var envelope)
         ? 0
@@ -59,23 +67,34 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     /// transaction's two branches. For the same reason, a deletion frees no capacity for the data of other steps: many transactions could
     /// count on deleting the same key.
     /// </summary>
-    public static Growth Measure(ReadOnlyMemory<byte> payload, StateMachine state)
+    /// <param name="prefixes">The prefixes for <see cref="DataByPrefix"/>. Keys that only move between groups count for none.</param>
+    public static Growth Measure(ReadOnlyMemory<byte> payload, StateMachine state, IReadOnlyList<byte[]>? prefixes = null)
     {
         if (!CommandCodec.TryReadCommand(payload, out var command))
         {
             return default;
         }
 
+        var growth = MeasureBelow([], command, state);
+        return growth.Data == 0 || prefixes is null or []
+            ? growth
+            : growth with { DataByPrefix = [.. prefixes.Select(DataBelow)] };
+
+        long DataBelow(byte[] prefix) => EstimateBelow(prefix, payload) == 0 ? 0 : MeasureBelow(prefix, command, state).Data;
+    }
+
+    private static Growth MeasureBelow(byte[] prefix, ICommand command, StateMachine state)
+    {
         switch (command)
         {
-            case SetCommand set:
+            case SetCommand set when set.Key.Span.StartsWith(prefix):
                 return ForSet(TransactionStep.Set(set.Key, set.Value), state);
             case Transaction transaction when RoundCommand.In(transaction) is { } phase:
-                return ForRound(phase, state);
+                return ForRound(prefix, phase, state);
             case Transaction transaction when !IsRetry(transaction, state):
-                return ForTransaction(transaction, state);
+                return ForTransaction(prefix, transaction, state);
             case RangeTransaction ranges:
-                return Measure(ranges, state);
+                return ForRanges(prefix, ranges, state);
             default:
                 return default;
         }
@@ -91,7 +110,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     };
 
     // Each group weighs its share before the round is decided. The commands that end a round weigh nothing, so they always pass.
-    private static Growth ForRound(RoundCommand command, StateMachine state)
+    private static Growth ForRound(byte[] prefix, RoundCommand command, StateMachine state)
     {
         var shares = command switch
         {
@@ -102,7 +121,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
             _ => [],
         };
         var growths = shares.Where(share => !IsRetry(share, state))
-            .Select(share => ForTransaction(share, state))
+            .Select(share => ForTransaction(prefix, share, state))
             .Where(growth => !growth.OnlyDeletes)
             .ToArray();
         return new Growth(growths.Sum(growth => growth.Data), growths.Sum(growth => growth.Bookkeeping))
@@ -111,10 +130,10 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         };
     }
 
-    private static Growth ForTransaction(Transaction transaction, StateMachine state)
+    private static Growth ForTransaction(byte[] prefix, Transaction transaction, StateMachine state)
     {
-        var then = Measure(transaction, transaction.Then, state);
-        var otherwise = Measure(transaction, transaction.Else, state);
+        var then = ForSteps(prefix, transaction, transaction.Then, state);
+        var otherwise = ForSteps(prefix, transaction, transaction.Else, state);
         return new Growth(Math.Max(then.Data, otherwise.Data), Math.Max(then.Bookkeeping, otherwise.Bookkeeping))
         {
             IsForCoordination = transaction.Then.Concat(transaction.Else).Any(
@@ -124,10 +143,10 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     }
 
     // Adds up the puts of all branches, because nested transactions can combine their branches in many ways.
-    private static Growth Measure(RangeTransaction transaction, StateMachine state)
+    private static Growth ForRanges(byte[] prefix, RangeTransaction transaction, StateMachine state)
     {
         var sum = default(Growth);
-        foreach (var put in transaction.AllSteps.OfType<RangeStep.Put>())
+        foreach (var put in transaction.AllSteps.OfType<RangeStep.Put>().Where(put => put.Key.Span.StartsWith(prefix)))
         {
             var exists = state.TryGet(put.Key.Span, out var old);
             var session = exists && put.KeepsLifetime ? old.Lifetime.Session : Leases.SessionOf(put.Lease);
@@ -154,12 +173,12 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
     private static bool IsRetry(Transaction transaction, StateMachine state) =>
         !transaction.IdempotencyKey.IsEmpty && state.TryGet(SystemKeys.Answer(transaction.IdempotencyKey.Span), out _);
 
-    private static Growth Measure(Transaction transaction, ImmutableArray<TransactionStep> steps, StateMachine state)
+    private static Growth ForSteps(byte[] prefix, Transaction transaction, ImmutableArray<TransactionStep> steps, StateMachine state)
     {
         var data = 0L;
         var bookkeeping = 0L;
-        var answer = (long)SavedStepBytes;
-        foreach (var step in steps)
+        var answer = (long)SavedStepBytes + Encoding.UTF8.GetByteCount(transaction.Author ?? "");
+        foreach (var step in steps.Where(step => step.Key.Span.StartsWith(prefix)))
         {
             var record = step.Kind switch
             {

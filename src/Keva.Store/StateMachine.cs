@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Keva.Store.Backups;
 using Keva.Store.Checkpoints;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using Keva.Store.Ranges;
 using Keva.Store.Rounds;
@@ -86,6 +88,11 @@ public sealed class StateMachine
     public SpaceTable Spaces => table.Derived.Spaces;
 
     internal RoundState Rounds => table.Derived.Rounds;
+
+    internal AnswerOwners AnswerOwners => table.Derived.AnswerOwners;
+
+    /// <summary>What the keys of each prefix of <see cref="CountPrefixes"/> add to <see cref="UsedBytes"/>.</summary>
+    internal ReadOnlySpan<long> PrefixBytes => table.Derived.PrefixSizes.Bytes;
 
     /// <inheritdoc cref="LifetimeIndex.Sessions"/>
     internal IReadOnlyCollection<UInt128> SessionsWithKeys => table.Derived.Lifetimes.Sessions;
@@ -310,6 +317,9 @@ public sealed class StateMachine
 
     /// <summary>From now on, each change comes with a copy of the record that it replaces (<see cref="KeyChange.Previous"/>).</summary>
     internal void KeepPreviousRecords() => table.Changes.KeepsPrevious = true;
+
+    /// <summary>From now on, keeps <see cref="PrefixBytes"/> for these prefixes. The state itself does not depend on this call.</summary>
+    internal void CountPrefixes(ImmutableArray<byte[]> prefixes) => table.Derived.PrefixSizes = PrefixSizes.Of(table.Records, prefixes);
 
     /// <summary>Answers a transaction that only reads.</summary>
     internal RangeResult Read(RangeTransaction transaction, ChangesSince history) =>

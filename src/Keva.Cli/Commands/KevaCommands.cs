@@ -13,6 +13,7 @@ using Keva.Cli.Commands.Setup;
 using Keva.Cli.Commands.Shell;
 using Keva.Cli.Commands.Spaces;
 using Keva.Cli.Commands.Spreading;
+using Keva.Cli.Commands.Usage;
 using Keva.Cli.Commands.Verification;
 
 namespace Keva.Cli.Commands;
@@ -64,6 +65,7 @@ internal static class KevaCommands
         root.Subcommands.Add(ExportCommand.Create());
         root.Subcommands.Add(ImportCommand.Create(input));
         root.Subcommands.Add(ClusterCommand.Create());
+        root.Subcommands.Add(TopCommand.Create());
         root.Subcommands.Add(HealthCommand.Create());
         root.Subcommands.Add(ActorCommand.Create());
         root.Subcommands.Add(VerifyCommand.Create());

@@ -16,8 +16,8 @@ internal static class TokenCommand
     private const string CreateDescription = """
         Creates a token and shows it. The token cannot be shown again later. Once the cluster has a token, requests without a token have
         only the rights given with --anonymous or 'keva token anonymous'. The possible rights are read:KEY, write:KEY (includes reading),
-        metrics, backup (reveals all keys), operate (for members, gossip, events and warnings) and admin (for everything). If KEY ends
-        with a star, it stands for all keys that begin with the text before the star.
+        metrics, backup (reveals all keys), observe (sees status, members, warnings and usage), operate (also changes members) and admin
+        (for everything). If KEY ends with a star, it stands for all keys that begin with the text before the star.
 
         Example:
           keva token create ci --allow 'read:app/*' --allow 'write:app/ci/*' --ttl 90d
@@ -29,6 +29,12 @@ internal static class TokenCommand
 
         Example:
           keva token list
+        """;
+
+    private const string ShowDescription = """
+        Shows the name, the rights and the expiry of your own token. Every token may ask.
+        Example:
+          keva token show
         """;
 
     private const string AnonymousDescription = """
@@ -53,6 +59,7 @@ internal static class TokenCommand
         var command = new Command("token", "Creates, lists and revokes tokens, which give rights to requests.");
         command.Subcommands.Add(CreateCreate());
         command.Subcommands.Add(CreateList());
+        command.Subcommands.Add(CreateShow());
         command.Subcommands.Add(CreateRevoke());
         command.Subcommands.Add(CreateAnonymous());
         return command;
@@ -181,7 +188,7 @@ internal static class TokenCommand
                 list,
                 CliJson.Default.TokensModel,
                 () => string.Join(
-                    '\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{ExpiryOf(token, "  ends in ")}")),
+                    '\n', list.Tokens.Select(token => $"{token.Name}  {string.Join(' ', token.Allow)}{ExpiryOf(token.Ttl, "  ends in ")}")),
                 () => TableOf(list));
             return ExitCode.Ok;
         }));
@@ -198,15 +205,34 @@ internal static class TokenCommand
                 new Text(string.Join('\n', token.Allow)),
                 new Text(token.Created.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)),
                 new Text(token.By ?? ""),
-                new Text(ExpiryOf(token, "")));
+                new Text(ExpiryOf(token.Ttl, "")));
         }
 
         return table;
     }
 
-    private static string ExpiryOf(TokenModel token, string before)
+    private static Command CreateShow()
     {
-        if (token.Ttl is not { } seconds)
+        var node = new NodeOptions();
+        var command = new Command("show", ShowDescription);
+        node.AddTo(command);
+        command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
+        {
+            var own = await connection.GetAsync("/v1/token", ApiJson.Default.OwnTokenModel, cancellation);
+            var expiry = own.Expires is { } end
+                ? string.Create(CultureInfo.InvariantCulture, $"{end.UtcDateTime:yyyy-MM-dd HH:mm} UTC{ExpiryOf(own.Ttl, ", in ")}")
+                : "never";
+            string[][] rows =
+                [["name", own.Name ?? "(no token)"], ["rights", Terminal.OneLine(string.Join(' ', own.Allow))], ["ends", expiry]];
+            output.Print(own, CliJson.Default.OwnTokenModel, Gossip.Columns.Align(rows));
+            return ExitCode.Ok;
+        }));
+        return command;
+    }
+
+    private static string ExpiryOf(long? timeToLive, string before)
+    {
+        if (timeToLive is not { } seconds)
         {
             return "";
         }

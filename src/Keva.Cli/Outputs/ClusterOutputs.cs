@@ -80,3 +80,7 @@ internal sealed record SpreadOutput(
 {
     public static SpreadOutput Of(SpreadModel spread) => new(spread.Layout, spread.Parts, spread.Move, spread.Rules, spread.Nodes ?? []);
 }
+
+/// <summary><c>keva top</c>.</summary>
+/// <param name="Data">The folders below the prefix.</param>
+internal sealed record TopOutput(string Prefix, FoldersModel Data, UsageModel Usage);

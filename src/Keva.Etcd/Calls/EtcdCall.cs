@@ -3,7 +3,9 @@ using Google.Protobuf;
 using Keva.Etcd.Wire;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
+using Keva.Node.Platform.Usage;
 using Keva.Node.Service;
+using Keva.Node.Service.Usage;
 using Keva.Store.Ranges;
 using static Keva.Etcd.Calls.EtcdErrors;
 
@@ -12,7 +14,7 @@ namespace Keva.Etcd.Calls;
 /// <summary>One call of a client, over gRPC or JSON: its rights, and its share of the node's memory.</summary>
 /// <param name="cost">How many bytes of memory the encoding needs for each byte of a message.</param>
 /// <param name="abort">Ends the call without an answer.</param>
-internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, Action abort) : IDisposable
+internal sealed class EtcdCall(FrontSetup node, RequestMeter meter, AnswerBudget budget, int cost, Action abort) : IDisposable
 {
     private const long TypicalAnswerBytes = 1 << 20;
     private const int AnswerGrowth = 8;
@@ -28,17 +30,23 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     private static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(1);
 
     private long requestBytes;
+    private Caller? requestHolder;
     private long answerBytes;
     private bool isChunked;
     private ITimer? stall;
 
     public FrontSetup Node => node;
 
+    public RequestMeter Meter => meter;
+
     /// <summary>The services with the rights of the call. They have all rights if the cluster or the method needs no token.</summary>
     public Services Services { get; set; } = node.Services;
 
     /// <summary>Whether the call has turned out to be a read.</summary>
     public bool OnlyReads { get; set; }
+
+    /// <summary>The size of the request, and of the records in its answer.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>Whether the call must last until the client has read the answer.</summary>
     public bool HasLongAnswer => answerBytes > 0;
@@ -75,10 +83,11 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     /// <summary>Counts a request that has grown to this size.</summary>
     public void ReserveRequest(long bytes)
     {
+        Bytes = bytes;
         if (bytes > AnswerBudget.FreeBytes)
         {
             var held = Math.Max(requestBytes, Math.Min(bytes * cost, node.Http.Settings.MaxQueuedBytes));
-            ThrowIf(!node.RequestBytes.TryTake(held - requestBytes), Busy);
+            ThrowIf(!node.RequestBytes.TryTake(requestHolder ??= meter.Caller, held - requestBytes), Busy);
             requestBytes = held;
             stall ??= AbortIfStalled();
         }
@@ -88,7 +97,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
     public void ReleaseRequest()
     {
         stall?.Dispose();
-        node.RequestBytes.GiveBack(requestBytes);
+        node.RequestBytes.GiveBack(requestHolder ?? meter.Caller, requestBytes);
         stall = null;
         requestBytes = 0;
     }
@@ -113,6 +122,7 @@ internal sealed class EtcdCall(FrontSetup node, AnswerBudget budget, int cost, A
             if (result?.Refusal != RangeRefusal.AnswerTooLarge || capacity >= max)
             {
                 TryReserveAnswer(result?.AnswerBytes ?? 0);
+                Bytes += result?.AnswerBytes ?? 0;
                 ThrowIf(result?.Refusal == RangeRefusal.FutureRevision, FutureRevision);
                 ThrowIf(error);
                 stall ??= HasLongAnswer ? AbortIfStalled() : null;

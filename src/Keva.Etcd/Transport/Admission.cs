@@ -61,12 +61,16 @@ internal sealed class Admission(FrontSetup node)
         {
             // The rights of a cluster without tokens end with its first token.
             exchange.Revoked = tokens.Anonymous?.Revoked ?? CancellationToken.None;
+            exchange.Call.Services = node.Services.MeteredBy(exchange.Call.Meter);
+            ThrowIf(exchange.Method!.NeedsToken ? exchange.Connection?.AssignTo(exchange.Call.Meter.Caller, isOperator: false) : null);
             return;
         }
 
         var token = TokenOf(exchange, tokens);
+        exchange.Call.Meter.Identify(token);
         ThrowIf(MissingRight.ForClient(token));
-        exchange.Call.Services = node.Services.For(token);
+        ThrowIf(exchange.Connection?.AssignTo(exchange.Call.Meter.Caller, token is { IsAnonymous: false, Rights.MayOperate: true }));
+        exchange.Call.Services = node.Services.For(token).MeteredBy(exchange.Call.Meter);
         exchange.Revoked = token.Revoked;
     }
 

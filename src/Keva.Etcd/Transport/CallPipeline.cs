@@ -4,6 +4,7 @@ using Grpc.Core;
 using Keva.Etcd.Calls;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Hosting;
+using Keva.Node.Platform.Usage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using static Keva.Etcd.Calls.EtcdErrors;
@@ -25,6 +26,12 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
     private static readonly Status NotPost = Unimplemented("A call needs the method POST.");
     private static readonly Status NotHttp2 = Invalid("gRPC needs HTTP/2.");
 
+    // Above the limit on calls lie two reserves of this fraction: one for other callers, and one for probes and for calls that arrive.
+    private const int CallsPerReserved = 16;
+
+    private readonly SharedLimit admitted = node.Services.Usage.Callers.Share(
+        Resource.EtcdCalls, node.Http.Settings.MaxConnections, node.Http.Settings.MaxConnections / CallsPerReserved);
+
     private int calls;
     private int callsWithoutToken;
 
@@ -40,10 +47,11 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         using var exchange = new Exchange(http, node, budget, stopping);
         var needsNoToken = exchange.Method is { NeedsToken: false };
         var anonymousCalls = needsNoToken ? Interlocked.Increment(ref callsWithoutToken) : 0;
+        Caller? holder = null;
         try
         {
             // A call needs about as much memory as a connection of HTTP/1.1, but one connection can have many calls.
-            ThrowIf(Interlocked.Increment(ref calls) > node.Http.Settings.MaxConnections, Busy);
+            ThrowIf(Interlocked.Increment(ref calls) > admitted.Limit + (2 * Math.Max(1, admitted.Limit / CallsPerReserved)), Busy);
             ThrowIf(anonymousCalls > Math.Max(1, node.Http.Settings.MaxConnections / ShareWithoutToken), Busy);
             if (exchange.Method is not { } method)
             {
@@ -54,6 +62,8 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
             ThrowIf(!HttpMethods.IsPost(http.Request.Method), NotPost);
             ThrowIf(CrossOriginGuard.Check(http.Request.Headers, static _ => false));
             await admission.AdmitAsync(exchange);
+            ThrowIf(!admitted.TryTake(exchange.Call.Meter.Caller, 1), Busy);
+            holder = exchange.Call.Meter.Caller;
             ThrowIf(exchange.IsGrpc && !HttpProtocol.IsHttp2(http.Request.Protocol), NotHttp2);
             if (exchange.IsGrpc && method.IsStream)
             {
@@ -77,6 +87,11 @@ internal sealed class CallPipeline(FrontSetup node, Admission admission, AnswerB
         finally
         {
             Interlocked.Decrement(ref calls);
+            if (holder is not null)
+            {
+                admitted.GiveBack(holder, 1);
+            }
+
             if (needsNoToken)
             {
                 Interlocked.Decrement(ref callsWithoutToken);

@@ -1,14 +1,18 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Grpc.AspNetCore.Server;
 using Grpc.Core;
 using Keva.Etcd.Calls;
+using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting;
+using Keva.Node.Service.Usage;
 using Keva.Node.Telemetry.Tracing;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
@@ -38,7 +42,9 @@ internal sealed class Exchange : IDisposable
         Stopping = stopping;
         IsGrpc = http.Request.ContentType?.StartsWith(GrpcType, StringComparison.OrdinalIgnoreCase) == true;
         Method = (IsGrpc ? MethodTable.ByGrpcPath : MethodTable.ByJsonPath).GetValueOrDefault(http.Request.Path.Value ?? "");
-        Call = new EtcdCall(node, budget, IsGrpc ? GrpcCost : JsonCost, Abort) { SendsChunks = IsGrpc };
+        var meter = new RequestMeter(node.Services.Usage, http.Connection.RemoteIpAddress ?? IPAddress.None);
+        (Connection = http.Features.Get<UserConnection>())?.OnRequest();
+        Call = new EtcdCall(node, meter, budget, IsGrpc ? GrpcCost : JsonCost, Abort) { SendsChunks = IsGrpc };
         trace = KevaActivity.HasListeners ? RequestTrace.Begin(http.Request.Method, http.Request.Headers) : null;
 
         // Hide the timeout from the gRPC library, which would complete the answer while a stream is still writing to it.
@@ -51,6 +57,8 @@ internal sealed class Exchange : IDisposable
     public HttpContext Http { get; }
 
     public EtcdCall Call { get; }
+
+    public UserConnection? Connection { get; }
 
     /// <summary>Null if Keva serves no call at this path.</summary>
     public EtcdMethod? Method { get; }
@@ -86,6 +94,9 @@ internal sealed class Exchange : IDisposable
             // The client has chosen its deadline, so a timeout is no error of the node.
             var status = EtcdErrors.HttpStatusOf(code == StatusCode.DeadlineExceeded ? StatusCode.Cancelled : code);
             Call.Node.Metrics?.Answered(Http.Request.Method, route, status, began, Call.OnlyReads || Method?.OnlyReads == true);
+            var method = RequestMetrics.MethodLabel(Http.Request.Method);
+            Call.Meter.Count(method, route, status);
+            Call.Meter.OnAnswered(method, route, status, Call.Bytes, Call.Ended.CanBeCanceled ? default : Stopwatch.GetElapsedTime(began));
             if (trace is not null)
             {
                 RequestTrace.Answered(trace, Http.Request.Method, route, status);
@@ -158,6 +169,11 @@ internal sealed class Exchange : IDisposable
 
         Count(StatusCode.Cancelled);
         Call.Dispose();
+        if (Connection is { IsOnProbation: true })
+        {
+            Connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        }
+
         Call.Node.Metrics?.Ended();
         trace?.Dispose();
     }

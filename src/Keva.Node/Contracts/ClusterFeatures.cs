@@ -14,6 +14,8 @@ internal sealed record ClusterFeatures(int CommandVersion = CommandVersions.Firs
 
     public bool HasFastHash => CommandVersion >= CommandVersions.FastHash;
 
+    public bool HasAuthors => CommandVersion >= CommandVersions.Authors;
+
     /// <summary>Whether writes take their revisions from the clock. In a cluster with one group, revisions rise by one.</summary>
     public bool UsesClock => HasOneOrder && HasGroups;
 }

@@ -79,6 +79,9 @@ public sealed record MemberView(
 
     /// <summary>Whether the member has other prefixes to evict than this node. Only the leader knows this.</summary>
     internal bool EvictsOtherKeys { get; init; }
+
+    /// <summary>Whether the member has other quotas than this node. Only the leader knows that.</summary>
+    internal bool HasOtherQuotas { get; init; }
 }
 
 /// <summary>The cluster as one node sees it at one moment. Immutable; replaced as a whole.</summary>

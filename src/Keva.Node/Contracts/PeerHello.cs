@@ -132,6 +132,12 @@ public enum NodeAbilities : ulong
     /// <summary>The node sends the changes of its replicas to nodes that write them into their backup directories.</summary>
     ChangeFeeds = 524288,
 
+    /// <summary>The node enforces quotas for prefixes, and can read reports and refusals about them.</summary>
+    Quotas = 1048576,
+
+    /// <summary>The node tells other nodes what its clients use, and how large the folders of its replicas are.</summary>
+    Usage = 2097152,
+
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>
     Latest = AnonymousRights,
 }

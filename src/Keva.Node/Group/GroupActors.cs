@@ -31,7 +31,9 @@ internal sealed record GroupActors(IActorRef Consensus, IActorRef Store, IActorR
         IActorRef gateway,
         IActorRef membership)
     {
-        var watching = parent.ActorOf(ActorProps.Create(() => new KeyWatchActor(state.HistoryBytes, state.Statistics)), "watching");
+        var maxWatchers = state.Memory.Node.Budgets.MaxWatchersOfGroup;
+        var watching = parent.ActorOf(
+            ActorProps.Create(() => new KeyWatchActor(state.HistoryBytes, state.Statistics) { MaxWatchers = maxWatchers }), "watching");
         var store = parent.ActorOf(ActorProps.Create(() => new StoreActor(state, gateway, watching)), "store");
         var snapshots = parent.ActorOf(ActorProps.Create(() => new SnapshotActor(state.Checkpoints, store, snapshotChunkBytes, state.Logger)
         {

@@ -1,6 +1,7 @@
 using Keva.Node.Configuration;
 using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Usage;
 using Keva.Node.Service;
 using Keva.Node.Service.Access;
 using Keva.Node.State;
@@ -28,7 +29,7 @@ internal sealed record FrontSetup(
     Services Services,
     AccessControl Access,
     UserConnections Connections,
-    ByteQuota RequestBytes,
+    SharedLimit RequestBytes,
     StoreStatistics Statistics,
     RequestMetrics? Metrics,
     ILoggerFactory Loggers);

@@ -1,12 +1,15 @@
 using Akka.Actor;
+using Keva.Api;
 using Keva.Node.Dispatch;
 using Keva.Node.Group;
 using Keva.Node.Group.Feeds;
+using Keva.Node.Group.State;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Legacy;
 using Keva.Node.Routing.Merging;
 using Keva.Node.Routing.Rounds;
+using Keva.Store;
 
 namespace Keva.Node.Routing;
 
@@ -45,7 +48,26 @@ internal sealed class RoutingActor : ReceiveActor
         Receive<CountWatches>(message => Sender.Tell(new WatchCount(directory.Watches.CountAbove(message.Prefix))));
         Receive<ReadFeed>(request => Sender.Tell(groups.Feeds.Read(request)));
         Receive<AskKeyUsage>(_ => Sender.Tell(new KeyUsageReport((long)(groups.Now() - openedAt).TotalSeconds, directory.Usage.All)));
+        Receive<AskUsage>(message => _ = ReportUsageAsync(setup.Statistics.MeasureUsage).PipeTo(Sender));
+        Receive<SumFolders>(request => OnSumFolders(request, setup));
     }
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate, loggingEnabled: false);
+
+    private static async Task<UsageReport> ReportUsageAsync(Func<Task<UsageModel>>? measure) =>
+        new(measure is null ? null : await measure());
+
+    private void OnSumFolders(SumFolders request, RoundsSetup setup)
+    {
+        var space = setup.Directory.Table.All.FirstOrDefault(one => one.Group == request.Group);
+        var replica = space is null ? null : setup.Directory.Find(space)?.Replica;
+        if ((request.Group == RaftGroup.Main.Number ? setup.FindStore() : replica?.Store) is { } store)
+        {
+            store.Forward(new FolderScan(request.Prefix));
+        }
+        else
+        {
+            Sender.Tell(FolderSums.Unavailable);
+        }
+    }
 }

@@ -13,6 +13,7 @@ using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;
 using Keva.Node.Service.Operations;
 using Keva.Node.Service.Sessions;
+using Keva.Node.Service.Usage;
 
 namespace Keva.Node.Service;
 
@@ -35,6 +36,9 @@ internal sealed class ServiceLayer
         upgrade = new ClusterUpgrade(groups.Main, setup.Clock);
         deletions = new DeletionLog(setup.AccessLogger);
         var keys = OpenKeys(groups);
+        var usage = new NodeUsage(setup.Clock, setup.Memory.Budgets.MaxWatches, setup.AccessLogger);
+        (UsageSurvey, FolderSurvey) = (new(setup, usage), new(setup));
+        setup.Statistics.MeasureUsage = UsageSurvey.MeasureAsync;
         Services = new Services
         {
             Keys = keys,
@@ -43,6 +47,7 @@ internal sealed class ServiceLayer
             Order = new WriteOrder(groups, setup.Spaces, setup.Views, setup.Clock),
             Rules = setup.Rules,
             LockRequests = new LockRequests(setup.Clock),
+            Usage = usage,
             Clock = setup.Clock,
             AwaitMembers = () => new ReplicaBarrier(setup.Views, setup.Spaces, setup.Actors, setup.Clock).WaitAsync(),
         };
@@ -50,6 +55,12 @@ internal sealed class ServiceLayer
 
     /// <summary>The services with all rights.</summary>
     public Services Services { get; }
+
+    /// <summary>Checks no rights.</summary>
+    public UsageSurvey UsageSurvey { get; }
+
+    /// <summary>Checks no rights.</summary>
+    public FolderSurvey FolderSurvey { get; }
 
     /// <summary>
     /// The services for a front that never blocks. While only a few requests are in flight, such a front continues on the thread that
@@ -95,6 +106,7 @@ internal sealed class ServiceLayer
         {
             Upgrade = upgrade,
             Deletions = deletions,
+            NamesAuthors = () => setup.Spaces.Features.HasAuthors,
             Revoked = new RevokedSessions(groups.Main, router.FindAnswerAsync),
         };
     }

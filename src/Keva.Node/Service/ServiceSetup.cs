@@ -40,6 +40,8 @@ internal sealed record ServiceSetup
 
     public required WatchBacklog Backlog { get; init; }
 
+    public required NodeMemory Memory { get; init; }
+
     public required RequestRules Rules { get; init; }
 
     public required TimeSpan RequestTimeout { get; init; }

@@ -9,6 +9,7 @@ using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;
 using Keva.Node.Service.Operations;
 using Keva.Node.Service.Sessions;
+using Keva.Node.Service.Usage;
 
 namespace Keva.Node.Service;
 
@@ -34,6 +35,8 @@ internal sealed record Services
 
     /// <summary>The waits for locks on this node, of all clients.</summary>
     public required LockRequests LockRequests { get; init; }
+
+    public required NodeUsage Usage { get; init; }
 
     public required TimeProvider Clock { get; init; }
 
@@ -65,4 +68,12 @@ internal sealed record Services
     /// <summary>The same services, with only the rights of this token.</summary>
     public Services For(AccessToken token) =>
         this with { Token = token, UnguardedKeys = Keys, Keys = new GuardedStore(Keys, token), Ranges = new GuardedRanges(Ranges, token) };
+
+    /// <summary>The same services, with their use counted for one client.</summary>
+    public Services MeteredBy(RequestMeter meter) => this with
+    {
+        UnguardedKeys = UnguardedKeys ?? Keys,
+        Keys = new MeteredStore(Keys, meter),
+        Ranges = new MeteredRanges(Ranges, meter),
+    };
 }

@@ -14,3 +14,8 @@ internal readonly record struct MemberCapacity(NodeId Member, NodeCapacity Capac
 
 /// <summary>What one replica of a group counts towards the limit of its node.</summary>
 internal readonly record struct GroupSize(GroupId Group, long UsedBytes);
+
+/// <summary>A node's quota for a prefix.</summary>
+/// <param name="Capacity">The data of the prefix in all groups of the node, and the quota.</param>
+/// <param name="GroupBytes">How much of that data belongs to the group that the report is for.</param>
+internal readonly record struct QuotaReport(string Prefix, NodeCapacity Capacity, long GroupBytes);

@@ -58,6 +58,9 @@ public sealed record ForwardRefused(Term Term, Term ProposedFor, IReadOnlyList<P
 {
     /// <summary>For <see cref="ProposalRefusal.StoreFull"/>: the voter that has the least free capacity.</summary>
     internal MemberCapacity? Fullest { get; init; }
+
+    /// <summary>The prefix whose quota <see cref="Fullest"/> describes; empty if it describes the whole store.</summary>
+    internal string QuotaPrefix { get; init; } = "";
 }
 
 /// <summary>

@@ -41,6 +41,9 @@ public sealed record ConditionReport(Term Term, JournalCondition Journal, Immuta
     /// <summary>In group 0: the size of each of the sender's groups.</summary>
     internal ImmutableArray<GroupSize> Groups { get; init; } = [];
 
+    /// <summary>The sender's quotas, ordered by prefix.</summary>
+    internal ImmutableArray<QuotaReport> Quotas { get; init; } = [];
+
     /// <summary>Whether the sender's clock differs by seconds from the leader's time.</summary>
     internal bool IsClockOff { get; init; }
 

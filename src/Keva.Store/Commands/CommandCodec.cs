@@ -7,7 +7,7 @@ namespace Keva.Store.Commands;
 /// <summary>
 /// Encodes and decodes commands. An encoded command is the payload of a log entry. Little endian:
 /// <code>
-/// origin session : uint64 | origin sequence : uint64 | version : byte = 1 or 2 | kind : byte | body
+/// origin session : uint64 | origin sequence : uint64 | version : byte = 1 to 3 | kind : byte | body | only in version 3: trailer
 /// body of Set (1)      key length : uint32 | key | value, to the end
 /// body of Delete (2)   key, to the end
 /// body of Transaction (3)   in the form of <see cref="TransactionCodec"/>
@@ -18,6 +18,7 @@ namespace Keva.Store.Commands;
 /// body of Advance (14)   revision : int64
 /// </code>
 /// In version 2, the records that the command writes get the fast hash (<see cref="RecordHash"/>). Nothing else differs.
+/// Version 3 adds a <see cref="CommandTrailer"/> to version 2. Only transactions with a time use it.
 /// These bytes may stay in a journal indefinitely. So each new command gets a new kind number. If the encoding of an existing command
 /// changes, the new encoding gets a new version, and the old version must remain readable. A node cannot apply a kind that it does not
 /// know. So a cluster may use a new kind of command only when all its members can read it (<see cref="CommandVersions"/>).
@@ -33,6 +34,7 @@ public static class CommandCodec
 {
     private const byte Version = 1;
     private const byte VersionWithFastHash = 2;
+    private const byte VersionWithTrailer = 3;
     private const int VersionAt = 16;
     private const int KindAt = 17;
     private const int EnvelopeSize = 18;
@@ -75,7 +77,14 @@ public static class CommandCodec
         var kind = command.Kind;
         var isTimed = kind != CommandKind.Transaction;
         var timeSize = isTimed ? TimeSize : 0;
-        var bytes = Begin(origin, kind, checked(timeSize + TransactionCodec.SizeOf(command, isTimed)));
+        CommandTrailer? trailer = isTimed && command.Author is { } author ? new(author, command.Time) : null;
+        var bytes = Begin(origin, kind, checked(timeSize + TransactionCodec.SizeOf(command, isTimed) + (trailer?.Size ?? 0)));
+        if (trailer is not null)
+        {
+            bytes[VersionAt] = VersionWithTrailer;
+            trailer.Value.Write(bytes);
+        }
+
         if (isTimed)
         {
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(EnvelopeSize), command.Time);
@@ -140,6 +149,11 @@ public static class CommandCodec
 
         var bytes = payload.ToArray();
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(EnvelopeSize), time);
+        if (bytes[VersionAt] == VersionWithTrailer)
+        {
+            CommandTrailer.WriteTime(bytes, time);
+        }
+
         return bytes;
     }
 
@@ -156,13 +170,15 @@ public static class CommandCodec
     {
         envelope = default;
         var span = payload.Span;
-        if (span.Length < EnvelopeSize || span[VersionAt] is not (Version or VersionWithFastHash))
+        if (span.Length < EnvelopeSize || span[VersionAt] is < Version or > VersionWithTrailer)
         {
             return false;
         }
 
         var kind = (CommandKind)span[KindAt];
-        if (!kind.IsKnown())
+        var hasTrailer = span[VersionAt] == VersionWithTrailer;
+        var trailer = hasTrailer && kind.IsTransaction() && DependsOnTime(payload) ? CommandTrailer.Read(span[EnvelopeSize..]) : null;
+        if (!kind.IsKnown() || (hasTrailer && trailer is null))
         {
             return false;
         }
@@ -170,7 +186,11 @@ public static class CommandCodec
         var origin = new ProposalOrigin(
             BinaryPrimitives.ReadUInt64LittleEndian(span),
             BinaryPrimitives.ReadUInt64LittleEndian(span[8..]));
-        envelope = new CommandEnvelope(origin, kind, payload[EnvelopeSize..]) { UsesFastHash = span[VersionAt] == VersionWithFastHash };
+        envelope = new CommandEnvelope(origin, kind, payload[EnvelopeSize..^(trailer?.Size ?? 0)])
+        {
+            UsesFastHash = span[VersionAt] >= VersionWithFastHash,
+            Trailer = trailer,
+        };
         return true;
     }
 
@@ -219,8 +239,8 @@ public static class CommandCodec
         }
 
         // Refuse a transaction whose stored kind differs from the kind that its content requires.
-        read = read with { Time = time, IsKeptInBrief = envelope.Kind.IsKeptInBrief() };
-        command = read.Kind == envelope.Kind ? read : null;
+        read = read with { Time = time, IsKeptInBrief = envelope.Kind.IsKeptInBrief(), Author = envelope.Trailer?.Author };
+        command = read.Kind == envelope.Kind && (envelope.Trailer?.Time ?? time) == time ? read : null;
         return command is not null;
     }
 
@@ -294,7 +314,7 @@ public static class CommandCodec
     /// The records that the command writes get the fast hash. That needs <see cref="CommandVersions.FastHash"/>. The choice is part of the
     /// log entry, so all replicas choose alike, whenever they have heard of the cluster's version.
     /// </summary>
-    internal static void UseFastHash(Span<byte> payload) => payload[VersionAt] = VersionWithFastHash;
+    internal static void UseFastHash(Span<byte> payload) => payload[VersionAt] = Math.Max(payload[VersionAt], VersionWithFastHash);
 
     internal static void WriteOrigin(Span<byte> bytes, ProposalOrigin origin)
     {

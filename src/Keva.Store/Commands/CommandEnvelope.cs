@@ -8,4 +8,7 @@ public readonly record struct CommandEnvelope(ProposalOrigin Origin, CommandKind
 {
     /// <inheritdoc cref="CommandCodec.UseFastHash"/>
     internal bool UsesFastHash { get; init; }
+
+    /// <summary>Null if the command names no author.</summary>
+    internal CommandTrailer? Trailer { get; init; }
 }

@@ -40,6 +40,12 @@ public static class CommandVersions
     /// <summary>The opt-in version in which new records get the fast hash (<see cref="RecordHash"/>). It has no step of its own.</summary>
     internal const int FastHash = 14;
 
+    /// <summary>
+    /// The opt-in version in which a command can name its author (<see cref="CommandTrailer"/>), and a token can have the right
+    /// <c>observe</c>. It has no step of its own.
+    /// </summary>
+    internal const int Authors = 15;
+
     // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 
@@ -47,7 +53,7 @@ public static class CommandVersions
     internal static int LatestWithKind { get; } = StepForm.All.Max(step => step.Version);
 
     /// <summary>The highest version that this release can read.</summary>
-    public static int Latest { get; } = Math.Max(LatestWithKind, FastHash);
+    public static int Latest { get; } = Math.Max(LatestWithKind, Authors);
 
     /// <summary>
     /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when

@@ -67,8 +67,14 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     /// <summary>Whether the client wants a refusal if the keys are not together. Only the routing node knows this.</summary>
     internal bool TakesNoRound { get; init; }
 
-    /// <summary>For the log line of a deletion: the name of the token. Only the routing node knows this.</summary>
+    /// <summary>For the log line of a deletion, and for <see cref="Author"/>: the token's name. Only the routing node knows this.</summary>
     internal string? Caller { get; init; }
+
+    /// <summary>
+    /// The name of the client's token, which owns the idempotency record; empty for a client without a token. Null below
+    /// <see cref="CommandVersions.Authors"/>, and for the node's own transactions.
+    /// </summary>
+    internal string? Author { get; init; }
 
     /// <summary>For a transaction that <see cref="OnlyReads"/>: the revision at which it reads; 0 for now.</summary>
     internal long ReadsAt { get; init; }

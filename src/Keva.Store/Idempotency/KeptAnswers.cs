@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using System.Text;
 using Keva.Store.Commands;
+using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using Keva.Store.Snapshots;
 
@@ -14,6 +16,7 @@ namespace Keva.Store;
 /// hash of the transaction : 16 bytes | term in which the expiry was set : int64 | flags : byte | deleted : int32 | revision : int64
 /// | only with flag 4: length : int32 | the transaction's first key
 /// | for each step: 1 and its record, or 0 for none
+/// | only with flag 16: the name of the owner's token | length of that name : byte
 /// </code>
 /// The steps' records use the same format as records in snapshots. If a step wrote a record, that record is kept without its value, because
 /// the client knows the value. Flag 1 means that all conditions held. Flag 2 means that the values were too large to keep. Every member of
@@ -36,6 +39,10 @@ public static class KeptAnswers
     /// <summary>The limit for the total size of the values in one idempotency record, in bytes.</summary>
     public const long MostValueBytes = 1 << 20;
 
+    // Above the limits lies a reserve of the same size. An owner may use the reserve until it has this share of the limits.
+    private const double ShareOfSmallOwner = 0.1;
+    private const double ShareWithReserve = 2;
+
     /// <summary>The keys of all idempotency records.</summary>
     internal static readonly KeyInterval Keys = KeyInterval.ForPrefix(SystemKeys.Answer([]));
 
@@ -44,6 +51,7 @@ public static class KeptAnswers
     private const byte HasKey = 4;
     private const byte IsRefusal = 8;
 
+    private const byte HasOwner = 16;
     private const int HashSize = 16;
     private const int TermAt = HashSize;
     private const int FlagsAt = TermAt + sizeof(long);
@@ -61,10 +69,10 @@ public static class KeptAnswers
         revision = 0;
         if (!table.Records.TryGet(SystemKeys.Answer(transaction.IdempotencyKey.Span), out var record))
         {
-            return HasCapacity(table) ? null : TransactionResult.Refused(TransactionRefusal.TooManyAnswers);
+            return HasCapacityFor(table, transaction) ? null : TransactionResult.Refused(TransactionRefusal.TooManyAnswers);
         }
 
-        var answer = record.Value.Span;
+        var answer = record.Value.Span[..^OwnerSizeOf(record)];
         if (answer.Length < HeaderSize || !answer[..HashSize].SequenceEqual(HashOf(transaction)))
         {
             return new TransactionResult(false, [], 0) { Refusal = TransactionRefusal.AnswerOfAnother };
@@ -83,6 +91,19 @@ public static class KeptAnswers
 
     internal static bool HasCapacity(RecordTable table) =>
         table.Derived.IdempotencyCount < Most && table.Derived.IdempotencyBytes < MostBytes;
+
+    /// <summary>Only a transaction with an author may use the reserve, because older releases would refuse it.</summary>
+    internal static bool HasCapacityFor(RecordTable table, Transaction transaction) => HasCapacity(table)
+        || (transaction.Author is { } author
+            && new AnswerTotal(table.Derived.IdempotencyCount, table.Derived.IdempotencyBytes).Share < ShareWithReserve
+            && table.Derived.AnswerOwners.TotalOf(AnswerOwner.Of(author, transaction.IdempotencyKey.Span)).Share < ShareOfSmallOwner);
+
+    internal static AnswerOwner OwnerOf(KeyValueRecord record) => AnswerOwner.Of(
+        OwnerSizeOf(record) is > 0 and var size ? Encoding.UTF8.GetString(record.Value.Span[^size..^1]) : "",
+        record.KeySpan[Keys.Start.Length..]);
+
+    /// <summary>What the record counts towards <see cref="MostBytes"/>. Its owner is free, so that an upgrade lowers no limit.</summary>
+    internal static long SizeOf(KeyValueRecord record) => record.ContentSize - OwnerSizeOf(record);
 
     /// <param name="limitInRound">A round's own limit for the values, because the record must fit into a log entry.</param>
     internal static void Save(
@@ -115,11 +136,17 @@ public static class KeptAnswers
             parts = [length, key, .. parts];
         }
 
+        var owner = Encoding.UTF8.GetBytes(transaction.Author ?? "");
+        if (owner.Length > 0)
+        {
+            parts = [.. parts, owner, new[] { (byte)owner.Length }];
+        }
+
         var answer = new byte[HeaderSize + parts.Sum(part => part.Length)];
         HashOf(transaction).CopyTo(answer);
         BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(TermAt), term);
         answer[FlagsAt] = (byte)((result.Succeeded ? Succeeded : 0) | (lacksValues ? HasNoValues : 0)
-            | (key.IsEmpty ? 0 : HasKey) | (isRefusal ? IsRefusal : 0));
+            | (key.IsEmpty ? 0 : HasKey) | (isRefusal ? IsRefusal : 0) | (owner.Length > 0 ? HasOwner : 0));
         BinaryPrimitives.WriteInt32LittleEndian(answer.AsSpan(DeletedAt), result.Deleted);
         BinaryPrimitives.WriteInt64LittleEndian(answer.AsSpan(RevisionAt), revision);
         var at = HeaderSize;
@@ -198,8 +225,13 @@ public static class KeptAnswers
         var payload = (transaction with { IsKeptInBrief = true }).Encode(default);
         StoreInvariant.Check(CommandCodec.TryReadCommand(payload, out var logged), "an encoded transaction can be read");
         var refusal = new TransactionStep(StepKind.Refuse, transaction.FirstKey, HashOf((Transaction)logged!).ToArray());
-        return Transaction.Of(refusal) with { IdempotencyKey = transaction.IdempotencyKey };
+        return Transaction.Of(refusal) with { IdempotencyKey = transaction.IdempotencyKey, Author = transaction.Author };
     }
+
+    private static int OwnerSizeOf(KeyValueRecord record) =>
+        record.Value.Span is { Length: > HeaderSize } answer && (answer[FlagsAt] & HasOwner) != 0 && answer[^1] < answer.Length - HeaderSize
+            ? answer[^1] + 1
+            : 0;
 
     // A client that deletes one key may get the deleted value in its answer. A client that deletes several keys gets none of the values.
     private static bool IsRead(ImmutableArray<TransactionStep> steps, int i, bool isBrief) => steps[i].Form.Answer switch

@@ -128,7 +128,7 @@ internal sealed class DecisionExecutor(RecordTable table, RoundCommand.Decide de
             return new DecidedTransaction(at, found);
         }
 
-        return keeper.Length == 0 || voters[keeper].Vote.TakesAnswers
+        return keeper.Length == 0 || voters[keeper].Vote.TakesAnswerOf(transaction.IdempotencyKey)
             ? null
             : new DecidedTransaction(revision, TransactionResult.Refused(TransactionRefusal.TooManyAnswers));
     }

@@ -39,7 +39,7 @@ internal sealed class ParticipantExecutor(RecordTable table, long time, long ter
         ExpireDueKeys(hold);
 
         // A short request can name many long values, so add them up before copying them.
-        var vote = new Vote(hold, [], CountsFor(hold, steps), KeptAnswers.HasCapacity(table));
+        var vote = new Vote(hold, [], CountsFor(hold, steps), KeptAnswers.HasCapacity(table)) { InReserve = KeysInReserve(prepare) };
         var records = RecordsFor(hold, conditions, steps);
         var bytes = (int)Math.Min(int.MaxValue, RoundCodec.Encode(vote).Length + records.Sum(LayoutExecutor.SizeOf));
         if (bytes > prepare.MaxBytes)
@@ -126,6 +126,13 @@ internal sealed class ParticipantExecutor(RecordTable table, long time, long ter
                 .Select(one => SystemKeys.IsAnswer(one.KeySpan) || needed.TryGet(one.KeySpan, out _) ? one : WithoutValue(one)),
         ];
     }
+
+    private ReadOnlyMemory<byte>[] KeysInReserve(RoundCommand.Prepare prepare) => KeptAnswers.HasCapacity(table)
+        ? []
+        : [
+            .. prepare.Shares.Where(share => !share.IdempotencyKey.IsEmpty && KeptAnswers.HasCapacityFor(table, share))
+                .Select(share => share.IdempotencyKey),
+        ];
 
     private KeyCount[] CountsFor(Hold hold, TransactionStep[] steps) =>
     [

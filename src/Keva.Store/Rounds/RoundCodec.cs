@@ -12,6 +12,9 @@ internal static class RoundCodec
 {
     private const int SessionSize = 16;
 
+    // A vote ends with 0 if its group takes no idempotency record, with 1 if it takes all, or with this number and a list of keys.
+    private const int TakesListedAnswers = 2;
+
     private enum Kind
     {
         Prepare = 1,
@@ -134,12 +137,19 @@ internal static class RoundCodec
         .Hold(vote.Hold)
         .List(vote.Records, writer.Record)
         .List(vote.Counts, one => writer.Key(one.Key).Number(one.Count))
-        .Number(vote.TakesAnswers ? 1 : 0);
+        .TakenAnswers(vote);
+
+    private static FieldWriter TakenAnswers(this FieldWriter writer, Vote vote) => vote.InReserve.Count > 0
+        ? writer.Number(TakesListedAnswers).List(vote.InReserve, writer.Key)
+        : writer.Number(vote.TakesAnswers ? 1 : 0);
 
     private static Vote Vote(this FieldReader reader)
     {
-        var vote = new Vote(
-            reader.Hold(), reader.All(reader.Record), reader.All(() => new KeyCount(reader.Key(), reader.Count())), reader.Number(1) == 1);
+        var (hold, records) = (reader.Hold(), reader.All(reader.Record));
+        var counts = reader.All(() => new KeyCount(reader.Key(), reader.Count()));
+        var taken = reader.Number(TakesListedAnswers);
+        var vote = new Vote(hold, records, counts, taken == 1) { InReserve = taken == TakesListedAnswers ? reader.All(reader.Key) : [] };
+        reader.Require(taken != TakesListedAnswers || vote.InReserve.Count > 0);
         reader.Require(vote.Records.All(record => !record.IsNone
             && record.ModRevision <= vote.Hold.Revision
             && (!SystemKeys.Contains(record.KeySpan) || SystemKeys.IsAnswer(record.KeySpan))));

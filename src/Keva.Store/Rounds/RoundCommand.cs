@@ -58,7 +58,14 @@ internal readonly record struct RoundCounter(long Open, long RecoveredAt);
 /// <param name="Records">The records of the named keys. A value is left out unless a transaction tests or returns it.</param>
 /// <param name="Counts">The number of keys of each held prefix, and of each session that may get a key.</param>
 /// <param name="TakesAnswers">Whether the group has capacity for more idempotency records.</param>
-internal sealed record Vote(Hold Hold, IReadOnlyList<KeyValueRecord> Records, IReadOnlyList<KeyCount> Counts, bool TakesAnswers);
+internal sealed record Vote(Hold Hold, IReadOnlyList<KeyValueRecord> Records, IReadOnlyList<KeyCount> Counts, bool TakesAnswers)
+{
+    /// <summary>Without <see cref="TakesAnswers"/>: the idempotency keys whose owners may still use the group's reserve.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>> InReserve { get; init; } = [];
+
+    public bool TakesAnswerOf(ReadOnlyMemory<byte> idempotencyKey) =>
+        TakesAnswers || InReserve.Any(key => key.Span.SequenceEqual(idempotencyKey.Span));
+}
 
 /// <param name="Key">A prefix, or the key of a session's record.</param>
 internal readonly record struct KeyCount(ReadOnlyMemory<byte> Key, int Count);

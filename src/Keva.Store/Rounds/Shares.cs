@@ -61,6 +61,7 @@ internal sealed class Shares(SpaceTable table, RoundState rounds)
             shares[group] = new Transaction([.. conditions[group]], [.. then[group]], [.. otherwise[group]])
             {
                 IdempotencyKey = group == keeper ? transaction.IdempotencyKey : default,
+                Author = group == keeper ? transaction.Author : null,
             };
         }
 

@@ -49,6 +49,8 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, SeededR
         CheckUse("after a limit was lowered");
         counters.CheckSums(key => Call(Transaction.Of(TransactionStep.Get(key))).Steps[0]);
         CheckOutage();
+        new SharingRun(cluster, random, prefix => Require(Spread(prefix), "procedures end", $"{prefix} cannot be spread"), WaitUntilWhole)
+            .Run();
     }
 
     private static byte[] KeyOf(string prefix, int number) => Encoding.UTF8.GetBytes($"{prefix}{number}");
@@ -182,11 +184,5 @@ internal sealed class CacheRun(SimulatedCluster cluster, CachePlan plan, SeededR
             client.Once(TransactionStep.Increment(key, amount) with { TimeToLive = (long)timeToLive.TotalMilliseconds });
     }
 
-    private TransactionResult Call(Transaction transaction)
-    {
-        TransactionResult? answer = null;
-        cluster.World.Execute(() => client.Send(transaction, result => answer = result));
-        terminal.Await("a client gets its answer", () => answer is not null);
-        return answer!;
-    }
+    private TransactionResult Call(Transaction transaction) => client.Call(terminal, transaction);
 }

@@ -1,4 +1,5 @@
 using Keva.Node.Gateway;
+using Keva.Simulator.Losses;
 using Keva.Simulator.World;
 using Keva.Store;
 using Keva.Store.Commands;
@@ -18,6 +19,15 @@ internal sealed class RetryingClient(SimulatedCluster cluster, SeededRandom rand
     public Transaction Once(TransactionStep step) => Transaction.Of(step) with { IdempotencyKey = BitConverter.GetBytes(++lastNumber) };
 
     public void After(TimeSpan delay, Action action) => cluster.After(delay, action);
+
+    /// <summary>Lets time pass until the transaction has succeeded.</summary>
+    public TransactionResult Call(OperatorTerminal terminal, Transaction transaction)
+    {
+        TransactionResult? answer = null;
+        cluster.World.Execute(() => Send(transaction, result => answer = result));
+        terminal.Await("a client gets its answer", () => answer is not null);
+        return answer!;
+    }
 
     public void Send(Transaction transaction, Action<TransactionResult> onSuccess)
     {

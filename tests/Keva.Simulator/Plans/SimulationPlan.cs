@@ -245,7 +245,8 @@ internal sealed record SimulationPlan
             MemoryBudgets.Unlimited with
             {
                 MaxDataBytes = CachePlan.MaxBytes,
-                EvictPrefixes = [Encoding.UTF8.GetBytes(CacheRun.Cache), Encoding.UTF8.GetBytes(CacheRun.Logins)],
+                EvictPrefixes = [.. new[] { CacheRun.Cache, CacheRun.Logins, SharingRun.Thumbnails }.Select(Encoding.UTF8.GetBytes)],
+                Quotas = SharingRun.Quotas,
             },
             LimitStep: 0),
     };

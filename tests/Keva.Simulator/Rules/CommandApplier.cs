@@ -46,6 +46,10 @@ internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action
             CommandVersion() >= CommandVersions.FastHash,
             "the fast hash waits for its command version",
             $"{entry.Id} uses the fast hash at command version {CommandVersion()}");
+        Rule.Require(
+            envelope.Trailer is null || CommandVersion() >= CommandVersions.Authors,
+            "a trailer waits for its command version",
+            $"{entry.Id} has a trailer at command version {CommandVersion()}");
         if (envelope.Kind == CommandKind.Set && CommandCodec.TryReadSet(envelope.Body, out var set)
             && state.TryGet(set.Key.Span, out var old) && (old.KeptVersion & RecordHash.FastMark) == 0)
         {

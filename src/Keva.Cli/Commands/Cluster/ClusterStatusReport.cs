@@ -206,6 +206,11 @@ internal sealed class ClusterStatusReport
                     + "stop, keep the directory so that the fault can be analysed, and start again with an empty one";
             }
 
+            if (Warnings.Any(warning => warning.Code is "store_full" or "store_almost_full" or "quota_almost_full" or "shared_limit"))
+            {
+                yield return "a limit is reached or close (see the warnings): keva top shows who uses it up";
+            }
+
             foreach (var toDo in advice.Steps)
             {
                 yield return toDo;

@@ -17,6 +17,8 @@ internal static class UpgradeAdvice
         (13, "transactions, prefix deletes and session keys over several Raft groups"),
         (13, "etcd's Compact without a new revision"),
         (14, "a faster hash for new records"),
+        (15, "a reserve of idempotency records for each token"),
+        (15, "the right observe"),
     ];
 
     /// <summary>Returns null if a cluster with this command version has every feature.</summary>

@@ -51,7 +51,7 @@ internal static class SpreadText
     private static string MoveOf(SpreadModel spread) => spread switch
     {
         { Move: null } => "no keys are moving",
-        { Nodes: null, Move: { KeysToMove: 0, Obstacle: null } } => "keys are moving; a token with the right 'operate' sees how many",
+        { Nodes: null, Move: { KeysToMove: 0, Obstacle: null } } => "keys are moving; a token with the right 'observe' sees how many",
         _ => $"moving: {Describe(spread.Move)}",
     };
 

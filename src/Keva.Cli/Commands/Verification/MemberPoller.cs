@@ -46,7 +46,7 @@ internal sealed class MemberPoller(NodeConnection connection, NodeBalancer balan
         }
         catch (KevaException exception) when (exception.Code is "forbidden" or "unauthenticated")
         {
-            // Listing the members requires the right 'operate'. Without that right, the run uses only the nodes that the user has given,
+            // Listing the members requires the right 'observe'. Without that right, the run uses only the nodes that the user has given,
             // and does not know the leader.
             balancer.Update([.. urls.Select(url => NodeAt(url.Authority, url))], leader: null);
         }

@@ -133,7 +133,8 @@ internal sealed class VerifyRun
 
         if (members.Cluster is null)
         {
-            yield return "Only the nodes in --address were verified. To find the other nodes, the token needs the right 'operate'.";
+            yield return "Only the nodes in --address were verified. "
+                + "To find the other nodes, the token needs the right 'observe' or 'operate'.";
         }
 
         if (scope.IsSpread)

@@ -13,7 +13,8 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
     /// </summary>
     private const int MaxNodes = 1000;
 
-    private static readonly string[] TopLevelKeys = ["node", "cluster", "http", "security", "backup"];
+    private static readonly string[] SettingTables = ["http", "security", "backup", "store"];
+    private static readonly string[] TopLevelKeys = ["node", "cluster", .. SettingTables];
     private static readonly string[] ClusterKeys = ["name"];
 
     /// <summary>
@@ -50,7 +51,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
 
     /// <summary>Returns the known settings that keva.toml may contain, spelled as in keva.toml.</summary>
     public static IEnumerable<string> SettingSpellings(IEnumerable<string> known) => known
-        .Where(path => path.Split('.')[0] is "http" or "security" or "backup")
+        .Where(path => SettingTables.Contains(path.Split('.')[0], StringComparer.Ordinal))
         .Select(path => path.Replace('-', '_'))
         .Append(GossipKey);
 
@@ -67,7 +68,7 @@ internal sealed class KevaTomlReader(List<ConfigurationProblem> problems)
                 case "cluster":
                     ReadCluster(member);
                     break;
-                case "http" or "security" or "backup":
+                case var table when SettingTables.Contains(table, StringComparer.Ordinal):
                     ReadSettings(member);
                     break;
                 default:

@@ -6,6 +6,9 @@ using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Node.Configuration.Layers;
 
+/// <param name="problem">The rule that the items break, such as "must be …"; null if they are valid.</param>
+internal delegate T ItemsReader<out T>(IReadOnlyList<string> items, out string? problem);
+
 /// <summary>
 /// Reads one group of settings, such as <c>raft</c>, and checks their types. For an invalid value, a method reports the problem and returns
 /// a valid substitute. So reading continues, and the user sees all problems at once.
@@ -80,6 +83,14 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
         return prefixes.Contains("", StringComparer.Ordinal)
             ? Refuse<ImmutableArray<string>>(value, "must not contain an empty prefix, which would match all keys", [])
             : [.. prefixes];
+    }
+
+    /// <summary>Reads an array of texts, or one text with commas between the items. An empty text means no items.</summary>
+    public T Items<T>(string key, ItemsReader<T> read)
+    {
+        var value = binder.TakeText($"{name}.{key}");
+        var result = read(ItemsOf(value) ?? [""], out var problem);
+        return problem is null ? result : Refuse(value, problem, result);
     }
 
     public long Count(string key, long min, long max)

@@ -106,6 +106,9 @@ public sealed record ProposalsRefused(Term ProposedFor, IReadOnlyList<ProposalId
 {
     /// <inheritdoc cref="ForwardRefused.Fullest"/>
     internal MemberCapacity? Fullest { get; init; }
+
+    /// <inheritdoc cref="ForwardRefused.QuotaPrefix"/>
+    internal string QuotaPrefix { get; init; } = "";
 }
 
 /// <summary>

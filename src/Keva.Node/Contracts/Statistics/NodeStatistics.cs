@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.State;
@@ -17,4 +18,7 @@ public sealed class NodeStatistics
 
     /// <summary>The writes that are being traced.</summary>
     public TracedWrites TracedWrites { get; } = new();
+
+    /// <summary>Measures what the node's clients use; null until the node takes clients.</summary>
+    internal Func<Task<UsageModel>>? MeasureUsage { get; set; }
 }

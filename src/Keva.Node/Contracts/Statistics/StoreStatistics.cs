@@ -1,4 +1,5 @@
 using Keva.Store;
+using Keva.Store.Idempotency;
 using Keva.Store.Rounds;
 
 namespace Keva.Node.State;
@@ -22,6 +23,7 @@ public sealed class StoreStatistics
     private long historyBytes;
     private long steps;
     private volatile bool isWatched;
+    private volatile IReadOnlyList<KeyValuePair<AnswerOwner, AnswerTotal>> answerOwners = [];
     private volatile RoundState rounds = RoundState.Empty;
     private volatile IReadOnlyList<ReadOnlyMemory<byte>> overdueSessions = [];
 
@@ -48,6 +50,8 @@ public sealed class StoreStatistics
         get => isWatched;
         set => isWatched = value;
     }
+
+    internal IReadOnlyList<KeyValuePair<AnswerOwner, AnswerTotal>> AnswerOwners => answerOwners;
 
     public long Keys => Volatile.Read(ref keys);
 
@@ -92,6 +96,7 @@ public sealed class StoreStatistics
 
     internal void Publish(StateMachine state, long checkpointedIndex, int pendingReads)
     {
+        answerOwners = state.AnswerOwners.All;
         Volatile.Write(ref keys, state.Count);
         Volatile.Write(ref bytes, state.ContentBytes);
         Volatile.Write(ref sessions, state.SessionCount);

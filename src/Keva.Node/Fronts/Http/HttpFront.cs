@@ -28,7 +28,11 @@ internal static class HttpFront
         var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         var services = layer.ForNonBlockingFront(requests) with { Routing = routing };
         var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, options.Settings.LeaderWait, access.Logger);
-        var routes = CreateRoutes(services, access, telemetry, backups, loggers.CreateLogger("Keva"));
+        HttpRoute[] routes =
+        [
+            .. CreateRoutes(services, access, telemetry, backups, loggers.CreateLogger("Keva")),
+            .. new UsageEndpoint(layer.UsageSurvey, layer.FolderSurvey).Routes,
+        ];
         return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard);
     }
 

@@ -9,7 +9,8 @@ internal sealed record MeasureWrites(IReadOnlyList<ReadOnlyMemory<byte>> Payload
 internal sealed record WritesMeasured(Growth[] Growths);
 
 /// <summary>Asks the store which keys to evict to free this many bytes. The answer is <see cref="VictimsFound"/>.</summary>
-internal sealed record FindVictims(long Bytes);
+/// <param name="Quota">The quota whose keys to evict; null to make room in the whole store.</param>
+internal sealed record FindVictims(long Bytes, int? Quota = null);
 
 /// <param name="Payloads">The commands that delete the keys. Empty if no key may be evicted.</param>
-internal sealed record VictimsFound(IReadOnlyList<byte[]> Payloads);
+internal sealed record VictimsFound(IReadOnlyList<byte[]> Payloads, int? Quota = null);

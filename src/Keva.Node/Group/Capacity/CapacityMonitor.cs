@@ -48,11 +48,16 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
         }
     }
 
+    public QuotaMonitor Quotas { get; } = new(self, memory);
+
     private uint OwnPrefixes => EvictPrefixCheck.FingerprintOf(memory.Node.Budgets.EvictPrefixes);
 
     /// <summary>For the leader of group 0: whether the member would evict other keys than this node.</summary>
     public bool EvictsOtherKeys(NodeId member) =>
         reports.TryGetValue(member, out var last) && last.Report.EvictPrefixes is not 0 and var theirs && theirs != OwnPrefixes;
+
+    /// <summary>For the leader: whether the member has other quotas than this node. An older release has none.</summary>
+    public bool HasOtherQuotas(NodeId member) => reports.TryGetValue(member, out var last) && Quotas.DiffersFrom(last.Report);
 
     /// <summary>For the leader: how many bytes this group must evict now, so that every voter has free capacity.</summary>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
@@ -120,6 +125,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
 
         Members = [.. configuration.Members.Select(member => Find(member.Id)).OfType<MemberCapacity>()];
         voters = [.. Members.Where(one => one.Member != self && configuration.IsVoter(one.Member)).Select(WithoutThisGroup)];
+        Quotas.Refresh(reports.Where(one => configuration.IsVoter(one.Key)).Select(one => (one.Key, one.Value.Report)));
         if (memory.Group == GroupId.Zero)
         {
             Groups =
@@ -140,6 +146,7 @@ internal sealed class CapacityMonitor(NodeId self, NodeMemory.Account memory)
             EvictionFloor = ownFloor,
             EvictPrefixes = memory.Group == GroupId.Zero ? OwnPrefixes : 0,
             Groups = memory.Group == GroupId.Zero ? memory.Node.GroupSizes : [],
+            Quotas = Quotas.OwnReports,
         },
         HealthReport health => health with { Capacities = Members, Groups = Groups },
         _ => report,

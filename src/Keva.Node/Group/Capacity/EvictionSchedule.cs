@@ -3,7 +3,8 @@ using Keva.Raft;
 namespace Keva.Node.Group.Capacity;
 
 /// <summary>Decides when a leader evicts keys. One round of eviction ends before the next one begins.</summary>
-internal sealed class EvictionSchedule
+/// <param name="bytesToEvict">Given the bytes that a write lacks, returns how many bytes the voters need to free.</param>
+internal sealed class EvictionSchedule(Func<long, long> bytesToEvict)
 {
     private static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan IdleBackoff = TimeSpan.FromSeconds(1);
@@ -18,9 +19,8 @@ internal sealed class EvictionSchedule
     public LogIndex? FoundNothingAt { get; private set; }
 
     /// <summary>Returns how many bytes to evict now; 0 for none. After any other result, call <see cref="OnFound"/>.</summary>
-    /// <param name="voters">Knows how many bytes the voters need to free.</param>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
-    public long Next(CapacityMonitor voters, long shortfall, LogIndex applied, TimeSpan now)
+    public long Next(long shortfall, LogIndex applied, TimeSpan now)
     {
         var interval = FoundNothingAt is not null && shortfall == 0 ? IdleBackoff : RoundInterval;
         if (isSearching || isProposed || applied < lastProposed || now - lastAnswer < interval)
@@ -30,7 +30,7 @@ internal sealed class EvictionSchedule
 
         FoundNothingAt = null;
         searchedAt = applied;
-        var bytes = voters.BytesToEvict(shortfall);
+        var bytes = bytesToEvict(shortfall);
         isSearching = bytes > 0;
         return bytes;
     }

@@ -10,21 +10,27 @@ internal sealed class StoreEviction(NodeMemory.Account memory, TimeProvider cloc
     private const int ScansPerLimit = 32;
 
     private readonly EvictableCounter evictable = new(memory.Node.Budgets.EvictPrefixes);
-    private EvictionCandidates candidates = new(memory.Node.Budgets.EvictPrefixes);
+
+    // The first item is for the whole store, and the others are for the quotas.
+    private EvictionCandidates[] candidates = NoCandidates(memory.Node.Budgets);
     private long revisionAtLastTick = long.MaxValue;
 
     public void Tick(long revision)
     {
-        candidates.ClearIfUnused();
+        Array.ForEach(candidates, some => some.ClearIfUnused());
         revisionAtLastTick = revision;
     }
 
-    public void ClearCandidates() => candidates = new EvictionCandidates(memory.Node.Budgets.EvictPrefixes);
+    public void ClearCandidates() => candidates = NoCandidates(memory.Node.Budgets);
 
     /// <summary>Returns null if the scan needs another call.</summary>
-    public VictimsFound? FindVictims(StateMachine state, long bytes)
+    public VictimsFound? FindVictims(StateMachine state, FindVictims wanted)
     {
-        if (candidates.Take(state, bytes, memory.Node.Budgets.MaxDataBytes / ScansPerLimit) is not { } deletions)
+        var budgets = memory.Node.Budgets;
+        var (source, limit) = wanted.Quota is { } quota
+            ? (candidates[quota + 1], budgets.Quotas[quota].MaxBytes)
+            : (candidates[0], budgets.MaxDataBytes);
+        if (source.Take(state, wanted.Bytes, limit / ScansPerLimit) is not { } deletions)
         {
             return null;
         }
@@ -34,7 +40,7 @@ internal sealed class StoreEviction(NodeMemory.Account memory, TimeProvider cloc
             memory.CountVictim(isNew: victim.Revision > revisionAtLastTick);
         }
 
-        return new VictimsFound([.. deletions.Select(deletion => deletion.Encode(default))]);
+        return new VictimsFound([.. deletions.Select(deletion => deletion.Encode(default))], wanted.Quota);
     }
 
     /// <summary>Returns the time after which to call <see cref="ContinueCount"/>; null if no new count is needed.</summary>
@@ -48,4 +54,10 @@ internal sealed class StoreEviction(NodeMemory.Account memory, TimeProvider cloc
     /// <summary>Returns null if the count needs another call.</summary>
     public EvictableBytes? ContinueCount(StateMachine state, DateTimeOffset logTime) =>
         evictable.Continue(state, logTime, clock.GetElapsedTime(0));
+
+    private static EvictionCandidates[] NoCandidates(MemoryBudgets budgets) =>
+    [
+        new(budgets.EvictPrefixes),
+        .. budgets.Quotas.Select(quota => new EvictionCandidates(quota.EvictableAmong(budgets.EvictPrefixes))),
+    ];
 }

@@ -46,7 +46,8 @@ internal interface IGatedLog
 
     void Pass(Submission submission);
 
-    void Refuse(Submission submission, ProposalRefusal reason);
+    /// <param name="quota">The quota that is the reason; null for other reasons.</param>
+    void Refuse(Submission submission, ProposalRefusal reason, QuotaRefusal? quota = null);
 
     /// <summary>Asks the store. The answer must go to <see cref="WriteGate.OnMeasured"/>.</summary>
     void Measure(MeasureWrites request);
@@ -60,7 +61,7 @@ internal interface IGatedLog
 /// Far from all limits, a write passes at once, on an estimate of its growth. Near a limit, the store measures the write first. If a
 /// checkpoint or an eviction is about to free capacity, the write waits a moment instead of being refused. Writes keep their order.
 /// </remarks>
-internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
+internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaGate quotas)
 {
     /// <summary>Later writes wait behind a waiting one, including the renewals of sessions. So the wait must be short.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
@@ -135,6 +136,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             lastGrowth = last;
         }
 
+        quotas.OnFlushed(last);
         Release(leads ? applied : new LogIndex(long.MaxValue));
         if (!leads)
         {
@@ -146,6 +148,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
     /// <summary>The usage of the group now includes the entries up to this index.</summary>
     public void Release(LogIndex applied)
     {
+        quotas.Release(applied);
         while (reservations.TryPeek(out var first) && first.Last <= applied)
         {
             memory.ReservedBytes -= reservations.Dequeue().Bytes;
@@ -190,7 +193,8 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             if (log.Disks != DiskCapacity.Enough
                 || log.IsExpiring
                 || memory.Node.LogBytes >= memory.Node.MaxLogBytes
-                || (estimate > 0 && estimate > (fullest.FreeBytes - memory.Node.ReservedBytes - HeadroomOf(fullest)) / 2))
+                || (estimate > 0 && estimate > (fullest.FreeBytes - memory.Node.ReservedBytes - HeadroomOf(fullest)) / 2)
+                || !quotas.TryReserveEstimates(submission.Proposals))
             {
                 return false;
             }
@@ -213,23 +217,30 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         }
 
         var submission = first.Submission;
-        var verdicts = new List<(Proposal Proposal, Verdict Verdict)>();
+        var verdicts = new List<(Proposal Proposal, Verdict Verdict, QuotaRefusal? Quota)>();
         foreach (var proposal in submission.Proposals)
         {
             var growth = growths.Span[verdicts.Count];
-            var verdict = CheckLogLimits(proposal, mayWait) ?? CheckDataLimit(growth, mayWait);
+            var quota = quotas.Check(growth);
+            var verdict = quota switch
+            {
+                null => CheckLogLimits(proposal, mayWait) ?? CheckDataLimit(growth, mayWait),
+                { IsFinal: true } => Verdict.StoreFull,
+                _ => Verdict.Busy,
+            };
             if (verdict == Verdict.Wait)
             {
                 break;
             }
 
             Reserve(verdict == Verdict.Pass ? growth.Total : 0);
-            verdicts.Add((proposal with { MayUseReserve = log.Disks == DiskCapacity.OnlyReserve }, verdict));
+            quotas.Reserve(verdict == Verdict.Pass ? growth : default);
+            verdicts.Add((proposal with { MayUseReserve = log.Disks == DiskCapacity.OnlyReserve }, verdict, quota));
         }
 
-        foreach (var sameVerdict in verdicts.GroupBy(one => one.Verdict, one => one.Proposal))
+        foreach (var sameVerdict in verdicts.GroupBy(one => (one.Verdict, one.Quota), one => one.Proposal))
         {
-            ApplyVerdict(sameVerdict.Key, submission with { Proposals = [.. sameVerdict] });
+            ApplyVerdict(sameVerdict.Key.Verdict, sameVerdict.Key.Quota, submission with { Proposals = [.. sameVerdict] });
         }
 
         if (verdicts.Count > 0)
@@ -241,7 +252,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
         return first.Submission.Proposals.Count == 0;
     }
 
-    private void ApplyVerdict(Verdict verdict, Submission part)
+    private void ApplyVerdict(Verdict verdict, QuotaRefusal? quota, Submission part)
     {
         if (verdict == Verdict.Pass)
         {
@@ -249,12 +260,13 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory)
             return;
         }
 
-        log.Refuse(part, verdict switch
+        var reason = verdict switch
         {
             Verdict.Busy => ProposalRefusal.Busy,
             Verdict.DiskFull => ProposalRefusal.DiskFull,
             _ => ProposalRefusal.StoreFull,
-        });
+        };
+        log.Refuse(part, reason, quota);
     }
 
     private void MeasureAll()

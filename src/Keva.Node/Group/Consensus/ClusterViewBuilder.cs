@@ -223,6 +223,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             CommandVersion = upgrade.VersionOf(member.Id, connected),
             Capacity = Capacity?.CapacityOf(member.Id),
             EvictsOtherKeys = Capacity?.EvictsOtherKeys(member.Id) == true,
+            HasOtherQuotas = Capacity?.HasOtherQuotas(member.Id) == true,
         };
     }
 }

@@ -47,7 +47,11 @@ internal sealed class RaftActorPorts(
 
     public void NotifyClients(ForwardRefused refusal) =>
         actors.Gateway.Tell(
-            new ProposalsRefused(refusal.ProposedFor, refusal.Proposals, refusal.Reason) { Fullest = refusal.Fullest }, self);
+            new ProposalsRefused(refusal.ProposedFor, refusal.Proposals, refusal.Reason)
+            {
+                Fullest = refusal.Fullest,
+                QuotaPrefix = refusal.QuotaPrefix,
+            }, self);
 
     public void Open(NodeId peer) => actors.Snapshots.Tell(new OpenSnapshot(peer), self);
 

@@ -31,7 +31,11 @@ internal sealed class WriteAdmission : IGatedLog
     private readonly JournalMonitor journal;
     private readonly IReadOnlyDictionary<NodeId, PeerConnected> connected;
     private readonly WriteGate gate;
-    private readonly EvictionSchedule eviction = new();
+    private readonly QuotaGate quotas;
+    private readonly EvictionSchedule eviction;
+
+    // Null for a quota without keys that may be evicted.
+    private readonly EvictionSchedule?[] evictionByQuota;
     private readonly OverdueRecords overdue = new();
     private Term ledTerm;
     private bool quorumHasDiskSpace = true;
@@ -48,8 +52,14 @@ internal sealed class WriteAdmission : IGatedLog
         this.setup = setup;
         this.journal = journal;
         this.connected = connected;
-        gate = new WriteGate(this, setup.Memory);
         Capacity = new CapacityMonitor(setup.Self, setup.Memory);
+        eviction = new EvictionSchedule(Capacity.BytesToEvict);
+        evictionByQuota = [.. Budgets.Quotas.Select(ScheduleFor)];
+        quotas = new QuotaGate(Capacity.Quotas, setup.Memory)
+        {
+            MayEvict = quota => CanEvict && evictionByQuota[quota] is { FoundNothingAt: null },
+        };
+        gate = new WriteGate(this, setup.Memory, quotas);
         Clock = new LeaderClock(setup.Clock);
     }
 
@@ -101,7 +111,7 @@ internal sealed class WriteAdmission : IGatedLog
 
     public void OnVictimsFound(VictimsFound answer)
     {
-        eviction.OnFound(answer.Payloads.Count > 0, setup.Now());
+        (answer.Quota is { } quota ? evictionByQuota[quota]! : eviction).OnFound(answer.Payloads.Count > 0, setup.Now());
         ProposeOwn(answer.Payloads);
     }
 
@@ -141,15 +151,22 @@ internal sealed class WriteAdmission : IGatedLog
             gate.Advance(setup.Now());
         }
 
-        if (driver.IsLeader && CanEvict
-            && eviction.Next(Capacity, gate.Shortfall, driver.AppliedIndex, setup.Now()) is > 0 and var bytes)
+        if (driver.IsLeader && CanEvict)
         {
-            ports.AskStore(new FindVictims(bytes));
+            Evict(eviction, gate.Shortfall, quota: null);
+            for (var quota = 0; quota < evictionByQuota.Length; quota++)
+            {
+                Evict(evictionByQuota[quota], shortfall: 0, quota);
+            }
         }
 
         driver.Flush();
         gate.OnFlushed(Core.Log.LastIndex, driver.AppliedIndex, driver.IsLeader);
         eviction.OnFlushed(Core.Log.LastIndex, driver.IsLeader);
+        foreach (var schedule in evictionByQuota)
+        {
+            schedule?.OnFlushed(Core.Log.LastIndex, driver.IsLeader);
+        }
     }
 
     /// <summary>
@@ -190,7 +207,7 @@ internal sealed class WriteAdmission : IGatedLog
         }
     }
 
-    public void Refuse(Submission submission, ProposalRefusal reason)
+    public void Refuse(Submission submission, ProposalRefusal reason, QuotaRefusal? quota = null)
     {
         var (from, term, proposals) = submission;
 
@@ -199,8 +216,13 @@ internal sealed class WriteAdmission : IGatedLog
         reason = reason == ProposalRefusal.DiskFull && isHandingOver ? ProposalRefusal.Stopping : reason;
         var refusal = new ForwardRefused(term, term, [.. proposals.Select(proposal => proposal.Id)], reason)
         {
-            Fullest = reason == ProposalRefusal.StoreFull ? Fullest : null,
+            Fullest = reason == ProposalRefusal.StoreFull && quota is null ? Fullest : null,
         };
+        if (quota is not null && (from.IsNone || KnowsQuotas(from)))
+        {
+            refusal = refusal with { Fullest = quota.Fullest, QuotaPrefix = quota.Prefix };
+        }
+
         if (from.IsNone)
         {
             ports.NotifyClients(refusal);
@@ -221,12 +243,25 @@ internal sealed class WriteAdmission : IGatedLog
         if (report is ConditionReport condition)
         {
             condition = capabilities.HasFlag(NodeAbilities.ClockReport) ? condition : condition with { IsClockOff = false };
+            condition = KnowsQuotas(to) ? condition : condition with { Quotas = [] };
             report = capabilities.HasFlag(NodeAbilities.EvictionReport)
                 ? condition
                 : condition with { EvictionFloor = 0, EvictPrefixes = 0 };
         }
 
         ports.Send(to, setup.Group, KnowsStoreLimit(to) ? report : CapacityMonitor.RemoveFrom(report));
+    }
+
+    private EvictionSchedule? ScheduleFor(Quota quota, int number) => quota.EvictableAmong(Budgets.EvictPrefixes).IsEmpty
+        ? null
+        : new(_ => Capacity.Quotas.BytesToEvict(number, quotas.TakeShortfall(number)));
+
+    private void Evict(EvictionSchedule? schedule, long shortfall, int? quota)
+    {
+        if (schedule?.Next(shortfall, driver.AppliedIndex, setup.Now()) is > 0 and var bytes)
+        {
+            ports.AskStore(new FindVictims(bytes, quota));
+        }
     }
 
     /// <summary>Refuses the proposals that the guard does not admit, and returns the others.</summary>
@@ -252,6 +287,8 @@ internal sealed class WriteAdmission : IGatedLog
 
     private bool KnowsStoreLimit(NodeId peer) => LocalCapabilities.SupportsStoreLimit(connected.GetValueOrDefault(peer)?.Abilities);
 
+    private bool KnowsQuotas(NodeId peer) => connected.GetValueOrDefault(peer)?.Abilities.HasFlag(NodeAbilities.Quotas) == true;
+
     // A new leader counts the writes that its predecessors have admitted, and that the store has not applied yet.
     private void CheckNewTerm()
     {
@@ -266,7 +303,9 @@ internal sealed class WriteAdmission : IGatedLog
         Capacity.Refresh(Core.Configuration, leads: true, setup.Now());
         for (var index = LogIndex.Max(driver.AppliedIndex, Core.Log.Start.Index).Next(); index <= Core.Log.LastIndex; index = index.Next())
         {
-            gate.Reserve(Core.Log[index] is { Kind: EntryKind.Command } entry ? Growth.Estimate(entry.Payload) : 0);
+            var payload = Core.Log[index] is { Kind: EntryKind.Command } entry ? entry.Payload : default;
+            gate.Reserve(Growth.Estimate(payload));
+            quotas.ReserveEstimate(payload);
         }
     }
 }

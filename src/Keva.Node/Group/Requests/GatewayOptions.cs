@@ -11,6 +11,8 @@ namespace Keva.Node.Gateway;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait, long MaxQueuedBytes, ulong Session)
 {
+    private const int MaxSmallWriteBytes = 16 * 1024;
+
     /// <summary>Returns the answer to all requests while the node is in quarantine; otherwise null.</summary>
     internal Func<KevaFailure?> QuarantineFailure { get; init; } = static () => null;
 
@@ -28,4 +30,7 @@ public sealed record GatewayOptions(TimeSpan RequestTimeout, TimeSpan LeaderWait
 
     /// <summary>Whether the group gets its keys from other groups, so that it has none before it has a layout.</summary>
     internal bool NeedsLayout { get; init; }
+
+    /// <summary>A small write may exceed <see cref="MaxQueuedBytes"/> by a sixteenth, so that large ones stop no renewal.</summary>
+    internal long MaxQueuedBytesFor(long writeBytes) => MaxQueuedBytes + (writeBytes <= MaxSmallWriteBytes ? MaxQueuedBytes / 16 : 0);
 }

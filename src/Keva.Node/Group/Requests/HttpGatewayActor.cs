@@ -8,6 +8,7 @@ using Keva.Node.Telemetry.Tracing;
 using Keva.Node.Watching;
 using Keva.Raft;
 using Keva.Raft.Driver;
+using Keva.Raft.Messages;
 using Keva.Store;
 using Keva.Store.Commands;
 
@@ -365,10 +366,17 @@ public sealed class HttpGatewayActor : UntypedActor, IWithTimers
     private void OnProposalsRefused(ProposalsRefused message)
     {
         statistics.ProposalsRefused(message.Reason, message.Proposals.Count);
-        var storeFull = message.Fullest is var (member, capacity)
-            ? StoreFullErrors.OnNode(views.Current.FindMember(member)?.Name ?? member.ToString(), capacity)
-            : null;
-        Answer(writes.OnRefused(message.ProposedFor, message.Proposals, message.Reason, storeFull));
+        var explained = message.Fullest is var (member, capacity) ? Explain(NameOf(member), capacity) : null;
+        Answer(writes.OnRefused(message.ProposedFor, message.Proposals, message.Reason, explained));
+
+        string NameOf(NodeId id) => views.Current.FindMember(id)?.Name ?? id.ToString();
+
+        KevaFailure Explain(string node, NodeCapacity used) => message switch
+        {
+            { QuotaPrefix: "" } => StoreFullErrors.OnNode(node, used),
+            { Reason: ProposalRefusal.Busy } => StoreFullErrors.NearQuota(message.QuotaPrefix, used),
+            _ => StoreFullErrors.OfQuota(message.QuotaPrefix, node, used),
+        };
     }
 
     private void OnLeadership(Leadership leadership)

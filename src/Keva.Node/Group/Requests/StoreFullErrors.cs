@@ -19,6 +19,16 @@ internal static class StoreFullErrors
         Used = capacity.UsedBytes,
     };
 
+    public static KevaFailure OfQuota(string prefix, string node, NodeCapacity capacity) => OnNode(node, capacity) with
+    {
+        Message = $"The write does not fit into the quota of '{prefix}': that prefix takes {SizeText.Format(capacity.UsedBytes)} of "
+            + $"{SizeText.Format(capacity.MaxBytes)} on {node}. Nothing was written. Delete keys with that prefix, or raise store.quotas.",
+    };
+
+    /// <summary>The error for a write that the quota may take once other writes or an eviction have ended.</summary>
+    public static KevaFailure NearQuota(string prefix, NodeCapacity capacity) => new(
+        KevaError.Busy, $"'{prefix}' is close to its quota of {SizeText.Format(capacity.MaxBytes)}. Nothing was written; try again.");
+
     public static KevaFailure ForRestore(string node, NodeCapacity capacity) => OnNode(node, capacity) with
     {
         Message = $"The backup's keys need more than the {SizeText.Format(Math.Max(0, capacity.FreeBytes))} that {node} has left of its "

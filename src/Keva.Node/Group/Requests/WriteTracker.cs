@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Gateway;
@@ -33,6 +34,10 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     private const int MinPendingLimit = 32_768;
     private const int MinProposedToGather = 8;
 
+    // With this many bytes of large writes in flight, even a group with a slow disk answers a renewal in time.
+    private const long MinPacedBytes = 2 << 20;
+
+    private readonly WritePacer<PendingWrite> pacer = new(Math.Min(MinPacedBytes, options.MaxQueuedBytes / 4));
     private readonly long maxPending = Math.Max(MinPendingLimit, options.MaxQueuedBytes / BytesPerWrite);
     private readonly SortedDictionary<ulong, PendingWrite> pending = [];
     private readonly List<PendingWrite> unsent = [];
@@ -53,13 +58,14 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     public int Count => pending.Count;
 
     /// <summary>Whether <see cref="TakeProposals"/> has something to return.</summary>
-    public bool HasUnsent => unsent.Count > 0 && !leadership.Leader.IsNone;
+    public bool HasUnsent => (unsent.Count > 0 || pacer.HasDue) && !leadership.Leader.IsNone;
 
     /// <summary>
     /// Whether the unsent writes should wait briefly for more. A small batch costs each node nearly as much as a large one. While many more
     /// writes are on their way already, the disks are busy anyway.
     /// </summary>
-    public bool ShouldGather => HasUnsent && pending.Count - unsent.Count is >= MinProposedToGather and var others && unsent.Count < others;
+    public bool ShouldGather =>
+        HasUnsent && pacer.Count == 0 && pending.Count - unsent.Count is >= MinProposedToGather and var others && unsent.Count < others;
 
     public long QueuedBytes { get; private set; }
 
@@ -67,7 +73,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     public WriteOutcome? Add(ClientWrite write, TClient client, TimeSpan now)
     {
         var bytes = write.Command.ContentBytes;
-        if ((QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytes) || pending.Count >= maxPending)
+        if ((QueuedBytes > 0 && QueuedBytes + bytes > options.MaxQueuedBytesFor(bytes)) || pending.Count >= maxPending)
         {
             return Failed(KevaError.Busy, "too many bytes of writes are waiting on this node; try again in a moment");
         }
@@ -86,7 +92,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             OnlyInTerm = write.OnlyInTerm,
         };
         Track(entry, origin, payload);
-        (entry.CommandVersion > commandVersion ? awaitingVersion : unsent).Add(entry);
+        if ((entry.PlaceInPacer = pacer.Add(entry, bytes, now)) is null)
+        {
+            Admit(entry);
+        }
+
         QueuedBytes += bytes;
         return null;
     }
@@ -105,8 +115,10 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
             ReproposeRefused();
         }
 
-        var misplaced =
-            unsent.Concat(awaitingVersion).Where(write => MustRedirect(write.Routing) || HasTermEnded(write.OnlyInTerm)).ToArray();
+        var paced = pending.Values.Where(write => write.PlaceInPacer is not null);
+        var misplaced = unsent.Concat(awaitingVersion).Concat(paced)
+            .Where(write => MustRedirect(write.Routing) || HasTermEnded(write.OnlyInTerm))
+            .ToArray();
         foreach (var write in misplaced)
         {
             Withhold(write);
@@ -130,6 +142,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// <summary>Returns what to propose now, and for which term; null if there is nothing to propose, or no leader.</summary>
     public (Term Term, IReadOnlyList<Proposal> Proposals)? TakeProposals(TimeSpan now)
     {
+        AdmitPaced(now);
         if (unsent.Count == 0 || leadership.Leader.IsNone)
         {
             return null;
@@ -196,9 +209,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     /// These writes were proposed for the given term, were refused, and will never be applied. If the reason is temporary, they are
     /// proposed again later.
     /// </summary>
-    /// <param name="storeFull">The error for a full store, if the leader has said which node is full.</param>
+    /// <param name="explained">The error, if the leader has said which node or which quota is full.</param>
     public List<(TClient Client, WriteOutcome Outcome)> OnRefused(
-        Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason, KevaFailure? storeFull = null)
+        Term proposedFor, IReadOnlyList<ProposalId> proposals, ProposalRefusal reason, KevaFailure? explained = null)
     {
         var answers = new List<(TClient Client, WriteOutcome Outcome)>();
         foreach (var id in proposals)
@@ -216,10 +229,11 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
             answers.Add(Finish(write, reason switch
             {
+                ProposalRefusal.Busy or ProposalRefusal.StoreFull when explained is not null => WriteOutcome.Failed(explained),
                 ProposalRefusal.Busy => Failed(KevaError.Busy, "the leader has too many writes under way; try again in a moment"),
                 ProposalRefusal.DiskFull =>
                     Failed(KevaError.DiskFull, "the disks of too many voters are full or hang; see keva cluster status"),
-                _ => WriteOutcome.Failed(storeFull ?? StoreFullErrors.OnUnknownNode),
+                _ => WriteOutcome.Failed(StoreFullErrors.OnUnknownNode),
             }));
         }
 
@@ -300,6 +314,17 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
                 continue;
             }
 
+            // The last quarter of the timeout remains for the write's way through the log.
+            if (write.PlaceInPacer is not null && !leadership.Leader.IsNone)
+            {
+                if (now - write.Arrived >= options.RequestTimeout * 0.75)
+                {
+                    answers.Add(Finish(write, Failed(KevaError.Busy, "too many large writes are waiting; nothing was written, try again")));
+                }
+
+                continue;
+            }
+
             // A write that was proposed and then refused has in effect been waiting for a leader all along. So measure the wait from the
             // write's arrival.
             if (now - write.Arrived >= options.LeaderWait)
@@ -359,6 +384,25 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         routing == WriteRouting.LeaderOnly && !leadership.Leader.IsNone && !isLeader;
 
     private bool HasTermEnded(Term? onlyInTerm) => onlyInTerm is { } term && !(isLeader && leadership.Term == term);
+
+    private void Admit(PendingWrite write) => (write.CommandVersion > commandVersion ? awaitingVersion : unsent).Add(write);
+
+    private void AdmitPaced(TimeSpan now)
+    {
+        pacer.Advance(now);
+        while (pacer.HasDue)
+        {
+            var write = pacer.Take();
+            write.PlaceInPacer = null;
+
+            // Later writes have overtaken this one. After a barrier for one of them, the leader would drop a lower number.
+            Untrack(write);
+            var origin = new ProposalOrigin(options.Session, ++lastSequence);
+            CommandCodec.WriteOrigin(MemoryMarshal.AsMemory(write.Payload).Span, origin);
+            Track(write, origin, write.Payload);
+            Admit(write);
+        }
+    }
 
     private void Withhold(PendingWrite write)
     {
@@ -426,6 +470,15 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
     {
         Untrack(write);
         QueuedBytes -= write.Bytes;
+        if (write.PlaceInPacer is { } place)
+        {
+            pacer.Remove(place);
+        }
+        else
+        {
+            pacer.OnEnded(write.Bytes, wasApplied: outcome.Error is null);
+        }
+
         return (write.Client, outcome);
     }
 
@@ -476,6 +529,9 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
 
         /// <inheritdoc cref="ClientWrite.OnlyInTerm"/>
         public Term? OnlyInTerm { get; init; }
+
+        /// <summary>Null unless the write waits in the pacer.</summary>
+        public LinkedListNode<(PendingWrite Write, long Bytes)>? PlaceInPacer { get; set; }
 
         /// <summary>The term for which the write is proposed; null if it is not proposed yet, or was refused.</summary>
         public Term? ProposedFor { get; set; }

@@ -101,6 +101,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         this.gateway = gateway;
         state = setup.State;
         memory = setup.Memory;
+        state.CountPrefixes(memory.Node.QuotaPrefixes);
         time = new LeaderTimeEstimate(setup.Clock);
         var history = new CheckpointHistory(setup.HistoryBytes, memory.Node.Budgets.SavedHistoryBytes);
         reader = new StoreReader(history, time, setup.Clock);
@@ -142,6 +143,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case MeasureWrites message: OnMeasureWrites(message); break;
             case FindVictims message: OnFindVictims(message); break;
             case CountEvictable: OnCountEvictable(); break;
+            case FolderScan scan: OnSumFolders(scan); break;
             case FindSessionKeys: OnFindSessionKeys(); break;
             case FindOrphans message:
                 Sender.Tell(orphans.Next(state, message.Main));
@@ -212,7 +214,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         // The leader stops counting these entries as in flight when it hears that they are applied. So the usage must include them first.
-        memory.UsedBytes = state.UsedBytes;
+        PublishUsage();
         PublishRevision();
         PublishChangedSpaces();
         setup.Feed?.EndBatch(state);
@@ -268,11 +270,27 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     }
 
     private void OnMeasureWrites(MeasureWrites message) =>
-        Sender.Tell(new WritesMeasured([.. message.Payloads.Select(payload => Growth.Measure(payload, state))]));
+        Sender.Tell(new WritesMeasured([.. message.Payloads.Select(payload => Growth.Measure(payload, state, memory.Node.QuotaPrefixes))]));
+
+    private void OnSumFolders(FolderScan scan)
+    {
+        if (isLoading)
+        {
+            Sender.Tell(FolderSums.Unavailable);
+        }
+        else if (scan.Continue(state) is { } sums)
+        {
+            Sender.Tell(sums);
+        }
+        else
+        {
+            Self.Forward(scan);
+        }
+    }
 
     private void OnFindVictims(FindVictims message)
     {
-        if (eviction.FindVictims(state, message.Bytes) is { } victims)
+        if (eviction.FindVictims(state, message) is { } victims)
         {
             Sender.Tell(victims);
         }
@@ -390,6 +408,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
 
         state = message.State;
+        state.CountPrefixes(memory.Node.QuotaPrefixes);
         setup.Observer?.OnStateMachine(state);
         checkpoints.OnReplaced(state, message.Configuration!);
         isLoading = false;
@@ -411,8 +430,17 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     private void PublishStatistics()
     {
         setup.Statistics.Publish(state, checkpoints.CheckpointedIndex, reader.WaitingCount);
-        memory.UsedBytes = state.UsedBytes;
+        PublishUsage();
         checkpoints.PublishLogSize();
+    }
+
+    private void PublishUsage()
+    {
+        memory.UsedBytes = state.UsedBytes;
+        for (var quota = 0; quota < state.PrefixBytes.Length; quota++)
+        {
+            memory.QuotaBytes[quota] = state.PrefixBytes[quota];
+        }
     }
 
     private sealed record CheckpointWanted

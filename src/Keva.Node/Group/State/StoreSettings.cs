@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration.Layers;
+using Keva.Node.Platform.Memory;
 
 namespace Keva.Node.State;
 
@@ -28,6 +29,9 @@ public sealed record StoreSettings
     /// <summary>How long a part or a space stays after its last keys have left. 0 s to one hour.</summary>
     public TimeSpan EmptyGroupLifetime { get; init; }
 
+    /// <summary>The limits on the data of prefixes.</summary>
+    internal ImmutableArray<Quota> Quotas { get; init; } = [];
+
     internal static StoreSettings Bind(SettingsSection section) => new()
     {
         MaxKeyBytes = (int)section.ByteSize("max-key-bytes", "1B", "64KiB"),
@@ -37,5 +41,6 @@ public sealed record StoreSettings
         EmptyGroupLifetime = section.Duration("empty-group-lifetime", "0s", "1h"),
         MaxBytes = section.ByteSizeOrAuto("max-bytes", "1MiB", "65536GiB"),
         EvictPrefixes = section.Prefixes("evict-prefixes"),
+        Quotas = section.Items("quotas", Quota.FromItems),
     };
 }

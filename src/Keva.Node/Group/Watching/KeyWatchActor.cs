@@ -17,7 +17,7 @@ namespace Keva.Node.Watching;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyWatchActor : UntypedActor, IWithTimers
 {
-    /// <summary>How many watchers a node may have at a time.</summary>
+    /// <summary>How many watchers a node takes at least.</summary>
     public const int MostWatchers = 10_000;
 
     /// <summary>
@@ -55,6 +55,9 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <inheritdoc cref="MemoryBudgets.MaxWatchersOfGroup"/>
+    internal int MaxWatchers { get; init; } = MostWatchers;
 
     private int Count => watchers.Count + paused.Count;
 
@@ -198,10 +201,10 @@ public sealed class KeyWatchActor : UntypedActor, IWithTimers
 
     private void OnWatch(WatchKeys message, IActorRef sender)
     {
-        if (Count >= MostWatchers)
+        if (Count >= MaxWatchers)
         {
             sender.Tell(new KeysWatched(
-                null, new KevaFailure(KevaError.Busy, $"{MostWatchers} clients watch this node already; watch another node.")));
+                null, new KevaFailure(KevaError.Busy, $"{MaxWatchers} clients watch this node already; watch another node.")));
             return;
         }
 

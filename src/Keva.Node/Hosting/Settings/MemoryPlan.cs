@@ -76,6 +76,8 @@ internal sealed class MemoryPlan
             ChangeFeedBytes = Math.Max(Math.Min(MaxChangeFeedBytes, queue / 2), twoWrites),
             KeepsPreviousValues = settings.KeepsPreviousValues,
             EvictPrefixes = Outermost(settings.Store.EvictPrefixes),
+            Quotas = settings.Store.Quotas,
+            MaxWatches = Math.Max(MemoryBudgets.MinWatches, Settings.Http.MaxConnections),
         };
     }
 

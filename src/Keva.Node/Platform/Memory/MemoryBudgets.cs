@@ -5,6 +5,8 @@ namespace Keva.Node.Platform.Memory;
 /// <summary>How many bytes a node may use for each purpose, in all its Raft groups together.</summary>
 internal sealed record MemoryBudgets
 {
+    public const int MinWatches = 10_000;
+
     // So large that nothing reaches it, and so small that sums cannot overflow.
     private const long NoLimit = 1L << 56;
 
@@ -57,4 +59,16 @@ internal sealed record MemoryBudgets
 
     /// <summary>Keys with these prefixes may be evicted. No prefix begins with another one.</summary>
     public ImmutableArray<byte[]> EvictPrefixes { get; init; } = [];
+
+    /// <summary>Ordered by prefix. Elsewhere, a quota's number is its place in this list.</summary>
+    public ImmutableArray<Quota> Quotas { get; init; } = [];
+
+    /// <summary>How many watches the node's clients may have together, apart from the reserve.</summary>
+    public int MaxWatches { get; init; } = MinWatches;
+
+    /// <summary>
+    /// A second bound behind <see cref="MaxWatches"/>. It also covers the watches of other nodes, of the node itself, and of an application
+    /// that embeds the node.
+    /// </summary>
+    public int MaxWatchersOfGroup => 2 * MaxWatches;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
@@ -30,6 +31,15 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     /// <summary>By how much the writes that this node has admitted as a leader, and has not applied yet, may raise the use.</summary>
     public long ReservedBytes => Volatile.Read(ref reservedBytes);
 
+    /// <summary>The prefix of each quota.</summary>
+    public ImmutableArray<byte[]> QuotaPrefixes { get; } = [.. budgets.Quotas.Select(quota => Encoding.UTF8.GetBytes(quota.Prefix))];
+
+    /// <summary>The data of each quota's prefix.</summary>
+    public QuotaCounters QuotaBytes { get; } = new(budgets.Quotas.Length);
+
+    /// <summary>Like <see cref="ReservedBytes"/>, for each quota.</summary>
+    public QuotaCounters ReservedQuotaBytes { get; } = new(budgets.Quotas.Length);
+
     /// <summary>The applied log that no durable checkpoint covers yet.</summary>
     public long LogBytes => Volatile.Read(ref logBytes);
 
@@ -44,6 +54,8 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
     public int GroupCount => Math.Max(1, accounts.Length);
 
     public ImmutableArray<GroupSize> GroupSizes => [.. accounts.Select(account => new GroupSize(account.Group, account.UsedBytes))];
+
+    public NodeCapacity CapacityOfQuota(int quota) => new(QuotaBytes[quota], Budgets.Quotas[quota].MaxBytes);
 
     /// <summary>Opens the account of a group. Dispose of it after the group's actors have stopped.</summary>
     public Account Open(GroupId group)
@@ -85,6 +97,12 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             get => Volatile.Read(ref reservedBytes);
             set => Replace(ref reservedBytes, ref node.reservedBytes, value);
         }
+
+        /// <summary>This group's part of <see cref="NodeMemory.QuotaBytes"/>.</summary>
+        public QuotaCounters QuotaBytes { get; } = new(node.QuotaPrefixes.Length, node.QuotaBytes);
+
+        /// <summary>This group's part of <see cref="NodeMemory.ReservedQuotaBytes"/>.</summary>
+        public QuotaCounters ReservedQuotaBytes { get; } = new(node.QuotaPrefixes.Length, node.ReservedQuotaBytes);
 
         /// <summary>How much log would make the group's next checkpoint worth its cost.</summary>
         public long WantedLogBytes
@@ -172,6 +190,8 @@ internal sealed class NodeMemory(MemoryBudgets budgets)
             ImmutableInterlocked.Update(ref node.accounts, all => all.Remove(this));
             UsedBytes = 0;
             ReservedBytes = 0;
+            QuotaBytes.Clear();
+            ReservedQuotaBytes.Clear();
             WantedLogBytes = 0;
             ReportLog(0, 0, isFailing: false);
         }

@@ -5,7 +5,8 @@ namespace Keva.Node.Platform.Security;
 
 /// <summary>
 /// The rights of a token. Each right is a string: <c>read:app/*</c>, <c>write:app/ci/*</c> (which includes reading), <c>metrics</c>,
-/// <c>backup</c>, <c>operate</c> for requests that change the cluster, or <c>admin</c> for everything.
+/// <c>backup</c>, <c>observe</c> for the cluster's state, <c>operate</c> for requests that change the cluster, or <c>admin</c> for
+/// everything.
 /// </summary>
 internal sealed class AccessRights
 {
@@ -13,6 +14,8 @@ internal sealed class AccessRights
     public const int MaxCount = 64;
 
     public const int MaxBytes = 1024;
+
+    public const string Observe = "observe";
 
     private const string Read = "read:";
     private const string Write = "write:";
@@ -40,11 +43,14 @@ internal sealed class AccessRights
                 case Backup:
                     MayBackUp = true;
                     break;
+                case Observe:
+                    MayReadMetrics = MayObserve = true;
+                    break;
                 case Operate:
-                    MayReadMetrics = MayOperate = true;
+                    MayReadMetrics = MayObserve = MayOperate = true;
                     break;
                 case Admin:
-                    MayReadMetrics = MayBackUp = MayOperate = IsAdmin = true;
+                    MayReadMetrics = MayBackUp = MayObserve = MayOperate = IsAdmin = true;
                     writable.Add(KeyPattern.All);
                     break;
                 case var _ when PatternOf(right, Read) is { } pattern:
@@ -72,6 +78,8 @@ internal sealed class AccessRights
 
     public bool MayBackUp { get; }
 
+    public bool MayObserve { get; }
+
     public bool MayOperate { get; }
 
     public bool IsAdmin { get; }
@@ -80,7 +88,7 @@ internal sealed class AccessRights
     public bool IsWriter => writable.Count > 0;
 
     /// <summary>Whether the token allows more than reading metrics. A backup job needs the list of members, to fail over.</summary>
-    public bool IsClient => MayBackUp || MayOperate || readable.Count > 0;
+    public bool IsClient => MayBackUp || MayObserve || readable.Count > 0;
 
     /// <summary>Why a new token cannot have this right; null if it can.</summary>
     public static string? Validate(string right)
@@ -90,12 +98,12 @@ internal sealed class AccessRights
             return $"a right has {MaxBytes} bytes at most";
         }
 
-        if (right is Metrics or Backup or Operate or Admin || PatternOf(right, Read) is not null || PatternOf(right, Write) is not null)
+        if (right is Metrics or Backup or Observe or Operate or Admin || (PatternOf(right, Read) ?? PatternOf(right, Write)) is not null)
         {
             return null;
         }
 
-        return "a right is 'read:KEY', 'write:KEY', 'metrics', 'backup', 'operate' or 'admin'; "
+        return "a right is 'read:KEY', 'write:KEY', 'metrics', 'backup', 'observe', 'operate' or 'admin'; "
             + "with a star at the end, KEY stands for all keys with this beginning, as in 'read:app/*'";
     }
 

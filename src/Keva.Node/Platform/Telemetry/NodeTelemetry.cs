@@ -19,6 +19,7 @@ using Keva.Node.Platform.Telemetry.Otlp;
 using Keva.Node.Platform.Telemetry.Prometheus;
 using Keva.Node.Platform.Telemetry.Tracing;
 using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Platform.Usage;
 using Keva.Node.Remoting;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Store.Layouts;
@@ -65,6 +66,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     private volatile Func<Layout?> layout = static () => null;
     private volatile Func<BackupStatusModel>? backup;
     private volatile Func<QueueMeasurements> queues = static () => QueueMeasurements.None;
+    private volatile Func<IReadOnlyList<LimitUse>> limits = static () => [];
+    private volatile Func<IReadOnlyList<AccessToken>> usedTokens = static () => [];
+    private volatile Func<FolderModel?> largestFolder = static () => null;
     private volatile NodeMemory? memory;
     private volatile LogQueue? log;
     private long largestWrite;
@@ -159,6 +163,18 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         largestWrite = largestWriteBytes;
         memory = source;
         StoreInstruments.Add(meter, source, backlog);
+        UsageInstruments.Add(meter, source);
+    }
+
+    /// <summary>Adds warnings and metrics about what each token uses.</summary>
+    /// <param name="tokens">Returns all tokens of the cluster.</param>
+    /// <param name="pollLargestFolder">See <see cref="NodeMeasurements.PollLargestFolder"/>.</param>
+    public void Observe(Callers callers, Func<IEnumerable<AccessToken>> tokens, Func<FolderModel?> pollLargestFolder)
+    {
+        limits = () => LimitUse.Measure(callers, spaces().Select(space => space.Statistics).Append(Statistics.Store));
+        usedTokens = () => [.. tokens().Where(token => token.ExpiresAt is not null && callers.Knows(token.Name))];
+        largestFolder = pollLargestFolder;
+        UsageInstruments.Add(meter, callers, limits);
     }
 
     /// <summary>Adds a warning and a metric about lost log lines.</summary>
@@ -254,6 +270,10 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new FullDiskRule(),
         new FillingStoreRule(),
         new FullStoreRule(),
+        new FillingQuotaRule(),
+        new OtherQuotasRule(),
+        new SharedLimitRule(),
+        new TokenExpiryRule(),
         new SmallLearnerRule(),
         new EvictPrefixRule(),
         new SmallCacheRule(),
@@ -325,6 +345,10 @@ internal sealed class NodeTelemetry : IAsyncDisposable
             Capacity = memory?.Capacity,
             EvictPrefixes = memory?.Budgets.EvictPrefixes ?? [],
             Victims = memory?.Victims ?? default,
+            Quotas = memory is { } node ? [.. node.Budgets.Quotas.Select((quota, i) => (quota, node.QuotaBytes[i]))] : [],
+            Limits = limits(),
+            UsedTokens = usedTokens(),
+            PollLargestFolder = largestFolder,
             LargestWrite = largestWrite,
             Backup = Backup,
         };

@@ -86,7 +86,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         {
             requester.Tell(request.Kind.Fail(content, failure));
         }
-        else if (request.IsWrite && queuedBytes > 0 && queuedBytes + request.Bytes > setup.Gateway.MaxQueuedBytes)
+        else if (request.IsWrite && queuedBytes > 0 && queuedBytes + request.Bytes > setup.Gateway.MaxQueuedBytesFor(request.Bytes))
         {
             requester.Tell(request.Kind.Fail(content, Busy));
         }

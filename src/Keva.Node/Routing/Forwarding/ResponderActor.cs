@@ -4,6 +4,7 @@ using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
+using Keva.Node.Group.State;
 using Keva.Node.Platform.Fitness;
 using Keva.Node.Remoting;
 using Keva.Node.Routing.Legacy;
@@ -107,7 +108,7 @@ internal sealed class ResponderActor(ForwardingSetup setup, IActorRef coordinato
             case DescribeReplica:
                 Context.Parent.Tell(new FindReplica(message.Group.Value, setup.Self), ReplyTo(requester));
                 break;
-            case var question and (AwaitTable or CountWatches or AskKeyUsage or ReadFeed):
+            case var question and (AwaitTable or CountWatches or AskKeyUsage or ReadFeed or AskUsage or SumFolders):
                 Context.Parent.Tell(question, ReplyTo(requester));
                 break;
             case AskSpaceStatus when replica is not null:

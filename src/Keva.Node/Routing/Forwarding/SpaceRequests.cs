@@ -4,6 +4,7 @@ using System.Text;
 using Google.Protobuf;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
+using Keva.Node.Group.State;
 using Keva.Node.Platform.Remoting.Codec;
 using Keva.Node.Routing.Legacy;
 using Keva.Raft;
@@ -90,6 +91,20 @@ internal static class SpaceRequests
             FeedCodec.Decode,
             (page, _) => FeedCodec.Encode(page),
             (_, wire, _) => FeedCodec.Decode(wire)),
+        RequestKind.Create<AskUsage, UsageReport>(
+            16,
+            Delivery.Stream,
+            _ => new(),
+            _ => AskUsage.Instance,
+            (report, _) => UsageCodec.Encode(report),
+            (_, wire, _) => UsageCodec.DecodeUsage(wire)),
+        RequestKind.Create<SumFolders, FolderSums>(
+            17,
+            Delivery.Stream,
+            sum => new() { FeedGroup = sum.Group, Keys = { Bytes(sum.Prefix) } },
+            wire => wire.Keys is [var prefix] ? new(wire.FeedGroup, prefix.Memory) : null,
+            (sums, _) => UsageCodec.Encode(sums),
+            (_, wire, _) => UsageCodec.DecodeFolders(wire)),
     ];
 
     private static readonly FrozenDictionary<uint, RequestKind> ByNumber = Kinds.ToFrozenDictionary(kind => kind.Number);

@@ -18,8 +18,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
     // A running watch outlasts an election, and a replica that hangs.
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
 
-    private static readonly KevaFailure TooMany = new(
-        KevaError.Busy, $"{KeyWatchActor.MostWatchers} clients watch this node already; watch another node.");
+    private static readonly KevaFailure TooMany = new(KevaError.Busy, "Too many clients watch this node already; watch another node.");
 
     private static readonly KevaFailure TooLarge = new(
         KevaError.Busy, "Too many changes wait on this node for a Raft group that lags behind; try again in a moment.");
@@ -30,6 +29,8 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
     private readonly List<SharedWatch> dirty = [];
     private long bytes;
 
+    public int MaxWatchers { get; init; } = KeyWatchActor.MostWatchers;
+
     /// <summary>The number of clients.</summary>
     public int Count => byChannel.Count;
 
@@ -37,7 +38,7 @@ internal sealed class SharedWatches(MergedGroups groups, TimeSpan leaderWait, lo
     {
         var replyTo = request.IsContinued ? null : sender;
         var watcher = new MergeWatcher(request.Watcher, now) { KnownRevision = request.Since, ReplyTo = replyTo };
-        if (Count >= KeyWatchActor.MostWatchers)
+        if (Count >= MaxWatchers)
         {
             watcher.ReplyTo?.Tell(new KeysWatched(null, TooMany));
             watcher.Channel.TryComplete();

@@ -29,7 +29,10 @@ internal sealed class WatchMergeActor : UntypedActor, IWithTimers
         this.setup = setup;
         mailbox = new MergeMailbox(Self, setup.Memory.Budgets.UnreadChangeBytes);
         groups = new MergedGroups(directory, (IInternalActorRef)Self, mailbox);
-        watches = new SharedWatches(groups, leaderWait, setup.Memory.Budgets.UnreadChangeBytes);
+        watches = new SharedWatches(groups, leaderWait, setup.Memory.Budgets.UnreadChangeBytes)
+        {
+            MaxWatchers = setup.Memory.Budgets.MaxWatchersOfGroup,
+        };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

@@ -10,6 +10,7 @@ internal sealed class RoundRequest
 {
     // Upper bounds for what the log needs besides keys and values.
     private const int BytesPerRequest = 256;
+    private const int BytesPerAuthor = 144;
     private const int BytesPerStep = 48;
 
     private readonly Action<WriteOutcome> answer;
@@ -29,7 +30,7 @@ internal sealed class RoundRequest
         Prefixes = steps.Count(Shares.IsPrefix);
         EndsSession = steps.Any(step => SpreadSessions.IsEndedBy(step, out _));
         Bytes = BytesPerRequest + Transaction.ContentBytes + Transaction.FirstKey.Length + Transaction.IdempotencyKey.Length
-            + (BytesPerStep * (steps.Length + Transaction.If.Length));
+            + (BytesPerStep * (steps.Length + Transaction.If.Length)) + (Transaction.Author is null ? 0 : BytesPerAuthor);
     }
 
     public ICommand Command { get; }

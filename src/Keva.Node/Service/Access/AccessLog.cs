@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Node.Service.Access;
@@ -19,6 +20,9 @@ internal static partial class AccessLog
 
     [LoggerMessage(3105, LogLevel.Information, "The holder of the lock '{Name}' with the fence {Fence} was revoked by {Revoker}")]
     public static partial void HolderRevoked(ILogger logger, string name, long fence, string revoker);
+
+    [LoggerMessage(3106, LogLevel.Information, "{Method} {Route} from {Address} was refused: {Reason}. This is logged once a minute")]
+    public static partial void Refused(ILogger logger, string method, string route, IPAddress address, string reason);
 
     [LoggerMessage(3120, LogLevel.Information, "{Count} keys {Range} were deleted by {Token}, at revision {Revision}")]
     public static partial void KeysDeleted(ILogger logger, long count, string range, string token, long revision);

@@ -36,6 +36,11 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
             ? Task.FromResult(KeyWatch.Refused(refusal))
             : store.WatchAsync(prefix, since, cancellation);
 
+    Task<KeyWatch> IKeyValueStore.WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
+        MissingRight.ForKey(token, key.Span, isWrite: false) is { } refusal
+            ? Task.FromResult(KeyWatch.Refused(refusal))
+            : store.WatchKeyAsync(key, since, cancellation);
+
     Task<MergedWatch> IKeyValueStore.WatchGroupsAsync(ReadOnlyMemory<byte> prefix, WatchCursor? since, CancellationToken cancellation) =>
         AuthorizePrefix(prefix.Span) is { } failure
             ? Task.FromResult(MergedWatch.Refused(failure))
@@ -61,7 +66,8 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
             }
         }
 
-        return store.TransactAsync(DeletionLog.Covers(transaction) ? transaction with { Caller = token.Name } : transaction, routing);
+        var needsName = !transaction.IdempotencyKey.IsEmpty || DeletionLog.Covers(transaction);
+        return store.TransactAsync(needsName ? transaction with { Caller = token.Name } : transaction, routing);
     }
 
     private static Task<WriteOutcome> Refuse(KevaFailure failure) => Task.FromResult(WriteOutcome.Failed(failure));

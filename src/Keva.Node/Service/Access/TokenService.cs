@@ -47,7 +47,8 @@ internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry,
         TokenRequest wanted, TimeSpan? timeToLive, AccessToken? creator, string? shown)
     {
         var isOperator = registry.IsOperatorSecret(shown);
-        if ((ValidateRequest(wanted) ?? ValidateCreator(creator, wanted) ?? ValidateSecret(wanted.Token, isOperator)) is { } refusal)
+        if ((ValidateRequest(wanted) ?? ValidateCreator(creator, wanted) ?? ValidateSecret(wanted.Token, isOperator)
+            ?? ValidateVersion(wanted.Allow)) is { } refusal)
         {
             return (null, refusal);
         }
@@ -162,13 +163,20 @@ internal sealed class TokenService(IKeyValueStore store, TokenRegistry registry,
             .Where(member => member.Status != MemberStatus.Joining && member.Capabilities?.HasFlag(NodeAbilities.AnonymousRights) != true)
             .Select(member => member.Name)
             .ToArray();
-        return rights is [] || unable is [] ? null : new KevaFailure(
+        return rights is [] || unable is [] ? ValidateVersion(rights) : new KevaFailure(
             KevaError.UpgradeNeeded,
             $"Nodes of older releases refuse all requests without a token: {string.Join(", ", unable)} must run the present release, and "
             + "answer. Nothing was done.");
     }
 
     private static KevaFailure Invalid(string message) => new(KevaError.BadRequest, message);
+
+    private KevaFailure? ValidateVersion(IEnumerable<string> rights) =>
+        rights.Contains(AccessRights.Observe, StringComparer.Ordinal) && store.View.CommandVersion < CommandVersions.Authors
+            ? new KevaFailure(
+                KevaError.UpgradeNeeded,
+                "Older releases do not know the right 'observe'. Run keva cluster upgrade first, or give 'operate'. Nothing was done.")
+            : null;
 
     // The operator's secret works once. So its owner saves a token first, and then a lost answer locks nobody out.
     private KevaFailure? ValidateSecret(string? chosen, bool isOperator) =>

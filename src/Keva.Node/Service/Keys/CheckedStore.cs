@@ -20,6 +20,9 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
 
     public RevokedSessions? Revoked { get; init; }
 
+    /// <summary>Whether all members can read a command that names its author.</summary>
+    public Func<bool> NamesAuthors { get; init; } = static () => false;
+
     public ClusterView View => store.View;
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
@@ -33,6 +36,11 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
         if (rules.CheckTransaction(transaction) is { } failure)
         {
             return RefuseAsync(failure);
+        }
+
+        if (!transaction.IdempotencyKey.IsEmpty && NamesAuthors())
+        {
+            transaction = transaction with { Author = transaction.Caller ?? "" };
         }
 
         var write = Revoked is not null && RevokedSessions.MayRefuse(transaction)

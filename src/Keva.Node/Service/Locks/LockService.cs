@@ -24,6 +24,7 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
     // A session further back in the queue reads the queue again each time this many sessions have left.
     private const int EntriesPerRead = 32;
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
 
     private static readonly KevaFailure Taken = new(KevaError.Locked, "Another session holds the lock.");
@@ -160,28 +161,44 @@ internal sealed class LockService(IKeyValueStore store, WriteRouting routing, Re
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation, requests.Stopping);
         try
         {
-            // The node's own store answers at once. Waiting for it with a token would need the thread pool, which the simulator lacks.
-            using var watch = await store.WatchAsync(queue, revision, CancellationToken.None);
-            if (watch.Error is not null || HasGone(entry.Key, watch.Missed))
+            while (true)
             {
-                return false;
-            }
+                // The node's own store answers at once. Waiting for it with a token would need the thread pool, which the simulator lacks.
+                using var watch = await store.WatchAsync(queue, revision, CancellationToken.None);
+                if (watch.Error is not { Error: KevaError.Busy })
+                {
+                    return watch.Error is null && await FollowAsync(queue, entry, watch, either.Token);
+                }
 
-            watch.ClearMissed();
-            byte[]? ahead;
-            do
-            {
-                (var isFirst, ahead) = await FindAheadAsync(queue, entry);
-                if (isFirst)
+                // The node has no watch left for this client. Giving up at once would make the client ask again without a pause.
+                await Task.Delay(PollInterval, clock, either.Token);
+                if ((await FindAheadAsync(queue, entry)).IsFirst)
                 {
                     return true;
                 }
             }
-            while (await StaysAsync(entry, ahead, watch, either.Token));
         }
         catch (OperationCanceledException)
         {
             // The wait has timed out, the client has disconnected, or the node is stopping.
+        }
+
+        return false;
+    }
+
+    private async Task<bool> FollowAsync(ReadOnlyMemory<byte> queue, KeyValueRecord entry, KeyWatch watch, CancellationToken cancellation)
+    {
+        var stays = !HasGone(entry.Key, watch.Missed);
+        watch.ClearMissed();
+        while (stays)
+        {
+            var (isFirst, ahead) = await FindAheadAsync(queue, entry);
+            if (isFirst)
+            {
+                return true;
+            }
+
+            stays = await StaysAsync(entry, ahead, watch, cancellation);
         }
 
         return false;

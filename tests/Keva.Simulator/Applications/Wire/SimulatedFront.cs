@@ -5,6 +5,7 @@ using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Platform.Security;
+using Keva.Node.Platform.Usage;
 using Keva.Node.Service;
 using Keva.Node.Service.Access;
 using Keva.Simulator.Actors;
@@ -33,7 +34,8 @@ internal sealed class SimulatedFront
         application = new KevaHttpApplication(
             new HttpRouter(options, services, [spread.Route], cluster.Logger, guard),
             new(services.Keys, () => closing.IsCancellationRequested),
-            new(settings.Http.MaxQueuedBytes),
+            services.Usage,
+            services.Usage.Callers.Share(Resource.RequestBytes, settings.Http.MaxQueuedBytes, reserve: 0),
             new(settings.Http.MaxQueuedBytes),
             metrics: null,
             new RequestsUnderWay(),

@@ -4,6 +4,8 @@ using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Usage;
+using Keva.Node.Service.Usage;
 using Keva.Tests.Fuzzing.Engine;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -68,9 +70,10 @@ internal static class RequestBodyTargets
         var hasLength = (input[0] & 1) == 0;
         var ending = (Ending)((input[0] >> 1) % 3);
         var body = input[ScriptBytes..];
-        var quota = new ByteQuota(QuotaBytes);
+        var usage = new NodeUsage(TimeProvider.System);
+        var quota = usage.Callers.Share(Resource.RequestBytes, QuotaBytes, reserve: 0);
         var reader = new ScriptedPipeReader(body, chunkBytes: 1 + input[1] * 13, ending);
-        var exchange = new HttpExchange(quota, new BodySender(1000), new RequestsUnderWay());
+        var exchange = new HttpExchange(usage, quota, new BodySender(1000), new RequestsUnderWay());
         exchange.Begin(Features(reader, hasLength ? body.Length : null));
         BodyOutcome outcome;
         using (meter.Measure())

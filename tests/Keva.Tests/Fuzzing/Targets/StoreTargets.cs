@@ -32,7 +32,7 @@ internal static class StoreTargets
             [
                 "CommandCodec.TryReadEnvelope", "CommandCodec.TryReadSet", "CommandCodec.TryReadDelete", "CommandCodec.TryReadTransaction",
                 "CommandCodec.TryReadEndDue", "TransactionCodec.TryRead", "CommandCodec.IsWellFormed", "CommandCodec.ReadRanges",
-                "RangeTransactionCodec.Read", "CommandCodec.ReadAdvance",
+                "RangeTransactionCodec.Read", "CommandCodec.ReadAdvance", "CommandTrailer.Read",
             ],
             Tries = 20_000,
         },
@@ -104,6 +104,8 @@ internal static class StoreTargets
         Transaction.Of(TransactionStep.CreateSpace("a/"u8.ToArray(), "c"u8.ToArray())).Encode(new ProposalOrigin(5, 5)),
         new Transaction([], [TransactionStep.Set("n"u8.ToArray(), "-7"u8.ToArray()), TransactionStep.Increment("n"u8.ToArray(), 1)], [])
             .Encode(new ProposalOrigin(5, 6)),
+        (Transaction.Of(TransactionStep.Delete("a"u8.ToArray())) with { IdempotencyKey = "i"u8.ToArray(), Time = 5, Author = "shop" })
+            .Encode(new ProposalOrigin(5, 7)),
         new EndDueCommand(5).Encode(default),
         new AdvanceCommand(500).Encode(default),
         new RangeTransaction(

@@ -48,7 +48,8 @@ public sealed class ReferenceTests
         var properties = Sections
             .SelectMany(section => section.Value.GetProperties(BindingFlags.Public | BindingFlags.Instance), (section, property) =>
                 $"{section.Key}.{KebabCase(property.Name)}")
-            .Append("cluster.name");
+            .Append("cluster.name")
+            .Append("store.quotas");
         Assert.Equal(properties.Order(StringComparer.Ordinal), Defaults().Keys.Order(StringComparer.Ordinal));
     }
 
@@ -143,8 +144,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 25 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 4 paths, 3 lists.
-        Assert.Equal(Defaults().Count - 25, checkedRanges);
+        // The 26 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 4 paths, 4 lists.
+        Assert.Equal(Defaults().Count - 26, checkedRanges);
     }
 
     [Fact]

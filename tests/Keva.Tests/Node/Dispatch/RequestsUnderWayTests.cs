@@ -1,5 +1,7 @@
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Usage;
+using Keva.Node.Service.Usage;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -32,7 +34,9 @@ public sealed class RequestsUnderWayTests
     public void Streaming_responses_do_not_count_as_requests_in_flight()
     {
         var requests = new RequestsUnderWay();
-        var exchanges = Enumerable.Range(0, 10).Select(_ => new HttpExchange(new ByteQuota(1000), new BodySender(1000), requests))
+        var usage = new NodeUsage(TimeProvider.System);
+        var quota = usage.Callers.Share(Resource.RequestBytes, 1000, reserve: 0);
+        var exchanges = Enumerable.Range(0, 10).Select(_ => new HttpExchange(usage, quota, new BodySender(1000), requests))
             .ToArray();
         foreach (var exchange in exchanges)
         {

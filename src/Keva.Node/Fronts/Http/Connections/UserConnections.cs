@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Keva.Node.Base.Network;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Usage;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -11,9 +12,9 @@ using Microsoft.Extensions.Logging;
 namespace Keva.Node.Fronts.Http.Connections;
 
 /// <summary>
-/// Accepts connections from users up to a limit, and closes all further connections at once. The process has a limited number of file
-/// descriptors, and some of them are reserved for the node itself. Without this reserve, users could take all descriptors, and the node
-/// could not connect to other nodes. The node would also keep trying, and failing, to accept the next incoming connection.
+/// Accepts connections from users up to a limit and a reserve (see <see cref="UserConnection"/>), and closes all further connections at
+/// once. The process has a limited number of file descriptors, and some of them are kept for the node itself. Otherwise users could take
+/// all descriptors, and the node could not connect to other nodes. It would also keep trying, and failing, to accept the next connection.
 /// </summary>
 internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
 {
@@ -29,6 +30,13 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// </summary>
     private const int MinConnections = 3;
 
+    private const int MinReserve = 4;
+    private const int MaxReserve = 256;
+
+    // Each connection needs memory, so a small node has a small reserve.
+    private const int ConnectionsPerReserved = 16;
+    private const int ReservedPerOperator = 8;
+
     private const int MaxUnexaminedBytes = 16 * 1024;
 
     /// <summary>
@@ -43,6 +51,8 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     private readonly int maxConnections;
     private readonly int? fileLimit;
     private readonly string limitReason;
+    private readonly Callers callers;
+    private int reserve;
     private int firstReservedFile = int.MaxValue;
     private readonly TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool areClosing;
@@ -52,8 +62,11 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
     /// <param name="fileLimit">The maximum number of files that the process may have open; null if there is no limit.</param>
     /// <param name="loggers">Creates the logger that periodically reports refused connections.</param>
     /// <param name="metrics">Counts refused connections; null for no metrics.</param>
-    public UserConnections(int maxConnections, int? fileLimit, ILoggerFactory loggers, RequestMetrics? metrics = null)
+    public UserConnections(int maxConnections, int? fileLimit, Callers callers, ILoggerFactory loggers, RequestMetrics? metrics = null)
     {
+        reserve = ReserveFor(maxConnections);
+        Limit = callers.Share(Resource.Connections, maxConnections, reserve);
+        this.callers = callers;
         this.maxConnections = maxConnections;
         this.fileLimit = fileLimit;
         this.metrics = metrics;
@@ -77,6 +90,9 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
             options, loggers.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets"));
     }
 
+    /// <summary>Counts who holds the connections.</summary>
+    public SharedLimit Limit { get; }
+
     /// <summary>Whether the server has stopped accepting connections and is closing the open ones.</summary>
     public bool AreClosing => areClosing;
 
@@ -94,7 +110,9 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
         var left = Math.Max(limit - nextFile, 0);
         var reserved = Math.Min(MaxReservedFiles, (left + 1) / 2);
         firstReservedFile = limit - reserved;
-        return left - reserved < maxConnections ? left - reserved : null;
+        reserve = ReserveFor(Math.Min(maxConnections, left - reserved));
+        Limit.Limit = Math.Clamp(left - reserved - reserve, 1, maxConnections);
+        return Limit.Limit < maxConnections ? (int)Limit.Limit : null;
     }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
@@ -132,10 +150,18 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
         // descriptors are left.
         var file = fileLimit is null ? 0 : (int)socket.Handle;
         var users = Interlocked.Increment(ref open);
-        if (users <= maxConnections && (file < firstReservedFile || users <= MinConnections))
+        var left = Math.Min(maxConnections + reserve - users, users <= MinConnections ? int.MaxValue : firstReservedFile - 1 - file);
+        if (left >= 0)
         {
             socket.NoDelay = true;
-            return new UserConnection(contexts.Create(socket), this);
+            var place = left switch
+            {
+                _ when left >= reserve => ConnectionPlace.BelowLimit,
+                _ when left * ReservedPerOperator >= reserve => ConnectionPlace.Reserve,
+                _ => ConnectionPlace.LastOfReserve,
+            };
+            var address = callers.ForAddress((socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None);
+            return new UserConnection(contexts.Create(socket), this, place, address);
         }
 
         Interlocked.Decrement(ref open);
@@ -172,4 +198,6 @@ internal sealed class UserConnections : IConnectionListenerFactory, IDisposable
             await drained.Task.WaitAsync(DrainTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    private static int ReserveFor(int connections) => Math.Clamp(connections / ConnectionsPerReserved, MinReserve, MaxReserve);
 }

@@ -12,7 +12,7 @@ internal static class DashboardRoutes
     public static IReadOnlyList<HttpRoute> Create(
         DashboardFeed feed, IClusterEvents events, Func<KeyRange, Task<ListOutcome>> listKeys, IKeyValueService service) =>
     [
-        new(MemberCors.DashboardPath, RouteAccess.Operators, ("GET", new DashboardEndpoint(feed, events).HandleAsync)),
+        new(MemberCors.DashboardPath, RouteAccess.Observers, ("GET", new DashboardEndpoint(feed, events).HandleAsync)),
         new($"{MemberCors.DashboardPath}/keys", RouteAccess.Clients, ("GET", new KeyListEndpoint(listKeys, service).HandleAsync)),
     ];
 }

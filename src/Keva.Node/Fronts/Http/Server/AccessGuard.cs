@@ -226,7 +226,7 @@ internal sealed class AccessGuard(
         return refusal;
     }
 
-    private static KevaFailure? CheckRights(AccessToken token, RouteAccess access)
+    private KevaFailure? CheckRights(AccessToken token, RouteAccess access)
     {
         var rights = token.Rights;
         return access switch
@@ -234,6 +234,8 @@ internal sealed class AccessGuard(
             RouteAccess.Clients or RouteAccess.Keys => MissingRight.ForClient(token),
             RouteAccess.Metrics => rights.MayReadMetrics ? null : MissingRight.Named(token, "metrics"),
             RouteAccess.Backups => rights.MayBackUp ? null : MissingRight.Named(token, "backup"),
+            RouteAccess.Tokens => null,
+            RouteAccess.Observers => rights.MayObserve ? null : MissingRight.ToObserve(token, services.View),
             RouteAccess.Operators => rights.MayOperate ? null : MissingRight.Named(token, "operate"),
             _ => rights.IsAdmin ? null : MissingRight.Named(token, "admin"),
         };

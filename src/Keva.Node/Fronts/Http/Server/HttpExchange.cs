@@ -5,9 +5,12 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Platform.Security;
+using Keva.Node.Platform.Usage;
 using Keva.Node.Service;
+using Keva.Node.Service.Usage;
 using Keva.Node.Telemetry.Tracing;
 using Keva.Raft;
 using Microsoft.AspNetCore.Connections;
@@ -26,14 +29,21 @@ namespace Keva.Node.Gateway.Http;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HttpExchange
 {
-    private readonly ByteQuota quota;
+    private readonly NodeUsage usage;
+    private readonly SharedLimit quota;
     private readonly BodySender sender;
     private readonly RequestsUnderWay requests;
     private readonly RequestMetrics? metrics;
     private IFeatureCollection features = null!;
     private IHttpRequestFeature request = null!;
     private IHttpResponseFeature response = null!;
+    private RequestMeter meter = null!;
+    private UserConnection? connection;
+
+    // What SetCaller has got, without the meter.
+    private Services? unmetered;
     private long reservedBytes;
+    private long bodyBytes;
     private MemberView? spaceLeader;
     private Activity? trace;
     private long startedAt;
@@ -47,8 +57,14 @@ public sealed class HttpExchange
     private NumberHeader entityTag = new(quoted: true);
 
     internal HttpExchange(
-        ByteQuota quota, BodySender sender, RequestsUnderWay requests, RequestMetrics? metrics = null, CancellationToken closing = default)
+        NodeUsage usage,
+        SharedLimit quota,
+        BodySender sender,
+        RequestsUnderWay requests,
+        RequestMetrics? metrics = null,
+        CancellationToken closing = default)
     {
+        this.usage = usage;
         Closing = closing;
         this.sender = sender;
         this.quota = quota;
@@ -135,6 +151,7 @@ public sealed class HttpExchange
         startedAt = Stopwatch.GetTimestamp();
         isAnswered = false;
         hasParts = false;
+        bodyBytes = 0;
         spaceLeader = null;
         isInFlight = true;
         requests.Begin();
@@ -143,6 +160,12 @@ public sealed class HttpExchange
         OnlyReads = false;
         metrics?.Started();
         this.features = features;
+        if (Number == 1)
+        {
+            meter = new RequestMeter(usage, ClientAddress);
+            (connection = features.Get<UserConnection>())?.OnRequest();
+        }
+
         request = features.GetRequiredFeature<IHttpRequestFeature>();
         trace = KevaActivity.HasListeners ? RequestTrace.Begin(request.Method, request.Headers) : null;
         response = features.GetRequiredFeature<IHttpResponseFeature>();
@@ -153,10 +176,18 @@ public sealed class HttpExchange
     /// <summary>Records who sent the request, and the services with that sender's rights.</summary>
     internal void SetCaller(AccessToken? token, Services services, string? secret = null)
     {
-        Token = token;
-        Services = services;
+        if (!ReferenceEquals(token, Token) || !ReferenceEquals(services, unmetered))
+        {
+            meter.Identify(token);
+            (Token, unmetered, Services) = (token, services, services.MeteredBy(meter));
+        }
+
         Secret = secret;
     }
+
+    /// <inheritdoc cref="UserConnection.AssignTo"/>
+    internal KevaFailure? AssignConnection() =>
+        connection?.AssignTo(meter.Caller, Token is { IsAnonymous: false, Rights.MayOperate: true });
 
     internal void End()
     {
@@ -178,12 +209,13 @@ public sealed class HttpExchange
     /// </summary>
     internal bool TryReserveBytes(long bytes)
     {
-        if (!quota.TryTake(bytes))
+        if (!quota.TryTake(meter.Caller, bytes))
         {
             return false;
         }
 
         reservedBytes += bytes;
+        bodyBytes += bytes;
         return true;
     }
 
@@ -191,6 +223,7 @@ public sealed class HttpExchange
     internal void CountPart(int status, bool onlyReads)
     {
         hasParts = true;
+        meter.Count(RequestMetrics.MethodLabel(Method), Route, status);
         metrics?.Answered(Method, Route, status, startedAt, onlyReads);
     }
 
@@ -198,13 +231,21 @@ public sealed class HttpExchange
     /// Counts the answer in the metrics, at most once per request. Call this before sending the answer, so that the metrics already include
     /// every answer that a client has received.
     /// </summary>
-    private void CountAnswer(int status)
+    private void CountAnswer(int status, long answerBytes = 0)
     {
         if (!isAnswered)
         {
             isAnswered = true;
+            var method = RequestMetrics.MethodLabel(Method);
+            meter.OnAnswered(method, Route, status, bodyBytes + answerBytes, Stopwatch.GetElapsedTime(startedAt));
+            if (connection is { IsOnProbation: true } && status != RequestMetrics.ClientGone)
+            {
+                CloseAfterAnswer();
+            }
+
             if (!hasParts)
             {
+                meter.Count(method, Route, status);
                 metrics?.Answered(Method, Route, status, startedAt, OnlyReads);
             }
 
@@ -252,7 +293,7 @@ public sealed class HttpExchange
     {
         if (reservedBytes > 0)
         {
-            quota.GiveBack(reservedBytes);
+            quota.GiveBack(meter.Caller, reservedBytes);
             reservedBytes = 0;
         }
     }
@@ -429,7 +470,7 @@ public sealed class HttpExchange
     private void SetHeaders(int status, StringValues contentType, long length)
     {
         ReleaseBytes();
-        CountAnswer(status);
+        CountAnswer(status, length);
         response.StatusCode = status;
         var headers = response.Headers;
         headers.ContentType = contentType;

@@ -31,7 +31,7 @@ internal sealed class HttpRouter
         this.services = services;
         this.guard = guard;
         var service = services.Keys;
-        storage = new StorageEndpoint(options, new KeyLongPoll(service, services.Clock));
+        storage = new StorageEndpoint(options, new KeyLongPoll(services.Clock));
         cluster = new ClusterGuard(service);
         members = new MemberOrigins(service);
         cors = new MemberCors(members);
@@ -128,7 +128,7 @@ internal sealed class HttpRouter
         if (guard is null)
         {
             exchange.SetCaller(token: null, services);
-            return ServeAsync(exchange, route, isKey);
+            return AuthorizeAsync(exchange, access, route, isKey);
         }
 
         return guard.CanDecide(exchange, access)
@@ -170,7 +170,7 @@ internal sealed class HttpRouter
 
     private ValueTask AuthorizeAsync(HttpExchange exchange, RouteAccess access, HttpRoute? route, bool isKey)
     {
-        if (guard!.Admit(exchange, access) is { } refusal)
+        if ((guard?.Admit(exchange, access) ?? (access == RouteAccess.Keys ? exchange.AssignConnection() : null)) is { } refusal)
         {
             BodyReader.LeaveUnread(exchange);
             return exchange.SendErrorAsync(refusal);

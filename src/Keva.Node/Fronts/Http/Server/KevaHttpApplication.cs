@@ -4,6 +4,8 @@ using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
+using Keva.Node.Platform.Usage;
+using Keva.Node.Service.Usage;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
@@ -16,7 +18,8 @@ namespace Keva.Node.Fronts.Http.Server;
 internal sealed class KevaHttpApplication(
     HttpRouter router,
     NodeHeaders nodeHeaders,
-    ByteQuota quota,
+    NodeUsage usage,
+    SharedLimit quota,
     BodySender sender,
     RequestMetrics? metrics,
     RequestsUnderWay requests,
@@ -29,8 +32,8 @@ internal sealed class KevaHttpApplication(
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
     {
         var exchange = contextFeatures is IHostContextContainer<HttpExchange> connection
-            ? connection.HostContext ??= new HttpExchange(quota, sender, requests, metrics, closing)
-            : new HttpExchange(quota, sender, requests, metrics, closing);
+            ? connection.HostContext ??= new HttpExchange(usage, quota, sender, requests, metrics, closing)
+            : new HttpExchange(usage, quota, sender, requests, metrics, closing);
         exchange.Begin(contextFeatures);
         return exchange;
     }

@@ -3,6 +3,7 @@ using Keva.Node.Base.Network;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Connections;
 using Keva.Node.Fronts.Http.Server;
+using Keva.Node.Platform.Usage;
 using Keva.Node.Service;
 using Keva.Node.Service.Locks;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -19,6 +20,8 @@ namespace Keva.Node.Gateway.Http;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KevaHttpServer : IAsyncDisposable
 {
+    private const long MaxReserveBytes = 4 << 20;
+
     private readonly KevaHttpOptions options;
     private readonly KestrelServerOptions kestrelOptions;
     private readonly KestrelServer kestrel;
@@ -50,7 +53,8 @@ public sealed class KevaHttpServer : IAsyncDisposable
         options.Validate();
         this.options = options;
         logger = loggerFactory.CreateLogger("Keva.Http");
-        connections = new UserConnections(options.Settings.MaxConnections, FileDescriptors.Limit, loggerFactory, metrics);
+        var callers = services.Usage.Callers;
+        connections = new UserConnections(options.Settings.MaxConnections, FileDescriptors.Limit, callers, loggerFactory, metrics);
         var tls = options.Certificates is { } certificates
             ? new UserTls(
                 certificates, (connection, reason) => connections.Refuse(connection.RemoteEndPoint, reason), () => services.View.SelfName)
@@ -60,10 +64,12 @@ public sealed class KevaHttpServer : IAsyncDisposable
         var router = new HttpRouter(options, services, moreRoutes ?? [], logger, guard);
         ServedRoutes = [.. router.ServedRoutes];
         locks = services.LockRequests;
-        RequestBytes = new ByteQuota(options.Settings.MaxQueuedBytes);
+        var maxQueuedBytes = options.Settings.MaxQueuedBytes;
+        RequestBytes = callers.Share(Resource.RequestBytes, maxQueuedBytes, Math.Min(maxQueuedBytes / 8, MaxReserveBytes));
         application = new KevaHttpApplication(
             router,
             new NodeHeaders(services.Keys, () => connections.AreClosing),
+            services.Usage,
             RequestBytes,
             new BodySender(options.UnreadAnswerBytes ?? options.Settings.MaxQueuedBytes),
             metrics,
@@ -81,7 +87,7 @@ public sealed class KevaHttpServer : IAsyncDisposable
     internal UserConnections Connections => connections;
 
     /// <summary>Limits the requests that are in memory.</summary>
-    internal ByteQuota RequestBytes { get; }
+    internal SharedLimit RequestBytes { get; }
 
     /// <summary>Binds the addresses and starts to serve requests.</summary>
     /// <exception cref="IOException">An address cannot be bound. The message names the address and the reason.</exception>

@@ -1,3 +1,4 @@
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Gateway.Http;
 using Microsoft.AspNetCore.Http;
@@ -68,6 +69,7 @@ internal sealed class MemberCors(MemberOrigins members)
         || path.SequenceEqual(WatchEndpoint.Path)
         || path.SequenceEqual(TransactionEndpoint.Path)
         || (path is KeysPath or LocksEndpoint.Path && method is "GET" or "OPTIONS")
+        || path is UsageEndpoint.Path or UsageEndpoint.FoldersPath or TokensEndpoint.OwnPath
         || path.SequenceEqual(SpacesPath)
         || path.SequenceEqual(SpreadPath)
         || (path.StartsWith(DashboardPath, StringComparison.Ordinal)

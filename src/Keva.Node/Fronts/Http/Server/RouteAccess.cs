@@ -34,4 +34,10 @@ public enum RouteAccess
 
     /// <summary>Tokens that may download backups.</summary>
     Backups,
+
+    /// <summary>Tokens that may see the cluster's state.</summary>
+    Observers,
+
+    /// <summary>Every valid token, whatever its rights.</summary>
+    Tokens,
 }

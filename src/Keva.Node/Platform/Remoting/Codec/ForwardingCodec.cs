@@ -1,4 +1,5 @@
 using Google.Protobuf.Collections;
+using Keva.Node.Platform.Memory;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
@@ -63,6 +64,7 @@ internal static class ForwardingCodec
             Fullest = message.Fullest?.Member.Value ?? 0,
             UsedBytes = message.Fullest?.Capacity.UsedBytes ?? 0,
             MaxBytes = message.Fullest?.Capacity.MaxBytes ?? 0,
+            QuotaPrefix = message.QuotaPrefix,
         };
         wire.Sessions.Capacity = wire.Sequences.Capacity = message.Proposals.Count;
         foreach (var id in message.Proposals)
@@ -86,6 +88,7 @@ internal static class ForwardingCodec
             "it gives a reason that this version does not know");
         var capacity = HealthCodec.DecodeCapacity(wire.UsedBytes, wire.MaxBytes, ref checks);
         checks.Require(capacity is not null || wire.Fullest == 0, "it names a member without a limit");
+        checks.Require(wire.QuotaPrefix.Length == 0 || Quota.IsValidPrefix(wire.QuotaPrefix), "it names a prefix that no quota can have");
         if (checks.Problem is not null)
         {
             return null;
@@ -100,6 +103,7 @@ internal static class ForwardingCodec
         return new ForwardRefused(term, proposedFor, ids, (ProposalRefusal)wire.Reason)
         {
             Fullest = capacity is { } known ? new MemberCapacity(new NodeId(wire.Fullest), known) : null,
+            QuotaPrefix = wire.QuotaPrefix,
         };
     }
 

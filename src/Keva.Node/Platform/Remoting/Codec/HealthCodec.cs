@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
+using Keva.Node.Platform.Memory;
 using Keva.Raft;
 using Keva.Raft.Messages;
 
@@ -33,6 +34,10 @@ internal static class HealthCodec
             ClockIsOff = message.IsClockOff,
             Groups = { message.Groups.Select(size => size.Group.Value) },
             GroupSizes = { message.Groups.Select(size => size.UsedBytes) },
+            QuotaPrefixes = { message.Quotas.Select(quota => quota.Prefix) },
+            QuotaMaxBytes = { message.Quotas.Select(quota => quota.Capacity.MaxBytes) },
+            QuotaUsedBytes = { message.Quotas.Select(quota => quota.Capacity.UsedBytes) },
+            QuotaGroupBytes = { message.Quotas.Select(quota => quota.GroupBytes) },
         };
         wire.OutOfReach.AddRange(message.OutOfReach.Select(id => id.Value));
         return wire;
@@ -55,6 +60,7 @@ internal static class HealthCodec
             EvictPrefixes = wire.EvictPrefixes,
             IsClockOff = wire.ClockIsOff,
             Groups = DecodeSizes(wire.Groups, wire.GroupSizes, ref checks),
+            Quotas = DecodeQuotas(wire, ref checks),
         };
     }
 
@@ -115,6 +121,20 @@ internal static class HealthCodec
     }
 
     private static bool IsSize(long bytes) => bytes is >= 0 and <= MaxSize;
+
+    private static ImmutableArray<QuotaReport> DecodeQuotas(Wire.ConditionReport wire, ref FieldChecks checks)
+    {
+        RepeatedField<long>[] sizes = [wire.QuotaMaxBytes, wire.QuotaUsedBytes, wire.QuotaGroupBytes];
+        checks.Require(sizes.All(list => list.Count == wire.QuotaPrefixes.Count), "its lists differ in length");
+        checks.Require(sizes.All(list => list.All(IsSize)), "a size is out of range");
+        checks.Require(
+            wire.QuotaPrefixes.Count <= Quota.MaxCount && wire.QuotaPrefixes.All(Quota.IsValidPrefix),
+            "it has quotas that no node can have");
+        return checks.Problem is null ? [.. wire.QuotaPrefixes.Select(ReportOf)] : [];
+
+        QuotaReport ReportOf(string prefix, int i) =>
+            new(prefix, new NodeCapacity(wire.QuotaUsedBytes[i], wire.QuotaMaxBytes[i]), wire.QuotaGroupBytes[i]);
+    }
 
     private static ImmutableArray<GroupSize> DecodeSizes(RepeatedField<uint> groups, RepeatedField<long> sizes, ref FieldChecks checks)
     {

@@ -85,7 +85,7 @@ public sealed class RequestMetrics
     }
 
     // Clients can send any text as the method. Unknown methods are counted together, so that the number of time series stays limited.
-    private static string MethodLabel(string method) => method switch
+    internal static string MethodLabel(string method) => method switch
     {
         "GET" => "GET",
         "PUT" => "PUT",

@@ -54,7 +54,7 @@ internal sealed class SmallCacheRule : IWarningRule
         return isTooSmall
             ? new Finding(
                 "Most of the keys that this node evicts were written less than five seconds before.",
-                "The cache has too little room. Delete keys that cannot be evicted, or give the nodes more memory.")
+                "The cache has too little room. Delete keys that cannot be evicted, raise its quota, or give the nodes more memory.")
             : null;
     }
 }

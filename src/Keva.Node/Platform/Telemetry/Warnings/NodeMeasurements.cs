@@ -7,6 +7,7 @@ using Keva.Node.Health;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Telemetry.Measuring;
+using Keva.Node.Platform.Usage;
 using Keva.Raft.Messages;
 using Keva.Store.Layouts;
 
@@ -84,6 +85,17 @@ internal sealed record NodeMeasurements(
 
     /// <inheritdoc cref="NodeMemory.Victims"/>
     public (long New, long Old) Victims { get; init; }
+
+    public IReadOnlyList<(Quota Quota, long UsedBytes)> Quotas { get; init; } = [];
+
+    /// <summary>The limits that the node's clients share.</summary>
+    public IReadOnlyList<LimitUse> Limits { get; init; } = [];
+
+    /// <summary>The tokens that expire, and that have sent requests to this node.</summary>
+    public IReadOnlyList<AccessToken> UsedTokens { get; init; } = [];
+
+    /// <summary>Returns null until the folders are counted. Counting reads all keys, so call this only for a warning.</summary>
+    public Func<FolderModel?> PollLargestFolder { get; init; } = static () => null;
 
     /// <summary>The size of the longest key together with the longest value.</summary>
     public long LargestWrite { get; init; }

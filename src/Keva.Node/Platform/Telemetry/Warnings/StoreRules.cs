@@ -11,10 +11,10 @@ namespace Keva.Node.Platform.Telemetry.Warnings;
 /// <summary>Warns before the node's data reaches its limit.</summary>
 internal sealed class FillingStoreRule : IWarningRule
 {
-    private const double Threshold = 0.8;
+    public const double Threshold = 0.8;
 
     // Eviction keeps a healthy cache just below nine tenths of the limit.
-    private const double ThresholdWithEviction = 0.96;
+    public const double ThresholdWithEviction = 0.96;
 
     public string Code => "store_almost_full";
 
@@ -22,7 +22,8 @@ internal sealed class FillingStoreRule : IWarningRule
     {
         var share = measurements.EvictPrefixes.All(EvictPrefixCheck.IsSuspect) ? Threshold : ThresholdWithEviction;
         return measurements.Capacity is { } capacity && capacity.BytesAbove(share) >= 0 && !FullStoreRule.IsFull(measurements)
-            ? new Finding($"{FullStoreRule.Describe(capacity)} At the limit, the cluster refuses writes that add data.", FullStoreRule.Hint)
+            ? new Finding(
+                $"{FullStoreRule.Describe(measurements)} At the limit, the cluster refuses writes that add data.", FullStoreRule.Hint)
             : null;
     }
 }
@@ -38,14 +39,21 @@ internal sealed class FullStoreRule : IWarningRule
     public static bool IsFull(NodeMeasurements measurements) =>
         measurements.Capacity is { } capacity && StoreLimit.IsReached(capacity.UsedBytes, capacity.MaxBytes, measurements.LargestWrite);
 
-    public static string Describe(NodeCapacity capacity) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"This node's data takes {SizeText.Format(capacity.UsedBytes)}, "
-        + $"which is {100 * capacity.UsedBytes / capacity.MaxBytes} % of its limit of {SizeText.Format(capacity.MaxBytes)}.");
+    public static string Describe(NodeMeasurements measurements)
+    {
+        var (used, max) = measurements.Capacity!.Value;
+        var culprit = measurements.PollLargestFolder() is { } folder
+            ? $" The largest folder is '{PrintableText.Sanitize(folder.Prefix)}', with {SizeText.Format(folder.Bytes)}."
+            : "";
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"This node's data takes {SizeText.Format(used)}, "
+            + $"which is {100 * used / max} % of its limit of {SizeText.Format(max)}.{culprit}");
+    }
 
     public Finding? Evaluate(NodeMeasurements measurements) => IsFull(measurements)
         ? new Finding(
-            $"{Describe(measurements.Capacity!.Value)} If this node votes, writes that add data get 507 store_full. "
+            $"{Describe(measurements)} If this node votes, writes that add data get 507 store_full. "
             + "Reads, deletes and locks still work.",
             Hint)
         : null;

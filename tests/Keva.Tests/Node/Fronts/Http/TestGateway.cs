@@ -6,6 +6,7 @@ using Keva.Node.Gateway.Http;
 using Keva.Node.Service;
 using Keva.Node.Service.Keys;
 using Keva.Node.Service.Locks;
+using Keva.Node.Service.Usage;
 using Microsoft.Extensions.Logging;
 
 namespace Keva.Tests.Node.Fronts.Http;
@@ -68,6 +69,7 @@ internal sealed class TestGateway : IAsyncDisposable
         Operations = null!,
         Rules = new RequestRules(maxKeyBytes: 4096, maxValueBytes: 1 << 20),
         LockRequests = new LockRequests(TimeProvider.System),
+        Usage = new NodeUsage(TimeProvider.System),
         Clock = TimeProvider.System,
     };
 

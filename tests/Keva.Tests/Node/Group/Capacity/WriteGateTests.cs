@@ -31,7 +31,7 @@ public sealed class WriteGateTests : IGatedLog
     {
         var budgets = new MemoryBudgets { MaxDataBytes = Limit, BookkeepingBytes = 2000, MaxLogBytes = MaxLogBytes };
         memory = new NodeMemory(budgets).Open(GroupId.Zero);
-        gate = new WriteGate(this, memory);
+        gate = new WriteGate(this, memory, new QuotaGate(new QuotaMonitor(new NodeId(1), memory), memory));
     }
 
     DiskCapacity IGatedLog.Disks => disks;
@@ -184,7 +184,7 @@ public sealed class WriteGateTests : IGatedLog
         outcomes.AddRange(submission.Proposals.Select(proposal => (proposal.Id.Sequence, default(ProposalRefusal?))));
     }
 
-    void IGatedLog.Refuse(Submission submission, ProposalRefusal reason) =>
+    void IGatedLog.Refuse(Submission submission, ProposalRefusal reason, QuotaRefusal? quota) =>
         outcomes.AddRange(submission.Proposals.Select(proposal => (proposal.Id.Sequence, (ProposalRefusal?)reason)));
 
     void IGatedLog.Measure(MeasureWrites request) => asked = request;

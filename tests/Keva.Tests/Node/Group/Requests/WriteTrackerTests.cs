@@ -47,6 +47,23 @@ public sealed class WriteTrackerTests
     }
 
     [Fact]
+    public void A_small_write_overtakes_waiting_large_ones_and_the_numbers_still_rise()
+    {
+        var roomy = new WriteTracker<string>(new GatewayOptions(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(3), 64 << 20, Session));
+        roomy.OnLeadership(new Leadership(new Term(1), Leader), true);
+        Array.ForEach(["first", "second", "third"], client => roomy.Add(Set(size: 1 << 20), client, Start));
+        roomy.Add(Set(), "renewal", Start);
+
+        var early = roomy.TakeProposals(Start)!.Value.Proposals.Select(proposal => proposal.Id.Sequence).ToArray();
+        var answered = roomy.OnApplied(At(10, 1), [.. early.Select(number => Applied(number))]).Select(answer => answer.Client);
+        var late = Assert.Single(roomy.TakeProposals(Start)!.Value.Proposals);
+
+        Assert.Equal(["first", "second", "renewal"], answered);
+        Assert.InRange(late.Id.Sequence, early.Max() + 1, ulong.MaxValue);
+        Assert.Equal("third", Assert.Single(roomy.OnApplied(At(11, 1), [Applied(late.Id.Sequence)])).Client);
+    }
+
+    [Fact]
     public void A_write_is_answered_with_its_revision_once_it_is_applied()
     {
         Lead(Leader, 1);

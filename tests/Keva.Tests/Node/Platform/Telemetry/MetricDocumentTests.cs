@@ -9,6 +9,7 @@ using Keva.Node.Platform.Memory;
 using Keva.Node.Platform.Telemetry;
 using Keva.Node.Platform.Telemetry.Prometheus;
 using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Node.Platform.Usage;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Tests.Node.Fronts.Http;
@@ -171,6 +172,7 @@ public sealed partial class MetricDocumentTests : IDisposable
             TimeProvider.System,
             NullLogger.Instance);
         telemetry.Observe(new NodeMemory(MemoryBudgets.Unlimited), new WatchBacklog(maxBytes: 1), largestWriteBytes: 1);
+        telemetry.Observe(new Callers(), () => [], () => null);
         listener.Start();
         lock (instruments)
         {

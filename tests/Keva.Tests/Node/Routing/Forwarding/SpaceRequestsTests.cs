@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Gateway;
 using Keva.Node.Group.Feeds;
+using Keva.Node.Group.State;
 using Keva.Node.Routing;
 using Keva.Node.Routing.Forwarding;
 using Keva.Node.Routing.Legacy;
@@ -39,6 +40,8 @@ public sealed class SpaceRequestsTests
         new CountWatches(Bytes("a/")),
         new ReadFeed(3, After: null),
         new ReadFeed(0, new FeedPosition(9, 2)),
+        AskUsage.Instance,
+        new SumFolders(3, Bytes("a/")),
     ];
 
     internal static readonly object[] Answers =
@@ -52,6 +55,8 @@ public sealed class SpaceRequestsTests
         new SpaceSnapshotChunk(null, new CheckpointChunk(2, [Saved("a"), Saved("b")], IsLast: true)),
         new WatchPage(null, [new KeyChange(KeyChangeKind.Set, 4, Record("a")), new KeyChange(KeyChangeKind.Deleted, 5, Record("b"))], 4),
         new FeedPage(FeedState.Live, ChangeTargets.SampleChanges(), FeedPosition.After(9), new FeedHead(9, 2, 8, 7)),
+        new UsageReport(new([new("shop", null, 3)], [new("a/1", "a/", 3)], [], [new("watches", "n", 9, null, 0)], [], [])),
+        new FolderSums(new(2, 200, [new("a/", 1, 100)], More: false, [])),
     ];
 
     public static TheoryData<int> Numbers => [.. Enumerable.Range(0, Requests.Length)];

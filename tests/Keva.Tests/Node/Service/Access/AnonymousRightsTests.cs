@@ -78,7 +78,7 @@ public sealed class AnonymousRightsTests : IAsyncLifetime
     [InlineData("GET", "/v1/storage/watch", "read:*")]
     [InlineData("GET", "/v1/dashboard/keys", "read:*")]
     [InlineData("POST", "/v1/locks/other", "write:other")]
-    [InlineData("GET", "/v1/members", "operate")]
+    [InlineData("GET", "/v1/members", "observe")]
     [InlineData("GET", "/metrics", "metrics")]
     [InlineData("GET", "/v1/backup", "backup")]
     [InlineData("GET", "/v1/tokens", "admin")]

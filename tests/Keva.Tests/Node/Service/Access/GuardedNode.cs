@@ -13,6 +13,7 @@ public sealed class GuardedNode : IAsyncLifetime
     private static readonly (string Name, string[] Allow)[] Kinds =
     [
         ("operator", ["operate"]),
+        ("observer", ["observe"]),
         ("scraper", ["metrics"]),
         ("archiver", ["backup"]),
         ("reader", ["read:app/*"]),

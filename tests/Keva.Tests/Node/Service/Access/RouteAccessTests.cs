@@ -5,8 +5,9 @@ namespace Keva.Tests.Node.Service.Access;
 /// <summary>Which tokens may use which routes. A route that is missing from the table fails the first test.</summary>
 public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNode>
 {
-    private static readonly string[] Everybody = ["", "admin", "operator", "scraper", "archiver", "reader", "writer"];
-    private static readonly string[] Clients = ["admin", "operator", "archiver", "reader", "writer"];
+    private static readonly string[] Everybody = ["", "admin", "operator", "observer", "scraper", "archiver", "reader", "writer"];
+    private static readonly string[] Clients = ["admin", "operator", "observer", "archiver", "reader", "writer"];
+    private static readonly string[] Observers = ["admin", "operator", "observer"];
     private static readonly string[] Operators = ["admin", "operator"];
     private static readonly string[] Admins = ["admin"];
 
@@ -16,9 +17,9 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/dashboard/"] = Everybody,
         ["/health/live"] = Everybody,
         ["/health/ready"] = Everybody,
-        ["/metrics"] = ["admin", "operator", "scraper"],
+        ["/metrics"] = [.. Observers, "scraper"],
         ["/openapi.json"] = Everybody,
-        ["/v1/actors"] = Operators,
+        ["/v1/actors"] = Observers,
         ["/v1/backup"] = ["admin", "archiver"],
         ["/v1/backup/files"] = ["admin", "archiver"],
         ["/v1/backup/files/{name}"] = ["admin", "archiver"],
@@ -27,7 +28,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/cluster"] = Clients,
         ["/v1/cluster/ids"] = Clients,
         ["/v1/cluster/down"] = Operators,
-        ["/v1/cluster/events"] = Operators,
+        ["/v1/cluster/events"] = Observers,
         ["/v1/cluster/join"] = Operators,
         ["/v1/cluster/leave"] = Operators,
         ["/v1/cluster/remove"] = Operators,
@@ -35,18 +36,18 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/cluster/step-down"] = Operators,
         ["/v1/cluster/upgrade"] = Operators,
         ["/v1/replicas"] = Admins,
-        ["/v1/dashboard"] = Operators,
+        ["/v1/dashboard"] = Observers,
         ["/v1/dashboard/keys"] = Clients,
         ["/v1/event"] = Operators,
-        ["/v1/info"] = Operators,
+        ["/v1/info"] = Observers,
         ["/v1/keys"] = Admins,
         ["/v1/locks"] = Clients,
         ["/v1/locks/{name}"] = Clients,
-        ["/v1/members"] = Operators,
+        ["/v1/members"] = Observers,
         ["/v1/members/force-leave"] = Operators,
         ["/v1/monitor"] = Operators,
         ["/v1/query"] = Operators,
-        ["/v1/rtt"] = Operators,
+        ["/v1/rtt"] = Observers,
         ["/v1/sessions"] = Clients,
         ["/v1/sessions/{id}"] = Clients,
         ["/v1/restore"] = Admins,
@@ -61,9 +62,12 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/storage/batch"] = Clients,
         ["/v1/storage/txn"] = Clients,
         ["/v1/storage/watch"] = Clients,
+        ["/v1/storage/folders"] = Clients,
+        ["/v1/usage"] = Observers,
+        ["/v1/token"] = Everybody[1..],
         ["/v1/tokens"] = Admins,
         ["/v1/tokens/{name}"] = Admins,
-        ["/v1/warnings"] = Operators,
+        ["/v1/warnings"] = Observers,
     };
 
     [Fact]
@@ -126,6 +130,8 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     [InlineData("DELETE", "/v1/storage/keys?prefix=a", "")]
     [InlineData("GET", "/v1/dashboard/keys?prefix=app/", "reader writer")]
     [InlineData("GET", "/v1/dashboard/keys", "")]
+    [InlineData("GET", "/v1/storage/folders?prefix=app/", "reader writer")]
+    [InlineData("GET", "/v1/storage/folders", "operator observer")]
     [InlineData("GET", "/v1/storage/watch?prefix=app/", "reader writer")]
     [InlineData("GET", "/v1/storage/watch", "")]
     [InlineData("POST", "/", "writer", """{"cmd":"set","key":"app/x","val":"1"}""")]
@@ -142,7 +148,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     [InlineData("DELETE", "/v1/locks/other?session=00000000000000000000000000000001", "")]
     public async Task Every_route_to_a_key_requires_the_right_to_that_key(string method, string target, string allowed, string? body = null)
     {
-        foreach (var name in (string[])["reader", "writer", "operator", "archiver"])
+        foreach (var name in (string[])["reader", "writer", "operator", "observer", "archiver"])
         {
             using var response = await node.SendAsync(name, method, target, body ?? (method == "PUT" ? "value" : null));
 

@@ -3,10 +3,11 @@
 import { byId, element, keepChildren, setAttribute, setText } from './dom.js';
 import { crumbsOf, entriesOf, hashOf, idOf, parentOf, printable } from './folders.js';
 import { bytes, count, list, plural } from './format.js';
-import { listKeys, onNextChange } from './requests.js';
+import { listKeys, onNextChange, sumFolders } from './requests.js';
 
 const pageSize = 100;
 const refreshInterval = 1000; // the list reloads at most once per interval, however often keys change
+const sumInterval = 10000; // adding up a folder reads all its keys
 
 export class KeyList {
   #origin;
@@ -18,6 +19,7 @@ export class KeyList {
   #entries = [];
   #selected = null; // an entry's id
   #reads = 0;
+  #sums = { prefix: null, dueAt: 0, byFolder: new Map() };
   #stopWatching = () => {};
 
   /**
@@ -80,6 +82,7 @@ export class KeyList {
       const page = await listKeys(this.#origin(), this.#prefix, this.#pages.at(-1), pageSize, byId('as-folders').checked);
       if (read === this.#reads) {
         this.#showPage(page);
+        this.#sumFolders();
         this.#afterPause(() => (page.skipped ? this.#refresh() : this.#watch(page.revision)));
       }
     } catch (failure) {
@@ -89,6 +92,23 @@ export class KeyList {
           this.#afterPause(() => this.#refresh());
         }
       }
+    }
+  }
+
+  /** Without the sizes, as from an older release, the list is still right. */
+  async #sumFolders() {
+    const isKnown = this.#sums.prefix === this.#prefix;
+    if ((isKnown && performance.now() < this.#sums.dueAt) || !this.#entries.some((entry) => entry.isFolder)) {
+      return;
+    }
+
+    const sums = { prefix: this.#prefix, dueAt: Infinity, byFolder: isKnown ? this.#sums.byFolder : new Map() };
+    this.#sums = sums;
+    const answer = await sumFolders(this.#origin(), sums.prefix).catch(() => null);
+    sums.dueAt = performance.now() + sumInterval;
+    sums.byFolder = new Map(answer?.missing.length === 0 ? answer.folders.map((folder) => [folder.prefix, folder]) : []);
+    if (sums.prefix === this.#prefix && this.#entries.length > 0) {
+      this.#showEntries(this.#entries, '');
     }
   }
 
@@ -174,7 +194,7 @@ export class KeyList {
     if (entries.length === 0) {
       byId('key-list').replaceChildren(element('p', { class: 'empty', 'data-key': '' }, emptyText));
     } else {
-      keepChildren(byId('key-list'), entries, ({ id }) => id, createRow, updateRow);
+      keepChildren(byId('key-list'), entries, ({ id }) => id, createRow, (row, entry) => updateRow(row, entry, this.#sums.byFolder.get(entry.key)));
     }
 
     this.#markSelected();
@@ -205,9 +225,10 @@ function createRow() {
   return element('div', { role: 'option', id: `key-${rowNumber++}` }, element('span', { class: 'key-text' }), element('span', { class: 'quiet number' }));
 }
 
-function updateRow(row, { key, name, isFolder, size }) {
+function updateRow(row, { key, name, isFolder, size }, sum) {
+  const folderText = sum ? `${plural(sum.keys, 'key', 'keys')}, ${bytes(sum.bytes)}` : 'folder';
   setAttribute(row, 'class', isFolder ? 'folder' : null);
   setText(row.firstElementChild, name === '' ? '(this folder\'s own key)' : name);
   setAttribute(row.firstElementChild, 'title', printable(key));
-  setText(row.lastElementChild, isFolder ? 'folder' : bytes(size));
+  setText(row.lastElementChild, isFolder ? folderText : bytes(size));
 }

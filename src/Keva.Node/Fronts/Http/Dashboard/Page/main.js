@@ -15,6 +15,7 @@ import { refreshLocks } from './locks.js';
 import { listSpaces, readLayout } from './requests.js';
 import { Ring } from './ring.js';
 import { showDisks, showMembers, showShares, showSpaces } from './tables.js';
+import { refreshUsage } from './usage.js';
 import { verdictOf } from './verdict.js';
 
 const allowed = document.querySelector('meta[name=keva-members]').content.split(' ').filter((origin) => origin !== '');
@@ -31,7 +32,7 @@ const latency = new Chart(byId('latency'), [
   { name: 'reads', className: 'first', value: (point) => point.readLatency, note: (point) => noteOnMedian(point.readMedian) },
   { name: 'writes', className: 'second', value: (point) => point.writeLatency, note: (point) => noteOnMedian(point.writeMedian) },
 ], milliseconds, shortMilliseconds);
-const views = ['overview', 'keys', 'locks'];
+const views = ['overview', 'keys', 'locks', 'usage'];
 const currentOrigin = () => connections.primary?.origin ?? location.origin;
 const browser = new KeyBrowser(currentOrigin);
 const secondsBetweenSpaces = 5;
@@ -131,7 +132,7 @@ function showSilence() {
   setAttribute(byId('source'), 'data-level', 'bad');
   if (refusal() !== null) {
     setText(byId('source-text'), hasToken() ? 'not allowed' : 'no token');
-    showVerdict({ level: 'wait', headline: 'This page may not see the cluster', summary: `${refusal()} The overview needs one with the right 'operate'.`, problems: [] });
+    showVerdict({ level: 'wait', headline: 'This page may not see the cluster', summary: `${refusal()} The overview needs one with the right 'observe' or 'operate'.`, problems: [] });
     return;
   }
 
@@ -196,6 +197,7 @@ function showView() {
   }
 
   refreshLocks(currentOrigin());
+  refreshUsage(currentOrigin());
   if (shown === 'keys' && !document.hidden) {
     browser.open(prefixOf(location.hash));
   } else {
@@ -210,6 +212,7 @@ function onSecond() {
 
   connections.tick();
   refreshLocks(currentOrigin());
+  refreshUsage(currentOrigin());
   const now = Date.now();
   history.add(now, connections.pictures);
   traffic.show(history.points, events.marks, now);

@@ -1,7 +1,7 @@
 // Reads job queues and their dead letters, and retries or deletes a dead letter. docs/HTTP.md describes the keys of a queue.
 
 import { idOf } from './folders.js';
-import { listFolders, listPage, readKey, RequestFailed, transact } from './requests.js';
+import { listFolders, listPage, readKey, readRights, RequestFailed, transact } from './requests.js';
 
 const root = 'queue/';
 const maxQueues = 25;
@@ -9,7 +9,7 @@ const maxDelayed = 1000;
 const maxLetters = 25;
 
 export async function readQueues(origin) {
-  const { prefixes = [], more } = await listFolders(origin, root, maxQueues);
+  const { prefixes = [], more } = await findQueues(origin);
   const rows = [];
   for (const prefix of prefixes) {
     const queue = await countJobs(origin, prefix);
@@ -19,6 +19,21 @@ export async function readQueues(origin) {
   }
 
   return { rows, hasMore: more };
+}
+
+/** A token that may not list all queues names its own queues in its rights. */
+async function findQueues(origin) {
+  try {
+    return await listFolders(origin, root, maxQueues);
+  } catch (failure) {
+    const rights = failure.code === 'forbidden' ? await readRights(origin).catch(() => []) : [];
+    const prefixes = [...new Set(rights.flatMap((right) => /^(?:read|write):(queue\/[^/]+\/)\*$/.exec(right)?.[1] ?? []))].sort();
+    if (prefixes.length === 0) {
+      throw failure;
+    }
+
+    return { prefixes: prefixes.slice(0, maxQueues), more: prefixes.length > maxQueues };
+  }
 }
 
 /** The first dead letters of each queue that has any. */

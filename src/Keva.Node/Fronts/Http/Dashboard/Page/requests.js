@@ -55,6 +55,21 @@ export async function readLayout(origin) {
   return (await send(`${origin}/v1/spread`)).json();
 }
 
+/** Who uses the cluster. The answer takes a second. */
+export async function readUsage(origin) {
+  return (await send(`${origin}/v1/usage`)).json();
+}
+
+/** The keys and bytes of each folder below a prefix. The nodes read all these keys. */
+export async function sumFolders(origin, prefix) {
+  return (await send(`${origin}/v1/storage/folders?prefix=${encodeURIComponent(prefix)}`)).json();
+}
+
+/** The rights of the page's token. */
+export async function readRights(origin) {
+  return (await (await send(`${origin}/v1/token`)).json()).allow;
+}
+
 /** The first page of the locks. */
 export async function listLocks(origin) {
   return (await send(`${origin}/v1/locks`)).json();

@@ -27,7 +27,12 @@ export function verdictOf(cluster, leaderlessMs, unreached) {
 
   problems.sort((one, other) => Number(other.level === 'bad') - Number(one.level === 'bad'));
   const words = wordsFor(cluster, leaderlessMs, problems);
-  return { ...words, level: worst([words.level, ...problems.map((problem) => problem.level)]), problems };
+  return { ...words, level: worst([words.level, ...problems.map((problem) => problem.level)]), problems: problems.map(withoutRepeatedHint) };
+}
+
+// Often all nodes have the same warning.
+function withoutRepeatedHint(problem, place, all) {
+  return all.findLastIndex(({ hint }) => hint === problem.hint) === place ? problem : { ...problem, hint: '' };
 }
 
 function wordsFor(cluster, leaderlessMs, problems) {

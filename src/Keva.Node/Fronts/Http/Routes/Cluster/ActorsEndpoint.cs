@@ -12,7 +12,7 @@ internal sealed class ActorsEndpoint(IActorRef node)
     // An application may have millions of sharded entities.
     private const int MaxActors = 10_000;
 
-    public HttpRoute Route => new("/v1/actors", RouteAccess.Operators, ("GET", HandleAsync));
+    public HttpRoute Route => new("/v1/actors", RouteAccess.Observers, ("GET", HandleAsync));
 
     private static IEnumerable<ActorRefWithCell> TreeOf(IActorRef actor) => actor is ActorRefWithCell parent
         ? parent.Children.Take(MaxActors).OrderBy(child => child.Path.Name, StringComparer.Ordinal).SelectMany(TreeOf).Prepend(parent)

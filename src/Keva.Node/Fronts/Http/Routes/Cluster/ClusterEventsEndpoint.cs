@@ -24,7 +24,7 @@ internal sealed class ClusterEventsEndpoint(IClusterEvents events, TimeSpan? kee
     private static readonly TimeSpan DefaultKeepAlive = TimeSpan.FromSeconds(10);
     private static readonly string[] Parameters = ["since"];
 
-    public HttpRoute Route => new("/v1/cluster/events", RouteAccess.Operators, ("GET", HandleAsync));
+    public HttpRoute Route => new("/v1/cluster/events", RouteAccess.Observers, ("GET", HandleAsync));
 
     /// <summary>Returns the name that the HTTP API uses for this kind of event.</summary>
     public static string NameOf(ClusterEventKind kind) => kind switch

@@ -13,11 +13,12 @@ namespace Keva.Node.Fronts.Http.Routes.Cluster;
 
 /// <summary>
 /// Serves <c>/v1/tokens</c>. POST creates a token and shows its secret once, GET lists all tokens, and DELETE revokes one. PATCH sets what
-/// requests without a token may do.
+/// requests without a token may do. <c>GET /v1/token</c> shows callers their own token.
 /// </summary>
 internal sealed class TokensEndpoint(TokenService tokens)
 {
     public const string Path = "/v1/tokens";
+    public const string OwnPath = "/v1/token";
 
     private static readonly JsonBodyRules BodyRules = new(128 * 1024)
     {
@@ -35,6 +36,7 @@ internal sealed class TokensEndpoint(TokenService tokens)
     public IEnumerable<HttpRoute> Routes =>
     [
         new(Path, RouteAccess.Founders, ("GET", ListAsync), ("POST", CreateAsync), ("PATCH", SetAnonymousRightsAsync)),
+        new(OwnPath, RouteAccess.Tokens, ("GET", ShowOwnAsync)),
         itemRoute ??= new HttpRoute(Path + "/{name}", RouteAccess.Admins, ("DELETE", RevokeAsync)),
     ];
 
@@ -44,6 +46,22 @@ internal sealed class TokensEndpoint(TokenService tokens)
         token.CreatedAt,
         token.CreatedBy,
         Ttl: token.ExpiresAt is { } end ? ReadHeaders.SecondsUntil(end, clock) : null);
+
+    private static ValueTask ShowOwnAsync(HttpExchange exchange)
+    {
+        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
+        {
+            return exchange.SendErrorAsync(failure);
+        }
+
+        // In a cluster without tokens, every request has all rights.
+        var model = exchange.Token is { Rights.Texts: [_, ..] } token
+            ? new OwnTokenModel(
+                token.IsAnonymous ? null : token.Name, token.Rights.Texts, token.ExpiresAt, ToModel(token, exchange.Services.Clock).Ttl)
+            : new OwnTokenModel(Name: null, ["admin"], Expires: null, Ttl: null);
+        exchange.ResponseHeaders.CacheControl = KevaHeaders.NoStore;
+        return exchange.SendJsonAsync(model, ApiJson.Default.OwnTokenModel);
+    }
 
     private static async ValueTask<KevaFailure?> AnswerAsync(HttpExchange exchange, KevaFailure? failure)
     {

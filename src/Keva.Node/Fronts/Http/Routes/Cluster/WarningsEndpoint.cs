@@ -11,7 +11,7 @@ namespace Keva.Node.Fronts.Http.Routes.Cluster;
 /// </summary>
 internal sealed class WarningsEndpoint(string node, WarningRegistry registry, Func<BackupStatusModel?> backup)
 {
-    public HttpRoute Route => new("/v1/warnings", RouteAccess.Operators, ("GET", HandleAsync));
+    public HttpRoute Route => new("/v1/warnings", RouteAccess.Observers, ("GET", HandleAsync));
 
     public static WarningModel ToModel(Warning warning) =>
         new(warning.Code, warning.Since.UtcDateTime, warning.Text, warning.Hint, warning.Detours);

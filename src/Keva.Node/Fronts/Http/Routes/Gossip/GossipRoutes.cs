@@ -11,14 +11,14 @@ public static class GossipRoutes
 {
     public static IReadOnlyList<HttpRoute> Of(IGossipService gossip) =>
     [
-        new("/v1/members", RouteAccess.Operators, ("GET", Guarded(new MembersEndpoint(gossip).HandleAsync))),
+        new("/v1/members", RouteAccess.Observers, ("GET", Guarded(new MembersEndpoint(gossip).HandleAsync))),
         new("/v1/members/force-leave", RouteAccess.Operators, ("POST", Guarded(new ForceLeaveEndpoint(gossip).HandleAsync))),
         new("/v1/cluster/join", RouteAccess.Operators, ("POST", Guarded(new JoinEndpoint(gossip).HandleAsync))),
         new("/v1/event", RouteAccess.Operators, ("POST", Guarded(new EventEndpoint(gossip).HandleAsync))),
         new("/v1/query", RouteAccess.Operators, ("POST", Guarded(new QueryEndpoint(gossip).HandleAsync))),
         new("/v1/keys", RouteAccess.Admins, ("POST", Guarded(new KeyringEndpoint(gossip).HandleAsync))),
-        new("/v1/rtt", RouteAccess.Operators, ("GET", Guarded(new RoundTripEndpoint(gossip).HandleAsync))),
-        new("/v1/info", RouteAccess.Operators, ("GET", Guarded(new InfoEndpoint(gossip).HandleAsync))),
+        new("/v1/rtt", RouteAccess.Observers, ("GET", Guarded(new RoundTripEndpoint(gossip).HandleAsync))),
+        new("/v1/info", RouteAccess.Observers, ("GET", Guarded(new InfoEndpoint(gossip).HandleAsync))),
         new("/v1/monitor", RouteAccess.Operators, ("GET", Guarded(new MonitorEndpoint(gossip).HandleAsync))),
     ];
 

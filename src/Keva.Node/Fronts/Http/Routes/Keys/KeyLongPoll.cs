@@ -5,7 +5,7 @@ using Keva.Node.Gateway.Http;
 namespace Keva.Node.Fronts.Http.Routes.Keys;
 
 /// <summary>Serves reads that wait until their key changes.</summary>
-internal sealed class KeyLongPoll(IKeyValueStore store, TimeProvider clock)
+internal sealed class KeyLongPoll(TimeProvider clock)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
@@ -48,14 +48,14 @@ internal sealed class KeyLongPoll(IKeyValueStore store, TimeProvider clock)
         }
 
         // A silent watch does not prove that the key is unchanged: this node may be cut off. So read again.
-        return await store.GetAsync(key, outcome.Served);
+        return await exchange.Store.GetAsync(key, outcome.Served);
     }
 
     /// <summary>Returns the state of the key when the key has changed, or when the watch has ended.</summary>
-    private async Task<ReadOutcome> WatchAsync(
+    private static async Task<ReadOutcome> WatchAsync(
         HttpExchange exchange, ReadOnlyMemory<byte> key, ReadOutcome outcome, CancellationToken cancellation)
     {
-        using var watch = await store.WatchKeyAsync(key, outcome.StoreRevision, cancellation);
+        using var watch = await exchange.Store.WatchKeyAsync(key, outcome.StoreRevision, cancellation);
         if (watch.Error is { Error: not KevaError.Compacted } error)
         {
             return outcome with { Error = error };
@@ -66,7 +66,7 @@ internal sealed class KeyLongPoll(IKeyValueStore store, TimeProvider clock)
         watch.ClearMissed();
         do
         {
-            outcome = await store.GetAsync(key, outcome.Served);
+            outcome = await exchange.Store.GetAsync(key, outcome.Served);
         }
         while (outcome.Error is null && IsUnchanged(exchange, outcome) && await HasChangedAsync(watch, key, cancellation));
         return outcome;

@@ -69,7 +69,7 @@ internal sealed class SpacesEndpoint(SpaceDirectory directory, ClusterViewHolder
     private static bool MaySee(AccessToken? token, Space space) => MaySeeSize(token, space) || token!.Rights.MayReadAnyBelow(space.Prefix);
 
     private static bool MaySeeSize(AccessToken? token, Space space) =>
-        token is null || token.Rights.MayOperate || token.Rights.MayReadAllBelow(space.Prefix.Span);
+        token is null || token.Rights.MayObserve || token.Rights.MayReadAllBelow(space.Prefix.Span);
 
     private async ValueTask<KevaFailure?> CreateAsync(HttpExchange exchange)
     {

@@ -19,8 +19,8 @@ internal static class SpreadModels
     {
         var layout = table.Layout;
         var spaces = view.EvaluateSpaces();
-        var isOperator = rights?.MayOperate != false;
-        bool MaySee(string prefix) => isOperator || rights!.MayReadAnyBelow(Encoding.UTF8.GetBytes(prefix));
+        var isObserver = rights?.MayObserve != false;
+        bool MaySee(string prefix) => isObserver || rights!.MayReadAnyBelow(Encoding.UTF8.GetBytes(prefix));
         GroupLeaderModel GroupOf(string name, string? leader) => new(
             name, leader,
             view.Members.FirstOrDefault(member => member.Name == leader) is { } node ? MemberUrl.Format(node, isSecured) : null);
@@ -35,13 +35,13 @@ internal static class SpreadModels
                     .Select(space => GroupOf(space.Prefix, space.Leader)),
             ],
             layout.IsSettled ? null : MoveOf(layout, rights),
-            isOperator ? [.. view.Members.Where(member => view.IsMember(member.Id)).Select(member => ShareOf(member, parts))] : null);
+            isObserver ? [.. view.Members.Where(member => view.IsMember(member.Id)).Select(member => ShareOf(member, parts))] : null);
     }
 
-    /// <summary>All clients see that keys move. Only operators see how many, and only readers of all keys see a key's name.</summary>
+    /// <summary>All clients see that keys move. Only observers see how many, and only readers of all keys see a key's name.</summary>
     public static MoveModel MoveOf(Layout layout, AccessRights? rights)
     {
-        if (rights is { MayOperate: false })
+        if (rights is { MayObserve: false })
         {
             return new MoveModel(KeysMoved: 0, KeysToMove: 0, Obstacle: null);
         }

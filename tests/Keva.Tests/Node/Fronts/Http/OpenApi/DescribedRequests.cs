@@ -156,6 +156,9 @@ internal static class DescribedRequests
         new("GET", "/health/ready", 200),
         new("GET", "/metrics", 200),
         new("GET", "/v1/warnings", 200),
+        new("GET", "/v1/usage", 200),
+        new("GET", "/v1/storage/folders?prefix=a", 200),
+        new("GET", "/v1/token", 200),
     ];
 
     private static IEnumerable<DescribedRequest> ForCluster =>

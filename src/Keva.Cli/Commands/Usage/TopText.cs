@@ -1,0 +1,138 @@
+using System.Globalization;
+using Keva.Api;
+using Keva.Cli.Outputs;
+using Keva.Node.Base.Text;
+using Spectre.Console;
+using Spectre.Console.Rendering;
+
+namespace Keva.Cli.Commands.Usage;
+
+/// <summary>Formats one view of <c>keva top</c>. It has few rows, so that it fits into a terminal. JSON has all of them.</summary>
+internal sealed class TopText(TopOutput top)
+{
+    private const int MaxRows = 8;
+    private const int MaxExtraRows = 4;
+    private const int MaxNameLength = 40;
+
+    // A limit appears from this share on, and is marked from the second.
+    private const int ShownPercent = 50;
+    private const int WarnedPercent = 80;
+
+    private UsageModel Usage => top.Usage;
+
+    public string ToText() => string.Join(
+        "\n\n",
+        Tables().Select(rows => Gossip.Columns.Align(rows))
+            .Prepend(string.Join('\n', Notes().Select(note => note.Text))).Where(part => part != ""));
+
+    public IRenderable ToTable() => new Rows([.. Notes().Select(note => new Text(note.Text, note.Style)), .. Tables().Select(TableOf)]);
+
+    private static IRenderable TableOf(string[][] rows)
+    {
+        var grid = new Grid();
+        foreach (var (index, heading) in rows[0].Index())
+        {
+            var isNumber = index > 0 && rows.Skip(1).All(row => row[index] is [>= '0' and <= '9', ..] or "-") && heading != "caller";
+            grid.AddColumn(new GridColumn { NoWrap = index > 0, Alignment = isNumber ? Justify.Right : Justify.Left });
+        }
+
+        grid.AddEmptyRow();
+        foreach (var row in rows)
+        {
+            grid.AddRow([.. row.Select(cell => new Text(cell, row == rows[0] ? TerminalTable.Bold : Style.Plain))]);
+        }
+
+        return grid;
+    }
+
+    /// <summary>Clients choose these names, so a name must neither steer the terminal nor push the other columns away.</summary>
+    private static string Name(string text) => PrintableText.Sanitize(
+        text.Length > MaxNameLength ? string.Concat(TextTruncation.Truncate(text, MaxNameLength - 1), "…") : text);
+
+    private static string CallerOf(string? token, string? address) => token is null ? $"({address ?? "no owner"})" : Name(token);
+
+    private static string Number(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
+
+    private static string Percent(long part, long whole) => string.Create(CultureInfo.InvariantCulture, $"{100 * part / whole} %");
+
+    private IEnumerable<(string Text, Style Style)> Notes()
+    {
+        foreach (var limit in Usage.Limits.Where(limit => limit.Percent >= ShownPercent))
+        {
+            yield return (
+                PrintableText.Sanitize(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{limit.Node}: {limit.Percent} % of the {limit.Limit.Replace('_', ' ')}; "
+                    + $"{limit.LargestPercent} % held by {limit.Largest}")),
+                limit.Percent >= WarnedPercent ? TerminalTable.Warning : Style.Plain);
+        }
+
+        if (Usage.Missing.Count > 0)
+        {
+            yield return ($"not counted: the clients of {Names(Usage.Missing)} (no answer, or an older release)", TerminalTable.Warning);
+        }
+
+        if (top.Data.Missing.Count > 0)
+        {
+            yield return ($"not counted: the keys of {Names(top.Data.Missing)} (no answer, or an older release)", TerminalTable.Warning);
+        }
+
+        static string Names(IEnumerable<string> names) => NameList.Join(names.Select(Name));
+    }
+
+    /// <summary>Each table begins with its headings. Tables without rows are left out.</summary>
+    private IEnumerable<string[][]> Tables() =>
+        new[] { CallerRows(), FolderRows(), QuotaRows(), HotKeyRows(), SlowRows() }.Where(rows => rows.Length > 1);
+
+    private string[][] CallerRows() =>
+    [
+        ["token", "req/s", "bytes/s", "refused/s", "refused", "conns", "watches", "records"],
+        .. Usage.Callers.Take(MaxRows).Select(caller => new[]
+        {
+            CallerOf(caller.Token, caller.Address), Number(caller.RequestsPerSecond), SizeText.Short(caller.BytesPerSecond),
+            Number(caller.RefusalsPerSecond), Number(caller.Refusals), Number(caller.Connections), Number(caller.Watches),
+            Number(caller.IdempotencyRecords),
+        }),
+    ];
+
+    private string[][] FolderRows()
+    {
+        var shown = top.Data.Folders.Take(MaxRows).ToList();
+        var rest = new FolderModel(
+            "(other keys)", top.Data.Keys - shown.Sum(one => one.Keys), top.Data.Bytes - shown.Sum(one => one.Bytes));
+        if (rest.Keys > 0 || shown is [])
+        {
+            shown.Add(shown is [] ? rest with { Prefix = $"{top.Prefix}*" } : rest);
+        }
+
+        var rows = shown.Select(one => new[] { Name(one.Prefix), Number(one.Keys), SizeText.Short(one.Bytes) });
+        return [["folder", "keys", "size"], .. rows];
+    }
+
+    private string[][] QuotaRows() =>
+    [
+        ["quota", "used", "of", "full", "fullest node"],
+        .. Usage.Quotas.OrderByDescending(quota => (double)quota.UsedBytes / quota.MaxBytes).Take(MaxExtraRows).Select(quota => new[]
+        {
+            Name(quota.Prefix), SizeText.Short(quota.UsedBytes), SizeText.Short(quota.MaxBytes),
+            Percent(quota.UsedBytes, Math.Max(1, quota.MaxBytes)), Name(quota.Node),
+        }),
+    ];
+
+    private string[][] HotKeyRows() =>
+    [
+        ["hot key", "req/s"],
+        .. Usage.HotKeys.Take(MaxExtraRows)
+            .Select(hot => new[] { Name(hot.Key ?? $"{hot.Folder}(hidden)"), Number(hot.RequestsPerSecond) }),
+    ];
+
+    private string[][] SlowRows() =>
+    [
+        ["slow request", "folder", "caller", "ms", "status", "at (UTC)"],
+        .. Usage.SlowRequests.Take(MaxExtraRows).Select(slow => new[]
+        {
+            Name($"{slow.Method} {slow.Route}"), slow.Folder is "" ? "-" : Name(slow.Folder), CallerOf(slow.Token, slow.Address),
+            Number(slow.Milliseconds), Number(slow.Status), slow.At.UtcDateTime.ToString("MM-dd HH:mm:ss", CultureInfo.InvariantCulture),
+        }),
+    ];
+}

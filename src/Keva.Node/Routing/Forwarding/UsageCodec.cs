@@ -1,0 +1,63 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
+using Keva.Api;
+using Keva.Node.Group.State;
+
+namespace Keva.Node.Routing.Forwarding;
+
+/// <summary>Asks a node what its clients use. The answer is a <see cref="UsageReport"/>, and takes a second.</summary>
+internal sealed record AskUsage
+{
+    public static readonly AskUsage Instance = new();
+}
+
+/// <param name="Usage">Null if the node cannot say.</param>
+internal sealed record UsageReport(UsageModel? Usage);
+
+/// <summary>Reports about usage travel as JSON, because they are rare, and end up as JSON anyway.</summary>
+internal static class UsageCodec
+{
+    public static Wire.Answer Encode(UsageReport report) => Encode(report.Usage, UsageJson.Default.UsageModel);
+
+    public static Wire.Answer Encode(FolderSums sums) => Encode(sums.Sums, UsageJson.Default.FoldersModel);
+
+    /// <summary>A malformed report counts as a missing one.</summary>
+    public static UsageReport DecodeUsage(Wire.Answer wire) => new(
+        Decode(wire, UsageJson.Default.UsageModel) is { } usage
+        && HasNoNull(usage.Callers, usage.HotKeys, usage.SlowRequests, usage.Limits, usage.Quotas, usage.Missing)
+            ? usage
+            : null);
+
+    /// <inheritdoc cref="DecodeUsage"/>
+    public static FolderSums DecodeFolders(Wire.Answer wire) =>
+        new(Decode(wire, UsageJson.Default.FoldersModel) is { } sums && HasNoNull(sums.Folders, sums.Missing) ? sums : null);
+
+    private static bool HasNoNull(params IEnumerable<object?>[] lists) => lists.All(list => list.All(item => item is not null));
+
+    private static Wire.Answer Encode<T>(T? model, JsonTypeInfo<T> type)
+        where T : class => model is null ? new() : new() { Usage = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(model, type)) };
+
+    private static T? Decode<T>(Wire.Answer wire, JsonTypeInfo<T> type)
+        where T : class
+    {
+        try
+        {
+            return wire.Usage.IsEmpty ? null : JsonSerializer.Deserialize(wire.Usage.Span, type);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(UsageModel))]
+[JsonSerializable(typeof(FoldersModel))]
+internal sealed partial class UsageJson : JsonSerializerContext;

@@ -1,0 +1,112 @@
+using Akka.Actor;
+using Keva.Api;
+using Keva.Node.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Group.State;
+using Keva.Node.Remoting;
+using Keva.Node.Routing;
+using Keva.Node.Routing.Forwarding;
+using Keva.Store;
+
+namespace Keva.Node.Service.Usage;
+
+/// <summary>Adds up the keys by folder. One replica of each Raft group counts, so each key counts once. The sums may be stale.</summary>
+internal sealed class FolderSurvey(ServiceSetup setup)
+{
+    // Each survey reads all keys below its prefix.
+    private const int MaxRunning = 4;
+
+    private static readonly TimeSpan MinRefreshInterval = TimeSpan.FromSeconds(5);
+
+    private int running;
+    private volatile FolderModel? largest;
+    private Task refreshing = Task.CompletedTask;
+    private TimeSpan refreshAt;
+
+    /// <summary>A group that has left out small folders may have keys of any unlisted folder. So only sure sums remain.</summary>
+    public static FoldersModel Combine(IReadOnlyCollection<FoldersModel> groups, IReadOnlyList<string> missing)
+    {
+        var cut = groups.Count(group => group.More);
+        var folders = groups.SelectMany(group => group.Folders, (group, folder) => (IsOfCut: group.More, Folder: folder))
+            .GroupBy(one => one.Folder.Prefix, StringComparer.Ordinal)
+            .Where(same => same.Count(one => one.IsOfCut) >= cut)
+            .Select(same => new FolderModel(same.Key, same.Sum(one => one.Folder.Keys), same.Sum(one => one.Folder.Bytes)))
+            .OrderByDescending(folder => folder.Bytes)
+            .ThenBy(folder => folder.Prefix, StringComparer.Ordinal)
+            .ToArray();
+        return new FoldersModel(
+            groups.Sum(group => group.Keys),
+            groups.Sum(group => group.Bytes),
+            [.. folders.Take(FolderScan.MaxFolders)],
+            cut > 0 || folders.Length > FolderScan.MaxFolders,
+            missing);
+    }
+
+    /// <summary>Returns null if too many surveys are running.</summary>
+    public async Task<FoldersModel?> RunAsync(ReadOnlyMemory<byte> prefix)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref running) > MaxRunning)
+            {
+                return null;
+            }
+
+            RaftGroup[] groups =
+                [RaftGroup.Main, .. new KeyGroups(setup.Spaces.Table).Overlapping(prefix).Select(one => new RaftGroup(one))];
+            var sums = await Task.WhenAll(groups.Select(group => SumAsync(group, prefix)));
+            return Combine([.. sums.OfType<FoldersModel>()], [.. groups.Where((_, i) => sums[i] is null).Select(NameOf)]);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref running);
+        }
+    }
+
+    /// <summary>Returns the largest folder in this node's replicas, as of the last count, and counts again if that is due.</summary>
+    public FolderModel? PollLargest()
+    {
+        if (refreshing.IsCompleted && setup.Clock.GetElapsedTime(0) >= refreshAt)
+        {
+            refreshing = RefreshAsync();
+        }
+
+        return largest;
+    }
+
+    private static string NameOf(RaftGroup group) => group.IsMain ? "the main group" : group.Name;
+
+    private async Task RefreshAsync()
+    {
+        var began = setup.Clock.GetElapsedTime(0);
+        var sums = await Task.WhenAll(setup.Spaces.Table.Groups.Select(group => SumHereAsync(new SumFolders(group.Number, default))));
+        largest = Combine([.. sums.OfType<FoldersModel>()], []).Folders is [var first, ..] ? first : null;
+
+        // With this pause, counting takes a hundredth of a processor.
+        refreshAt = began + MinRefreshInterval + (100 * (setup.Clock.GetElapsedTime(0) - began));
+    }
+
+    private async Task<FoldersModel?> SumAsync(RaftGroup group, ReadOnlyMemory<byte> prefix)
+    {
+        var request = new SumFolders(group.Number, prefix);
+        var sums = await SumHereAsync(request);
+        var view = setup.Views.Current;
+        var able = (group.Record is { } space ? SpaceMembers.Possible(space) : [])
+            .Select(view.FindMember)
+            .OfType<MemberView>()
+            .Where(member => member.Id != view.Self && member.Capabilities?.HasFlag(NodeAbilities.Usage) == true);
+        foreach (var member in able.OrderBy(member => member.Status != MemberStatus.Up).TakeWhile(_ => sums is null))
+        {
+            sums = await AskAsync<ForwarderActor>(new AskMember(member.Id, request));
+        }
+
+        return sums;
+    }
+
+    private Task<FoldersModel?> SumHereAsync(SumFolders request) => AskAsync<RoutingActor>(request);
+
+    private async Task<FoldersModel?> AskAsync<TActor>(object request)
+        where TActor : ActorBase => setup.Actors.TryGet<TActor>(out var actor)
+            ? (await actor.AskWithinAsync<FolderSums>(request, setup.RequestTimeout, setup.Clock))?.Sums
+            : null;
+}

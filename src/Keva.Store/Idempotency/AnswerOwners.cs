@@ -1,0 +1,56 @@
+using System.Buffers;
+
+namespace Keva.Store.Idempotency;
+
+/// <summary>
+/// Whom an idempotency record counts for. A script seldom releases its records, and the .NET client does. So the two count apart even if
+/// they have the same token, or none.
+/// </summary>
+/// <param name="Token">Empty for a client without a token, and for a record that names no owner.</param>
+/// <param name="IsDotNet">Whether the idempotency key has the form that the .NET client gives it.</param>
+internal readonly record struct AnswerOwner(string Token, bool IsDotNet)
+{
+    private const int ClientIdLength = 32;
+
+    private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
+
+    public static AnswerOwner Of(string token, ReadOnlySpan<byte> idempotencyKey) => new(
+        token,
+        idempotencyKey.Length > ClientIdLength + 1
+        && idempotencyKey[ClientIdLength] == '.'
+        && !idempotencyKey[..ClientIdLength].ContainsAnyExcept(HexDigits)
+        && !idempotencyKey[(ClientIdLength + 1)..].ContainsAnyExceptInRange((byte)'0', (byte)'9'));
+}
+
+/// <summary>A number of idempotency records, and their size.</summary>
+internal readonly record struct AnswerTotal(int Count, long Bytes)
+{
+    /// <summary>The share of the limit that is closer to being reached: the limit on the count, or the limit on the size.</summary>
+    public double Share => Math.Max((double)Count / KeptAnswers.Most, (double)Bytes / KeptAnswers.MostBytes);
+}
+
+/// <summary>Counts the idempotency records of each owner.</summary>
+internal sealed class AnswerOwners
+{
+    private readonly Dictionary<AnswerOwner, AnswerTotal> totals = [];
+    private KeyValuePair<AnswerOwner, AnswerTotal>[]? copy;
+
+    /// <summary>In no particular order. The list never changes, so it may go to another thread.</summary>
+    public IReadOnlyList<KeyValuePair<AnswerOwner, AnswerTotal>> All => copy ??= [.. totals];
+
+    public AnswerTotal TotalOf(AnswerOwner owner) => totals.GetValueOrDefault(owner);
+
+    public void Add(AnswerOwner owner, int count, long bytes)
+    {
+        var before = TotalOf(owner);
+        copy = null;
+        if (before.Count + count == 0)
+        {
+            totals.Remove(owner);
+        }
+        else
+        {
+            totals[owner] = new AnswerTotal(before.Count + count, before.Bytes + bytes);
+        }
+    }
+}

@@ -45,10 +45,12 @@ internal sealed record Quota(string Prefix, long MaxBytes)
     }
 
     // A shell or an environment variable passes an array on as text. Its brackets and quotes would match no key.
+    // A prefix like "a/=1MiB;b/" stems from a wrong separator.
     private static Quota? FromItem(string item) =>
         item.LastIndexOf('=') is > 0 and var at
         && item[..at].Trim() is not ['[' or '"' or '\'', ..] and var prefix
         && IsValidPrefix(prefix)
+        && !(prefix.Contains('=', StringComparison.Ordinal) && prefix.AsSpan().ContainsAny(" ;|:"))
         && ByteSizeFormat.TryParse(item[(at + 1)..].Trim(), out var bytes, out _)
             ? new Quota(prefix, bytes)
             : null;

@@ -17,6 +17,8 @@ public sealed class QuotaTests
     [InlineData("reports/", "PREFIX=SIZE")]
     [InlineData("=1MiB", "PREFIX=SIZE")]
     [InlineData("[\"a/=1MiB", "PREFIX=SIZE")]
+    [InlineData("a/=1MiB;b/=2MiB", "commas")]
+    [InlineData("a/=1MiB b/=2MiB", "commas")]
     [InlineData("a/=200", "from 1KiB")]
     [InlineData("a/*=1MiB", "without a star")]
     [InlineData("a/=1MiB,a/=2MiB", "once")]

@@ -2,6 +2,7 @@ using System.Globalization;
 using Keva.Node.Base.Text;
 using Keva.Node.Platform.Memory;
 using Keva.Node.Platform.Usage;
+using Keva.Node.Remoting;
 using Keva.Node.Telemetry.Warnings;
 using Keva.Store.Commands;
 
@@ -66,17 +67,22 @@ internal sealed class FillingQuotaRule : IWarningRule
     }
 }
 
-/// <summary>Warns on the leader if a member has other quotas, or runs a release without quotas.</summary>
+/// <summary>Warns if a member runs a release without quotas, and on the leader also if a member has other quotas.</summary>
 internal sealed class OtherQuotasRule : IWarningRule
 {
     public string Code => "quotas_differ";
 
-    public Finding? Evaluate(NodeMeasurements measurements) =>
-        measurements.View.Members.Where(member => member.HasOtherQuotas).Select(member => member.Name).ToArray() is [_, ..] others
-            ? new Finding(
-                $"store.quotas differs between this node and {NameList.Join(others)}.",
-                "Give all nodes the same quotas, and release 1.2 or later. A Raft group enforces only the prefixes that its leader knows.")
-            : null;
+    public Finding? Evaluate(NodeMeasurements measurements)
+    {
+        var others = measurements.View.Members
+            .Where(member => member.HasOtherQuotas
+                || (measurements.Quotas.Count > 0 && member.Capabilities?.HasFlag(NodeAbilities.Quotas) == false))
+            .Select(member => member.Name)
+            .ToArray();
+        return others is [] ? null : new Finding(
+            $"store.quotas differs between this node and {NameList.Join(others)}.",
+            "Give all nodes the same quotas, and release 1.2 or later. A Raft group enforces only the prefixes that its leader knows.");
+    }
 }
 
 /// <summary>Warns if a token that is in use on this node will expire soon.</summary>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Outputs;
+using Keva.Client;
 using Keva.Client.Json;
 using Keva.Node.Service.Access;
 using Spectre.Console;
@@ -218,7 +219,7 @@ internal static class TokenCommand
         node.AddTo(command);
         command.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
-            var own = await connection.GetAsync("/v1/token", ApiJson.Default.OwnTokenModel, cancellation);
+            var own = await ReadOwnAsync(connection, cancellation);
             var expiry = own.Expires is { } end
                 ? string.Create(CultureInfo.InvariantCulture, $"{end.UtcDateTime:yyyy-MM-dd HH:mm} UTC{ExpiryOf(own.Ttl, ", in ")}")
                 : "never";
@@ -228,6 +229,18 @@ internal static class TokenCommand
             return ExitCode.Ok;
         }));
         return command;
+    }
+
+    private static async Task<OwnTokenModel> ReadOwnAsync(NodeConnection connection, CancellationToken cancellation)
+    {
+        try
+        {
+            return await connection.GetAsync("/v1/token", ApiJson.Default.OwnTokenModel, cancellation);
+        }
+        catch (KevaException exception) when (exception.Code == "not_found")
+        {
+            throw new KevaException("upgrade_needed", "The node runs a release that cannot show a token.") { Status = exception.Status };
+        }
     }
 
     private static string ExpiryOf(long? timeToLive, string before)

@@ -33,13 +33,13 @@ internal sealed class TopText(TopOutput top)
         foreach (var (index, heading) in rows[0].Index())
         {
             var isNumber = index > 0 && rows.Skip(1).All(row => row[index] is [>= '0' and <= '9', ..] or "-") && heading != "caller";
-            grid.AddColumn(new GridColumn { NoWrap = index > 0, Alignment = isNumber ? Justify.Right : Justify.Left });
+            grid.AddColumn(new GridColumn { NoWrap = true, Alignment = isNumber ? Justify.Right : Justify.Left });
         }
 
         grid.AddEmptyRow();
         foreach (var row in rows)
         {
-            grid.AddRow([.. row.Select(cell => new Text(cell, row == rows[0] ? TerminalTable.Bold : Style.Plain))]);
+            grid.AddRow([.. row.Select(cell => new Text(cell, row == rows[0] ? TerminalTable.Bold : Style.Plain).Ellipsis())]);
         }
 
         return grid;
@@ -54,6 +54,10 @@ internal sealed class TopText(TopOutput top)
     private static string Number(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
 
     private static string Percent(long part, long whole) => string.Create(CultureInfo.InvariantCulture, $"{100 * part / whole} %");
+
+    private static string[][] Cut(string[][] rows, int max) => rows.Length - 1 - max is > 1 and var more
+        ? [.. rows.Take(1 + max), [$"({Number(more)} more)", .. rows[0].Skip(1).Select(_ => "-")]]
+        : rows;
 
     private IEnumerable<(string Text, Style Style)> Notes()
     {
@@ -82,12 +86,13 @@ internal sealed class TopText(TopOutput top)
 
     /// <summary>Each table begins with its headings. Tables without rows are left out.</summary>
     private IEnumerable<string[][]> Tables() =>
-        new[] { CallerRows(), FolderRows(), QuotaRows(), HotKeyRows(), SlowRows() }.Where(rows => rows.Length > 1);
+        new[] { Cut(CallerRows(), MaxRows), FolderRows(), Cut(QuotaRows(), MaxRows), Cut(HotKeyRows(), MaxExtraRows), SlowRows() }
+            .Where(rows => rows.Length > 1);
 
     private string[][] CallerRows() =>
     [
         ["token", "req/s", "bytes/s", "refused/s", "refused", "conns", "watches", "records"],
-        .. Usage.Callers.Take(MaxRows).Select(caller => new[]
+        .. Usage.Callers.Select(caller => new[]
         {
             CallerOf(caller.Token, caller.Address), Number(caller.RequestsPerSecond), SizeText.Short(caller.BytesPerSecond),
             Number(caller.RefusalsPerSecond), Number(caller.Refusals), Number(caller.Connections), Number(caller.Watches),
@@ -112,7 +117,7 @@ internal sealed class TopText(TopOutput top)
     private string[][] QuotaRows() =>
     [
         ["quota", "used", "of", "full", "fullest node"],
-        .. Usage.Quotas.OrderByDescending(quota => (double)quota.UsedBytes / quota.MaxBytes).Take(MaxExtraRows).Select(quota => new[]
+        .. Usage.Quotas.OrderByDescending(quota => (double)quota.UsedBytes / quota.MaxBytes).Select(quota => new[]
         {
             Name(quota.Prefix), SizeText.Short(quota.UsedBytes), SizeText.Short(quota.MaxBytes),
             Percent(quota.UsedBytes, Math.Max(1, quota.MaxBytes)), Name(quota.Node),
@@ -122,13 +127,12 @@ internal sealed class TopText(TopOutput top)
     private string[][] HotKeyRows() =>
     [
         ["hot key", "req/s"],
-        .. Usage.HotKeys.Take(MaxExtraRows)
-            .Select(hot => new[] { Name(hot.Key ?? $"{hot.Folder}(hidden)"), Number(hot.RequestsPerSecond) }),
+        .. Usage.HotKeys.Select(hot => new[] { Name(hot.Key ?? $"{hot.Folder}(hidden)"), Number(hot.RequestsPerSecond) }),
     ];
 
     private string[][] SlowRows() =>
     [
-        ["slow request", "folder", "caller", "ms", "status", "at (UTC)"],
+        ["last slow requests", "folder", "caller", "ms", "status", "at (UTC)"],
         .. Usage.SlowRequests.Take(MaxExtraRows).Select(slow => new[]
         {
             Name($"{slow.Method} {slow.Route}"), slow.Folder is "" ? "-" : Name(slow.Folder), CallerOf(slow.Token, slow.Address),

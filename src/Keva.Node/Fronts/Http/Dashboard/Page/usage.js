@@ -40,7 +40,7 @@ const tables = {
       numberColumn('Refused in all', 'refusals'),
       numberColumn('Connections', 'connections'),
       numberColumn('Watches', 'watches'),
-      numberColumn('Idempotency records', 'idempotency_records'),
+      numberColumn('Records', 'idempotency_records'),
     ],
   },
   folders: {

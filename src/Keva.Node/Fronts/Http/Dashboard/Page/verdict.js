@@ -16,7 +16,7 @@ const seriousWarnings = new Set(['disk_full', 'store_full', 'quarantined']);
  * @returns level (good, look or bad), headline, summary, warnings, steps, and problems, the worst first: each with level, text and hint
  */
 export function verdictOf(cluster, leaderlessMs, unreached) {
-  const problems = [...problemsOfCluster(cluster), ...cluster.members.flatMap((member) => problemsOfMember(member, cluster))];
+  const problems = [...problemsOfCluster(cluster), ...cluster.members.flatMap((member) => problemsOfMember(member, cluster)), ...warningsOf(cluster)];
   if (unreached.length > 0) {
     problems.push({
       level: 'look',
@@ -30,7 +30,7 @@ export function verdictOf(cluster, leaderlessMs, unreached) {
   return { ...words, level: worst([words.level, ...problems.map((problem) => problem.level)]), problems: problems.map(withoutRepeatedHint) };
 }
 
-// Often all nodes have the same warning.
+// The warnings of several nodes may differ only in their numbers.
 function withoutRepeatedHint(problem, place, all) {
   return all.findLastIndex(({ hint }) => hint === problem.hint) === place ? problem : { ...problem, hint: '' };
 }
@@ -97,13 +97,17 @@ function problemsOfMember(member, cluster) {
     problems.push({ level: 'look', text: `${name} is not ready`, hint: own.not_ready_reason });
   }
 
-  for (const { code, text, hint } of own?.warnings ?? []) {
-    if (!saidByHeadline.has(code)) {
-      problems.push({ level: seriousWarnings.has(code) ? 'bad' : 'look', text: `${name}: ${text}`, hint });
-    }
-  }
-
   return problems;
+}
+
+/** A warning that several nodes have appears once. */
+function warningsOf(cluster) {
+  const all = cluster.members.flatMap(({ own, name }) => (own?.warnings ?? []).map((warning) => ({ ...warning, name })));
+  return [...Map.groupBy(all.filter(({ code }) => !saidByHeadline.has(code)), ({ text }) => text)].map(([text, same]) => ({
+    level: seriousWarnings.has(same[0].code) ? 'bad' : 'look',
+    text: `${list(same.map(({ name }) => name))}: ${text}`,
+    hint: same[0].hint,
+  }));
 }
 
 function worst(levels) {

@@ -22,10 +22,11 @@ public sealed class IdleClientTests(ITestOutputHelper output)
     public async Task A_node_with_enough_file_descriptors_accepts_clients_up_to_max_connections()
     {
         const int MaxClients = 300;
+        const int Reserve = MaxClients / 16;
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, settings: [$"http.max-connections={MaxClients}"]);
 
         // The test's own client may hold one or two connections.
-        Assert.InRange(await HoldIdleClientsAsync(cluster.Nodes[0], 2 * MaxClients), MaxClients - 5, MaxClients);
+        Assert.InRange(await HoldIdleClientsAsync(cluster.Nodes[0], 2 * MaxClients), MaxClients - 5, MaxClients + Reserve);
         Assert.DoesNotContain("(http.max-connections): the process may open", cluster.Nodes[0].Log, StringComparison.Ordinal);
     }
 

@@ -18,6 +18,9 @@ internal sealed class TimeSearch
     // Of each chain that has the time: whether its clock was set back afterwards, and the chain ends before the time came again.
     private readonly List<bool> endsBefore = [];
 
+    // Where a chain has a gap at the time, and has the time later again: the revision that it had a while after that gap.
+    private readonly List<long> afterGaps = [];
+
     // Whether a chain has the time, then a clearly later one, and then the time again with more writes.
     private bool isShownTwice;
 
@@ -33,6 +36,9 @@ internal sealed class TimeSearch
                 ? found.FindAll(one => IsClose(one.State))
                 : [found.MaxBy(one => one.State.Moment.Time)!];
             endsBefore.AddRange(best.Exists(one => IsClose(one.State)) ? [found[^1].State is { Next: null } end && !IsClose(end)] : []);
+            afterGaps.AddRange(found.Except(best)
+                .Select(gap => gap.Ceiling)
+                .Where(revision => best.Exists(one => IsClose(one.State) && one.State.Moment.Revision > revision)));
             readings.AddRange(best.Select(one => one.State));
             var beginning = IsClearlyLater(chain.First.Description.TakenAt) ? chain.First.Moment.Revision : long.MaxValue;
             ceiling = Math.Min(ceiling, best.Select(one => one.Ceiling).DefaultIfEmpty(beginning).Min());
@@ -45,7 +51,7 @@ internal sealed class TimeSearch
     /// <summary>Whether a revision was there before the time by one clock, and only clearly after it by another.</summary>
     public bool IsContradictory =>
         isShownTwice
-        || readings.Exists(state => state.Moment.Revision > ceiling || IsDatedTooEarly(state))
+        || readings.Exists(state => state.Moment.Revision > ceiling || IsDatedTooEarly(state) || FillsGap(state))
         || (endsBefore.Count > 0 && !endsBefore.Contains(false));
 
     /// <summary>The states among which the user must choose if the chains contradict each other.</summary>
@@ -93,6 +99,9 @@ internal sealed class TimeSearch
         readings.Exists(other => IsClose(other) && other.Moment.Revision < state.Moment.Revision)
         && chains.Any(chain => chain.End.Moment.Revision < state.Moment.Revision
             && chain.End.CurrentUntil - state.Moment.Time >= Rollbacks.MaxSkew);
+
+    /// <summary>A gap looks the same after a stall and after a jump of the clock. In a stall, another chain has the time.</summary>
+    private bool FillsGap(SavedState state) => IsClose(state) && afterGaps.Exists(revision => state.Moment.Revision <= revision);
 
     private bool IsClearlyLater(DateTimeOffset other) => other - time >= Rollbacks.MaxSkew;
 

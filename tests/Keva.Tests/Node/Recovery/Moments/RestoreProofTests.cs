@@ -155,6 +155,18 @@ public sealed class RestoreProofTests : IDisposable
     }
 
     [Fact]
+    public async Task A_clock_that_was_set_back_after_a_stall_does_not_outvote_a_node_that_has_the_time()
+    {
+        Begin("host2").Work(3).Save().Save().Save();
+        var chain = Begin().Work(3);
+        chain.Now += TimeSpan.FromSeconds(4);
+        chain.Work(5).Now = Start.AddSeconds(2);
+        chain.Work(15);
+
+        Assert.Equal([3, 12], (await OffersAsync(At(6.5))).Order());
+    }
+
+    [Fact]
     public void A_step_back_of_the_clock_shows_in_the_moments_even_after_a_longer_stall()
     {
         var clock = new SteppedClock();

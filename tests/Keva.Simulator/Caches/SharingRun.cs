@@ -21,6 +21,7 @@ internal sealed class SharingRun(SimulatedCluster cluster, SeededRandom random, 
     public const string Thumbnails = "thumbs/";
 
     private const string Reports = "reports/";
+    private const string Shared = "shared/";
     private const int QuotaBytes = 40_000;
     private const int ValueBytes = 400;
     private const int WritesPerBurst = 8;
@@ -49,7 +50,7 @@ internal sealed class SharingRun(SimulatedCluster cluster, SeededRandom random, 
         FillThumbnails();
 
         // The records take much memory on each node.
-        if (cluster.Machines.Count == 3 && random.Chance(0.25))
+        if (cluster.Machines.Count == 3 && random.Chance(0.6))
         {
             UseUpRecords();
         }
@@ -146,24 +147,38 @@ internal sealed class SharingRun(SimulatedCluster cluster, SeededRandom random, 
 
     private void UseUpRecords()
     {
-        var large = Bytes("other/large");
+        if (random.Chance(0.8))
+        {
+            cluster.World.Execute(Faults.AnyNode.TryUpgrade);
+            terminal.Await("the upgrade ends", () => cluster.Running.All(process => process.Spaces.Features.HasAuthors));
+        }
+
+        // In a round, only a group other than group 0 votes on its records.
+        if (random.Chance(0.8))
+        {
+            terminal.Change(Faults.AnyNode, "create a space", services =>
+                services.Spaces.CreateAsync(Bytes(Shared), force: true, movesKeys: false, Space.DefaultReplicas));
+            waitUntilWhole();
+        }
+
+        var large = Bytes(Shared + "large");
         Call(Transaction.Of(TransactionStep.Set(large, new byte[1_000_000])));
         var isFull = false;
         for (var count = 0; !isFull; count++)
         {
             Require(count < 75, "the reserve is closed to the largest owner", $"a script has stored {count} records of 1 MB");
-            isFull = IsRefused("script", TransactionStep.Get(large), NewKey("other/"));
+            isFull = IsRefused("script", TransactionStep.Get(large), NewKey(Shared));
         }
 
         RestartOneNode();
         var hasReserve = Faults.AnyNode.Spaces.Features.HasAuthors;
-        Require(IsRefused("script", NewKey("other/")), "the reserve is closed to the largest owner", $"the script writes after a restart");
-        Require(IsRefused("shop", NewKey("other/")) != hasReserve, "other tokens use the reserve", $"with a reserve: {hasReserve}");
+        Require(IsRefused("script", NewKey(Shared)), "the reserve is closed to the largest owner", $"the script writes after a restart");
+        Require(IsRefused("shop", NewKey(Shared)) != hasReserve, "other tokens use the reserve", $"with a reserve: {hasReserve}");
         if (hasReserve)
         {
-            Require(!IsRefused("shop", NewKey("other/"), NewKey(CacheRun.Cache)), "other tokens use the reserve", $"a round is refused");
+            Require(!IsRefused("shop", NewKey(Shared), NewKey(CacheRun.Cache)), "other tokens use the reserve", $"a round is refused");
             Require(
-                IsRefused("script", NewKey("other/"), NewKey(CacheRun.Cache)), "the reserve is closed to the largest owner", $"in a round");
+                IsRefused("script", NewKey(Shared), NewKey(CacheRun.Cache)), "the reserve is closed to the largest owner", $"in a round");
         }
     }
 

@@ -350,7 +350,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
             "the page lets its user go on without a token");
         await page.SaveScreenshotAsync(Path.Combine(Screenshots, "sign-in-or-not.png"));
         await page.ClickAsync("#sign-in-skip");
-        await page.WaitForTextAsync("#advice", "have no right 'operate'");
+        await page.WaitForTextAsync("#advice", "have no right 'observe'");
         await page.WaitForTextAsync("#source-text", "no token");
         await page.EvaluateAsync("location.hash = '#keys'");
         await SetAsync(page, "app/written", "by the page");

@@ -236,7 +236,7 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         Assert.Equal(
             [
                 "store.empty-group-lifetime", "store.evict-prefixes", "store.history-bytes", "store.max-bytes", "store.max-key-bytes",
-                "store.max-value-bytes", "store.previous-values",
+                "store.max-value-bytes", "store.previous-values", "store.quotas",
             ],
             settings.RootElement.EnumerateArray().Select(setting => setting.GetProperty("path").GetString()));
         Assert.All(

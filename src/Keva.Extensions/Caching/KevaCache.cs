@@ -76,6 +76,8 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
 
     public FailedValues Unrepeatable { get; } = new();
 
+    private FailedValues Unfitting { get; } = new();
+
     public byte[]? Get(string key) => Blocking.Wait(() => onCallingThread.GetAsync(key));
 
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
@@ -115,6 +117,12 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
         ArgumentNullException.ThrowIfNull(options);
         if (original.Unrepeatable.Contains(key, value))
         {
+            // After a success, FusionCache would announce the value, and the other instances would drop their own copies.
+            if (original.Unfitting.Contains(key, value))
+            {
+                throw new KevaException("store_full", "The cluster has refused this value, so the cache does not send it again.");
+            }
+
             return;
         }
 
@@ -167,8 +175,15 @@ internal sealed class KevaCache : IBufferDistributedCache, IObservableCache
 
     private void OnReadFailed(string key, KevaException error) => ReadFailed?.Invoke(this, new CacheFailure(key, error));
 
-    private void OnSetFailed(string key, ReadOnlySequence<byte> value, KevaException? error) =>
+    private void OnSetFailed(string key, ReadOnlySequence<byte> value, KevaException? error)
+    {
+        if (SetFailed is not null && error?.Code is "store_full" or "value_too_large")
+        {
+            Unfitting.Add(key, value);
+        }
+
         SetFailed?.Invoke(this, new CacheFailure(key, error) { Value = value, Settle = client.SettlerOf(error) });
+    }
 
     private Task<bool> DeleteAsync(string key, CancellationToken token) =>
         writes.CallAsync(() => client.DeleteAsync(key, token), addsData: false).AsTask();

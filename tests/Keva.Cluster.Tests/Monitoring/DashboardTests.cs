@@ -57,6 +57,22 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
+    public async Task The_page_returns_to_its_own_node_once_that_node_answers()
+    {
+        await using var cluster = await SharedClusters.BorrowAsync(output);
+        var own = cluster.AllBut(await cluster.LeaderAsync())[0];
+        await using var page = await BrowserPage.StartAsync(width: 1280, height: 860, isPhone: false);
+        await page.BlockAsync($"{own.Url}/v1");
+        await page.GoToAsync(own.Url);
+        await page.WaitForTextAsync("#source-text", "live from host");
+        Assert.DoesNotContain(own.Name, await page.TextAsync("#source-text"), StringComparison.Ordinal);
+
+        await page.UnblockAsync();
+
+        await page.WaitForTextAsync("#source-text", $"live from {own.Name}");
+    }
+
+    [FactIfProgram(BrowserPage.Program)]
     public async Task The_picture_shows_a_broken_link_and_its_detour()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, canBeCut: true);

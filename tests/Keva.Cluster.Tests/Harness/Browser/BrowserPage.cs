@@ -78,6 +78,9 @@ internal sealed class BrowserPage : IAsyncDisposable
     /// <summary>Makes all requests to this origin fail.</summary>
     public Task BlockAsync(string origin) => page.RouteAsync(origin + "/**", route => route.AbortAsync());
 
+    /// <summary>Ends all blocks and delays.</summary>
+    public Task UnblockAsync() => page.UnrouteAllAsync();
+
     public Task ResizeAsync(int width, int height) => page.SetViewportSizeAsync(width, height);
 
     /// <summary>Emulates the system's preferred colour scheme.</summary>

@@ -116,7 +116,12 @@ export class Connections {
 
   #choosePrimary() {
     const live = this.#live();
-    if (!live.includes(this.#primary)) {
+    const own = this.#streams.get(this.#ownOrigin);
+
+    // On a busy machine, the first picture may come so late that the page has already turned to another node.
+    if (own?.picture?.leader) {
+      this.#primary = own;
+    } else if (!live.includes(this.#primary)) {
       this.#primary = live.find((stream) => stream.picture.leader === stream.picture.node) ?? live[0] ?? null;
     }
   }

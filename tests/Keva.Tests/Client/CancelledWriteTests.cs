@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Keva.Client;
+using Keva.Client.Requests;
 using Keva.Tests.Node.Fronts.Http;
 
 namespace Keva.Tests.Client;
@@ -9,6 +10,9 @@ public sealed class CancelledWriteTests : IDisposable
 {
     /// <summary>How many sets the client sends individually before it starts to batch further sets.</summary>
     private const int AtOnce = 4;
+
+    /// <summary>After a larger batch, the client would keep only one request in flight for some milliseconds.</summary>
+    private const int Batched = CallBatcher<int>.BusyCalls - 1;
 
     private readonly CancellationTokenSource cancel = new();
     private readonly TaskCompletionSource areAllAsked = new();
@@ -93,7 +97,7 @@ public sealed class CancelledWriteTests : IDisposable
     }
 
     /// <summary>Leaves the first transaction without an answer, and cancels.</summary>
-    private FakeNodeHandler CreateNodes() => new(async (request, _) =>
+    private FakeNodeHandler CreateNodes() => new(async (request, cancellation) =>
     {
         await HoldAsync(request);
         if (request.Method == HttpMethod.Put)
@@ -105,7 +109,7 @@ public sealed class CancelledWriteTests : IDisposable
                     areLastInFlight.SetResult();
                 }
 
-                await areLastInFlight.Task;
+                await areLastInFlight.Task.WaitAsync(cancellation);
             }
 
             return FakeNodeHandler.Json("""{"revision":1}""");
@@ -138,7 +142,7 @@ public sealed class CancelledWriteTests : IDisposable
     /// <summary>The client sends the first sets individually, and the remaining sets as a batch.</summary>
     private Task<long>[] SetTogether(KevaClient keva, Func<int, bool> isCancelled)
     {
-        var sets = Enumerable.Range(0, 20)
+        var sets = Enumerable.Range(0, AtOnce + Batched)
             .Select(number => keva.SetAsync($"key{number}", "1", cancellationToken: isCancelled(number) ? cancel.Token : default))
             .ToArray();
         areAllAsked.SetResult();

@@ -59,4 +59,10 @@ namespace Keva.Api;
 [JsonSerializable(typeof(ClusterIdsModel))]
 [JsonSerializable(typeof(BackupFilesModel))]
 [JsonSerializable(typeof(FollowerReportModel))]
+[JsonSerializable(typeof(KeepVersionsRequest))]
+[JsonSerializable(typeof(PurgedVersionsModel))]
+[JsonSerializable(typeof(PurgeVersionsRequest))]
+[JsonSerializable(typeof(QueueListModel))]
+[JsonSerializable(typeof(RevertedModel))]
+[JsonSerializable(typeof(VersionRulesModel))]
 internal sealed partial class ApiJson : JsonSerializerContext;

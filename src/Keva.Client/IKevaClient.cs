@@ -74,6 +74,19 @@ public interface IKevaClient
     Task<IKevaMirror> MirrorAsync(string prefix, KevaMirrorOptions? options = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(MirrorAsync)}.");
 
+    /// <inheritdoc cref="KevaClient.GetHistoryAsync"/>
+    IAsyncEnumerable<KevaVersion> GetHistoryAsync(string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetHistoryAsync)}.");
+
+    /// <inheritdoc cref="KevaClient.GetPrefixHistoryAsync"/>
+    IAsyncEnumerable<KevaVersion> GetPrefixHistoryAsync(string prefix, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetPrefixHistoryAsync)}.");
+
+    /// <inheritdoc cref="KevaClient.TryRevertAsync"/>
+    Task<long?> TryRevertAsync(
+        string key, long? toRevision = null, long? ifRevision = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(TryRevertAsync)}.");
+
     /// <inheritdoc cref="KevaClient.OpenSessionAsync(TimeSpan?, CancellationToken)"/>
     Task<IKevaSession> OpenSessionAsync(TimeSpan? ttl = null, CancellationToken cancellationToken = default);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Keva.Api;
 using Keva.Client.Access;
 using Keva.Client.Mirroring;
 using Keva.Client.Operations;
@@ -351,6 +352,50 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
 
     async Task<IKevaMirror> IKevaClient.MirrorAsync(string prefix, KevaMirrorOptions? options, CancellationToken cancellationToken) =>
         await MirrorAsync(prefix, options, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Returns the kept versions of a key, the newest first. The call needs only the right to read the key.</summary>
+    /// <exception cref="KevaException"><c>not_versioned</c>: no rule keeps the versions of this key.</exception>
+    public IAsyncEnumerable<KevaVersion> GetHistoryAsync(string key, CancellationToken cancellationToken = default) =>
+        new VersionRequests(requester).ListAsync(VersionRequests.OfKey(key), cancellationToken);
+
+    /// <summary>Returns the kept versions of all keys that begin with the prefix, the newest first. Deletions are versions, too.</summary>
+    /// <exception cref="KevaException"><c>not_versioned</c>: no rule keeps the versions of any such key.</exception>
+    public IAsyncEnumerable<KevaVersion> GetPrefixHistoryAsync(string prefix, CancellationToken cancellationToken = default) =>
+        new VersionRequests(requester).ListAsync(VersionRequests.OfPrefix(prefix), cancellationToken);
+
+    /// <summary>
+    /// Returns a key to one of its versions, with an ordinary conditional write. The key gets no time to live. If the version is a
+    /// deletion, the call deletes the key.
+    /// </summary>
+    /// <param name="key">The key.</param>
+    /// <param name="toRevision">The revision of the version; null for the version before the present one.</param>
+    /// <param name="ifRevision">The revision that the key must have; 0 if it must not exist, and null for any.</param>
+    /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
+    /// <returns>The revision of the change. If somebody else was faster, nothing is changed and the result is null.</returns>
+    /// <exception cref="KevaException"><c>not_versioned</c>, or <c>not_found</c> if the cluster does not keep that version.</exception>
+    public async Task<long?> TryRevertAsync(
+        string key, long? toRevision = null, long? ifRevision = null, CancellationToken cancellationToken = default) =>
+        (await RevertAsync(key, toRevision, ifRevision, cancellationToken).ConfigureAwait(false))?.Revision;
+
+    /// <inheritdoc cref="TryRevertAsync"/>
+    internal async Task<RevertedModel?> RevertAsync(string key, long? toRevision, long? ifRevision, CancellationToken cancellationToken)
+    {
+        var versions = new VersionRequests(requester);
+        var (target, current) = await versions.FindTargetAsync(key, toRevision, cancellationToken).ConfigureAwait(false);
+        if ((ifRevision ?? current) != current)
+        {
+            return null;
+        }
+
+        var isDeletion = target.Kind != KevaChangeKind.Set;
+        var write = new KevaTransaction
+        {
+            If = [KevaCondition.RevisionIs(key, current)],
+            Then = [isDeletion ? KevaCommand.Delete(key) : KevaCommand.Set(key, target.Value)],
+        };
+        var result = await TransactAsync(write, cancellationToken).ConfigureAwait(false);
+        return result.Succeeded ? new RevertedModel(result.Revision, target.Revision, isDeletion) : null;
+    }
 
     /// <summary>For a recipe that must outlast a failed first list. The caller starts the loop.</summary>
     internal MirrorLoop CreateMirror(string prefix, long maxBytes, IMirrorObserver observer) => new(requester, prefix, maxBytes, observer);

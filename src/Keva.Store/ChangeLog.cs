@@ -10,9 +10,10 @@ internal sealed class ChangeLog
     private long removedBytes;
     private long previousBytes;
 
-    // The positions of the two summaries in the list; -1 for none. A common summary of both would concern every watcher.
+    // The positions of the summaries in the list; -1 for none. A common summary of all would concern every watcher.
     private int summaryOfKeys;
     private int summaryOfQueues;
+    private int summaryOfVersions;
 
     /// <summary>The limit for the removals of one command, as measured by <see cref="KeyChange.Bytes"/>.</summary>
     public long MaxRemovedBytes { get; set; } = long.MaxValue;
@@ -28,6 +29,7 @@ internal sealed class ChangeLog
         previousBytes = 0;
         summaryOfKeys = -1;
         summaryOfQueues = -1;
+        summaryOfVersions = -1;
     }
 
     public bool HasCapacityFor(long bytesOfRemovals) => bytesOfRemovals <= MaxRemovedBytes - removedBytes;
@@ -44,11 +46,14 @@ internal sealed class ChangeLog
         {
             changes.Add(new KeyChange(kind, revision, record) { Previous = KeepPrevious(previous) });
         }
-        else if (HasCapacityFor(KeyChange.Overhead + key.Length) || (SystemKeys.Contains(key) && !SystemKeys.IsQueue(key, out _)))
+        else if (HasCapacityFor(KeyChange.Overhead + key.Length) || IsAlwaysListed(key))
         {
-            // Removals of tokens and of spaces are few, and the node itself must hear of each.
             removedBytes += KeyChange.Overhead + key.Length;
             changes.Add(new KeyChange(kind, revision, KeyValueRecord.KeyOnly(key)) { Previous = KeepPrevious(previous) });
+        }
+        else if (key.StartsWith(SystemKeys.Versions.Span))
+        {
+            Widen(changes, ref summaryOfVersions, key, revision);
         }
         else
         {
@@ -69,6 +74,10 @@ internal sealed class ChangeLog
         previousBytes += previous.Size;
         return previous;
     }
+
+    // Removals of tokens and of spaces are few, and the node itself must hear of each.
+    private static bool IsAlwaysListed(ReadOnlySpan<byte> key) =>
+        SystemKeys.Contains(key) && !SystemKeys.IsQueue(key, out _) && !key.StartsWith(SystemKeys.Versions.Span);
 
     private static KeyChange SummaryOf(ReadOnlySpan<byte> prefix, long revision) =>
         new(KeyChangeKind.Deleted, revision, KeyValueRecord.KeyOnly(prefix)) { IsSummary = true };

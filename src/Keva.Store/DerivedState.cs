@@ -4,6 +4,7 @@ using Keva.Store.Idempotency;
 using Keva.Store.Layouts;
 using Keva.Store.Rounds;
 using Keva.Store.Spaces;
+using Keva.Store.Versions;
 
 namespace Keva.Store;
 
@@ -17,8 +18,10 @@ internal sealed class DerivedState
     /// <summary>Which records expire or belong to a session, and when they expire.</summary>
     public LifetimeIndex Lifetimes { get; private set; } = new();
 
-    /// <summary>The sum of the <see cref="RecordCharge"/> of all records.</summary>
+    /// <summary>The sum of the <see cref="RecordCharge"/> of all records. Versions count with the whole budget of their rule.</summary>
     public long UsedBytes { get; private set; }
+
+    public VersionIndex Versions { get; private set; } = new();
 
     /// <summary>How many records belong to the store itself, and not to users (<see cref="SystemKeys"/>).</summary>
     public int SystemCount { get; private set; }
@@ -76,7 +79,7 @@ internal sealed class DerivedState
     }
 
     /// <summary>Drops all references to records. The counters, the hash and the table of spaces stay.</summary>
-    public void DiscardIndexes() => Lifetimes = new LifetimeIndex();
+    public void DiscardIndexes() => (Lifetimes, Versions) = (new LifetimeIndex(), new VersionIndex());
 
     private void Count(KeyValueRecord record, int change)
     {
@@ -98,6 +101,15 @@ internal sealed class DerivedState
             KeylessIdempotencyCount += KeptAnswers.RoutingKeyOf(record).IsEmpty ? change : 0;
             IdempotencyBytes += change * KeptAnswers.SizeOf(record);
             AnswerOwners.Add(KeptAnswers.OwnerOf(record), change, change * KeptAnswers.SizeOf(record));
+        }
+        else if (Versions.TryCount(record, isAdded: change > 0))
+        {
+            UsedBytes -= charge;
+        }
+        else if (VersionRule.From(key, record.Value) is { } rule)
+        {
+            UsedBytes += change * rule.MaxBytes;
+            Spaces = Spaces.With(change > 0 ? Spaces.VersionRules.With(rule) : Spaces.VersionRules.Without(rule));
         }
         else if (key.SequenceEqual(SystemKeys.Spaces.Span))
         {

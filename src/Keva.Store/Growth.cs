@@ -4,6 +4,7 @@ using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Ranges;
 using Keva.Store.Rounds;
+using Keva.Store.Versions;
 
 namespace Keva.Store;
 
@@ -50,6 +51,7 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
             CommandKind.Delete or CommandKind.EndDue or CommandKinds.Advance => 0,
             CommandKind.Set => payload.Length + RecordCharge.PerKey,
             CommandKind.Transaction => (long)payload.Length * MaxBytesPerLogByte,
+            var kind when kind == CommandVersions.TransactionOf(CommandVersions.Authors) => 2 * VersionRule.MaxBudget,
             _ => ((long)payload.Length * MaxBytesPerLogByte) + KeptAnswers.MostValueBytes,
         };
 
@@ -208,6 +210,12 @@ internal readonly record struct Growth(long Data, long Bookkeeping)
         // Every node has group 0. So keys that leave group 0 free at least the memory that they need, and may move on full nodes.
         StepKind.ChangeLayout when LayoutCodec.Decode(step.Value) is LayoutChange.Install { Layout.Slice: { } slice } install
             && (slice.IsRestore || slice.From != Home.Main) => new Growth(install.Records.Sum(moved => RecordCharge.Of(moved)), 0),
+
+        StepKind.ChangeVersions when VersionCommand.Decode(step.Value) is VersionCommand.Keep { Rule: var rule } => new Growth(
+            state.Spaces.VersionRules.Named(rule.Prefix) is { } old
+                ? Math.Max(0, rule.MaxBytes - old.MaxBytes)
+                : rule.MaxBytes + RecordCharge.PerKey + step.Value.Length,
+            0),
 
         // An existing counter grows by a few digits at most, so it continues counting in a full store.
         StepKind.Increment => record.IsNone

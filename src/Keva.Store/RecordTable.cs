@@ -1,6 +1,7 @@
 using Keva.Store.Backups;
 using Keva.Store.Checkpoints;
 using Keva.Store.Tree;
+using Keva.Store.Versions;
 
 namespace Keva.Store;
 
@@ -13,6 +14,8 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     // Up to this many keys, listing the deleted keys costs the checkpoint less than deleting a range.
     private const int MaxListedKeys = 256;
 
+    private VersionWriter? versions;
+
     public KeyValueMap Records => records;
 
     public DerivedState Derived => derived;
@@ -20,6 +23,8 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
     public DirtyRecords Dirty { get; } = new(appliedIndex);
 
     public ChangeLog Changes { get; } = new();
+
+    public VersionWriter Versions => versions ??= new VersionWriter(this);
 
     /// <summary>Hears of the changes that the present command makes; null if nobody asks for them.</summary>
     public ChangeRecorder? Recorder { get; set; }
@@ -96,6 +101,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
         CleanIfSparse();
         Changes.Add(kind, revision, removed, removed);
         Recorder?.OnRemoved(kind, revision, removed);
+        Versions.OnRemoved(kind, revision, removed);
         if (SystemKeys.IsSession(removed.KeySpan, out var session))
         {
             foreach (var owned in derived.Lifetimes.KeysOf(session))
@@ -183,6 +189,7 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
         Replace(slot, previous, record);
         Changes.Add(KeyChangeKind.Set, revision, record, previous);
         Recorder?.OnSet(record, previous);
+        Versions.OnSet(record, previous);
         return slot.Found;
     }
 
@@ -212,6 +219,9 @@ internal sealed class RecordTable(KeyValueMap records, RecordArena memory, Deriv
             {
                 Changes.Add(KeyChangeKind.Deleted, revision, removed, removed);
             }
+
+            // The node's memory has chosen between this method and Remove, so both must write the same versions.
+            Versions.OnRemoved(KeyChangeKind.Deleted, revision, removed);
         }
 
         // Cleaning any earlier would move records that are about to be removed.

@@ -160,6 +160,7 @@ public sealed class StateMachine
         table.Changes.Begin(changes);
         var envelope = ReadNext(index, term, payload);
         table.WritesFastHash = envelope.UsesFastHash;
+        table.Versions.Begin(envelope.Trailer?.Author, CommandCodec.TimeOf(payload));
         switch (envelope.Kind)
         {
             case CommandKind.Set when CommandCodec.TryReadSet(envelope.Body, out var set):

@@ -13,6 +13,7 @@ namespace Keva.Store;
 /// ff 's' | session : 16 bytes                                a session; the value is its time to live, int64, in milliseconds
 /// ff 'q' | name length : uint32 | name | revision : int64    a session's entry in a lock queue; no value
 /// ff 'a' | idempotency key                                   an idempotency record, as <see cref="KeptAnswers"/> describes
+/// ff 'b' | prefix                                            a <see cref="Store.Versions.VersionRule"/>
 /// ff 'c'                                                     the <see cref="Ranges.CompactionFloor"/> of etcd's clients
 /// ff 'd' | session : 16 bytes | 'g'                          the other groups that may have keys of the session; ends with the session
 /// ff 'd' | session : 16 bytes | 'n'                          the name under which the session holds locks; ends with the session
@@ -22,6 +23,7 @@ namespace Keva.Store;
 /// ff 'g' | …                                                 only among a checkpoint's changes: which keys changed before the oldest one
 /// ff 'h' | …                                                 only in checkpoints: a <see cref="Checkpoints.ChangeRecord"/>
 /// ff 'i'                                                     only among changes of keys: a <see cref="Layouts.SliceEvent"/>
+/// ff 'j' | key | revision                                    a <see cref="Store.Versions.KeyVersion"/>
 /// ff 'l'                                                     the group's name and its layout (<see cref="Layouts.LayoutCodec"/>)
 /// ff 'm' | node : uint64                                     a member that is about to leave (<c>LeavingMark</c>)
 /// ff 'k' | name                                              a token, as the gateway writes it; an empty name means tokens are required
@@ -61,6 +63,10 @@ public static class SystemKeys
     public static readonly ReadOnlyMemory<byte> Spaces = new byte[] { Mark, (byte)'p' };
 
     internal static readonly ReadOnlyMemory<byte> Followers = new byte[] { Mark, (byte)'f' };
+    internal static readonly ReadOnlyMemory<byte> VersionRules = new byte[] { Mark, (byte)'b' };
+
+    internal static readonly ReadOnlyMemory<byte> Versions = new byte[] { Mark, (byte)'j' };
+
     internal static readonly ReadOnlyMemory<byte> Floor = new byte[] { Mark, (byte)'c' };
     internal static readonly ReadOnlyMemory<byte> UnlimitedSessions = new byte[] { Mark, (byte)'u' };
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
@@ -86,10 +92,10 @@ public static class SystemKeys
     public static bool Contains(ReadOnlySpan<byte> key) => !key.IsEmpty && key[0] == Mark;
 
     /// <summary>
-    /// Whether backups contain the record of this key. Backups contain the keys of users and the tokens, because both remain valid in
-    /// another cluster.
+    /// Whether backups contain the record of this key. Backups contain the keys of users, their versions and the tokens, because these
+    /// remain valid in another cluster.
     /// </summary>
-    public static bool OutlivesCluster(ReadOnlySpan<byte> key) => !Contains(key) || IsToken(key);
+    public static bool OutlivesCluster(ReadOnlySpan<byte> key) => !Contains(key) || IsToken(key) || IsOfVersions(key);
 
     public static byte[] Session(UInt128 session)
     {
@@ -133,6 +139,11 @@ public static class SystemKeys
         return isMember;
     }
 
+    internal static byte[] VersionRule(ReadOnlySpan<byte> prefix) => [.. VersionRules.Span, .. prefix];
+
+    /// <summary>Whether this is the key of a version, or of a rule for versions.</summary>
+    internal static bool IsOfVersions(ReadOnlySpan<byte> key) => key is [Mark, (byte)'b' or (byte)'j', ..];
+
     internal static byte[] MoveHold(ulong node) => [Mark, (byte)'w', .. LeavingMember(node).AsSpan(PrefixSize)];
 
     internal static bool IsMoveHold(ReadOnlySpan<byte> key) => key is [Mark, (byte)'w', ..];
@@ -165,9 +176,11 @@ public static class SystemKeys
 
     /// <summary>
     /// Whether changes of this key are hidden from watches. The store's own records are hidden, except tokens, spaces, and entries in lock
-    /// queues. Spaces and slices are reported because a watch must end if its keys move to another Raft group.
+    /// queues. Spaces and slices are reported because a watch must end if its keys move to another Raft group. Versions are reported
+    /// because a backup undoes the latest changes to reach its revision.
     /// </summary>
-    internal static bool IsInternal(ReadOnlySpan<byte> key) => key is [Mark, not ((byte)'q' or (byte)'k' or (byte)'p' or (byte)'i'), ..];
+    internal static bool IsInternal(ReadOnlySpan<byte> key) =>
+        key is [Mark, not ((byte)'q' or (byte)'k' or (byte)'p' or (byte)'i'), ..] && !IsOfVersions(key);
 
     public static byte[] Answer(ReadOnlySpan<byte> idempotencyKey) => [Mark, (byte)'a', .. idempotencyKey];
 

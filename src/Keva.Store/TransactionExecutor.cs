@@ -4,6 +4,7 @@ using System.Text;
 using Keva.Store.Commands;
 using Keva.Store.Layouts;
 using Keva.Store.Rounds;
+using Keva.Store.Versions;
 
 namespace Keva.Store;
 
@@ -123,6 +124,14 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
         return false;
     }
 
+    /// <summary>Keys with versions must stay in group 0.</summary>
+    private bool FitsVersions(in TransactionStep step) => step.Kind switch
+    {
+        StepKind.CreateSpace => !table.Derived.Spaces.VersionRules.Overlapping(step.Key).Any(),
+        StepKind.ChangeVersions => VersionExecutor.Fits(table.Derived.Spaces, VersionCommand.Decode(step.Value)),
+        _ => true,
+    };
+
     /// <summary>A new space must lie where group 0 has the keys and keeps them. A part must not end while it has keys.</summary>
     private bool FitsLayout(in TransactionStep step) => table.Derived.Spaces.StoredLayout is not { } layout || step.Kind switch
     {
@@ -150,7 +159,7 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
 
     public TransactionRefusal RefusalOf(in TransactionStep step, int steps)
     {
-        if (step.Kind == StepKind.Refuse || !FitsLayout(step))
+        if (step.Kind == StepKind.Refuse || !FitsLayout(step) || !FitsVersions(step))
         {
             return step.Kind == StepKind.Refuse ? TransactionRefusal.NotTogether : TransactionRefusal.LayoutChanged;
         }
@@ -224,6 +233,8 @@ internal readonly struct TransactionExecutor(RecordTable table, Transaction tran
                 return DropSpace(step, out result);
             case StepKind.ChangeLayout:
                 return Layouts.Execute(LayoutCodec.Decode(step.Value)).HasChanged;
+            case StepKind.ChangeVersions:
+                return new VersionExecutor(table, revision).Execute(VersionCommand.Decode(step.Value)!, out result, ref deleted);
             case StepKind.Compact:
                 return Compact(step);
             case StepKind.Join:

@@ -25,6 +25,7 @@ public sealed class SeedTests(ITestOutputHelper output)
         OrderPlan.SeedsFrom(1).First(),
         TransactionPlan.SeedsFrom(1).First(),
         BackupPlan.SeedsFrom(1).First(),
+        BackupPlan.SeedsFrom(1).First(BackupPlan.HasVersions),
         .. Enumerable.Range(1, 5),
     ]);
 

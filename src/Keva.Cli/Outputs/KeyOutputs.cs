@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Keva.Client.Operations;
 
 namespace Keva.Cli.Outputs;
 
@@ -32,6 +33,21 @@ internal sealed record ListedKeyOutput(
 
 /// <summary>A line of <c>keva kv watch</c>.</summary>
 internal sealed record KeyChangeOutput(string Change, string Key, string? Value, ReadOnlyMemory<byte>? Value64, long Revision);
+
+/// <summary>A version of <c>keva kv history</c>.</summary>
+/// <param name="Author">Empty for a client without a token; null if the author is unknown.</param>
+/// <param name="Value64">Null after a deletion or an expiry, and if the value was too large to keep.</param>
+internal sealed record VersionOutput(
+    string Key, long Revision, string Change, DateTime? Time, string? Author, string? Value, byte[]? Value64);
+
+/// <summary><c>keva kv history</c>.</summary>
+internal sealed record HistoryOutput(IReadOnlyList<VersionOutput> Versions, bool More);
+
+/// <summary><c>keva kv revert</c>.</summary>
+internal sealed record RevertOutput(string Key, long Revision, long To, bool Deleted);
+
+/// <summary><c>keva kv versions list</c>.</summary>
+internal sealed record VersionRulesOutput(IReadOnlyList<KevaVersionRule> Rules);
 
 /// <summary><c>keva import</c>.</summary>
 internal sealed record ImportOutput(long Found, long Imported, long Existing, long Refused, bool DryRun);

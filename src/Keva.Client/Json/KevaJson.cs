@@ -19,6 +19,7 @@ namespace Keva.Client.Json;
 [JsonSerializable(typeof(SessionMessage))]
 [JsonSerializable(typeof(LockMessage))]
 [JsonSerializable(typeof(FenceMessage))]
+[JsonSerializable(typeof(HistoryMessage))]
 internal sealed partial class KevaJson : JsonSerializerContext
 {
     private const int MaxIdleBytes = 16 * 1024;

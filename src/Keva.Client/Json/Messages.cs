@@ -86,3 +86,20 @@ internal sealed record LockMessage(string Session)
 }
 
 internal sealed record FenceMessage(long Fence);
+
+internal sealed record VersionMessage(string Key, long Revision, string Change) : ValueMessage
+{
+    public DateTimeOffset? Time { get; init; }
+
+    public string? Author { get; init; }
+
+    public bool TooLarge { get; init; }
+}
+
+internal sealed record HistoryMessage(IReadOnlyList<VersionMessage> Versions)
+{
+    /// <summary>For one key: the revision of its present value; 0 if it does not exist.</summary>
+    public long Current { get; init; }
+
+    public string? Next { get; init; }
+}

@@ -15,6 +15,7 @@ namespace Keva.Client.Operations;
 public sealed class KevaOperations
 {
     private const int NotFound = 404;
+    private const string VersionsPath = "/v1/versions";
     private const string SpacesPath = "/v1/spaces";
 
     /// <summary>
@@ -161,6 +162,47 @@ public sealed class KevaOperations
         return (await requester.AskAsync(request, cancellationToken, expected: NotFound).ConfigureAwait(false)).Status != NotFound;
     }
 
+    /// <summary>Returns the rules that make the cluster keep versions of keys.</summary>
+    public async Task<IReadOnlyList<KevaVersionRule>> GetVersionRulesAsync(CancellationToken cancellationToken = default)
+    {
+        var listed = await AskAboutVersionsAsync(HttpMethod.Get, "", body: null, ApiJson.Default.VersionRulesModel, cancellationToken)
+            .ConfigureAwait(false);
+        return [.. listed.Rules.Select(ToPublic)];
+    }
+
+    /// <summary>Makes the cluster keep the last versions of all keys with a prefix, or changes the limits of that rule.</summary>
+    /// <param name="prefix">The beginning of the keys.</param>
+    /// <param name="count">How many versions each key keeps, from 2 to 100. Null means 10 for a new rule, and otherwise no change.</param>
+    /// <param name="maxBytes">The budget, from 64 KiB to 64 MiB. Null means 8 MiB for a new rule, and otherwise no change.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<KevaVersionRule> KeepVersionsAsync(
+        string prefix, int? count = null, long? maxBytes = null, CancellationToken cancellationToken = default)
+    {
+        var body = KevaJson.Write(new KeepVersionsRequest(prefix, count, maxBytes), ApiJson.Default.KeepVersionsRequest);
+        var type = ApiJson.Default.VersionRuleModel;
+        return ToPublic(await AskAboutVersionsAsync(HttpMethod.Put, "", body, type, cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Removes the rule with this prefix, and all its versions. The keys stay.</summary>
+    /// <returns>Whether there was such a rule.</returns>
+    public async Task<bool> DropVersionsAsync(string prefix, CancellationToken cancellationToken = default)
+    {
+        var request = new NodeRequest("versions", HttpMethod.Delete, $"{VersionsPath}?prefix={RequestText.EscapePart(prefix)}");
+        return (await requester.AskAsync(request, cancellationToken, expected: NotFound).ConfigureAwait(false)).Status != NotFound;
+    }
+
+    /// <summary>Removes all versions of a key. The key and its rule stay.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="isPrefix">Whether to remove the versions of all keys that begin with <paramref name="key"/>.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>How many versions were removed.</returns>
+    public async Task<int> PurgeVersionsAsync(string key, bool isPrefix = false, CancellationToken cancellationToken = default)
+    {
+        var body = KevaJson.Write(isPrefix ? new(Key: null, key) : new(key, Prefix: null), ApiJson.Default.PurgeVersionsRequest);
+        var type = ApiJson.Default.PurgedVersionsModel;
+        return (await AskAboutVersionsAsync(HttpMethod.Post, "/purge", body, type, cancellationToken).ConfigureAwait(false)).Purged;
+    }
+
     /// <summary>Returns all tokens, without their secrets.</summary>
     public async Task<IReadOnlyList<KevaToken>> GetTokensAsync(CancellationToken cancellationToken = default) =>
         (await GetAsync("tokens", "/v1/tokens", ApiJson.Default.TokensModel, cancellationToken).ConfigureAwait(false)).ToPublic();
@@ -252,6 +294,17 @@ public sealed class KevaOperations
         {
             throw new KevaException(KevaException.NoAnswer, $"The backup was interrupted: {exception.Message}", exception);
         }
+    }
+
+    private static KevaVersionRule ToPublic(VersionRuleModel rule) =>
+        new(rule.Prefix, rule.Count, rule.MaxBytes, rule.Versions, rule.UsedBytes);
+
+    private async Task<T> AskAboutVersionsAsync<T>(
+        HttpMethod method, string path, byte[]? body, JsonTypeInfo<T> type, CancellationToken cancellation)
+    {
+        var request = new NodeRequest("versions", method, VersionsPath + path) { Body = body, IsJson = true };
+        var answer = await requester.AskNewRouteAsync(request, "keeps no versions of keys", cancellation).ConfigureAwait(false);
+        return KevaJson.Read(answer.Body.Span, type);
     }
 
     private static NodeRequest SpaceRequest(string operation, HttpMethod method, string prefix) =>

@@ -28,6 +28,13 @@ public interface IKeyValueStore : IKeyValueService
     /// <param name="cancellation">Cancels the wait for the subscription to begin.</param>
     Task<KeyWatch> WatchAsync(ReadOnlyMemory<byte> prefix, long? since = null, CancellationToken cancellation = default);
 
+    /// <summary>Sets a key for the token with this name.</summary>
+    internal Task<WriteOutcome> SetForAsync(string caller, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing) =>
+        SetAsync(key, value, routing);
+
+    /// <summary>Deletes a key for the token with this name.</summary>
+    internal Task<WriteOutcome> DeleteForAsync(string caller, ReadOnlyMemory<byte> key, WriteRouting routing) => DeleteAsync(key, routing);
+
     /// <summary>Watches one key. The watch may also report longer keys that begin with this key, but only within its Raft group.</summary>
     internal Task<KeyWatch> WatchKeyAsync(ReadOnlyMemory<byte> key, long since, CancellationToken cancellation) =>
         WatchAsync(key, since, cancellation);

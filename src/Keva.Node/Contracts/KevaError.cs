@@ -131,4 +131,7 @@ public enum KevaError
 
     /// <summary>Returned when a request is meant for another cluster. Nothing was done.</summary>
     WrongCluster,
+
+    /// <summary>Returned when a request needs the versions of a key, and no rule keeps them. Nothing was done.</summary>
+    NotVersioned,
 }

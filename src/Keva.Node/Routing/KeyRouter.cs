@@ -98,7 +98,7 @@ internal sealed class KeyRouter : IKeyValueStore
     {
         _ when IdempotentWrites.OnlyForgets(transaction) => answers.ForgetAsync(transaction),
         { IsBatch: true, If: [], Then: [{ Kind: StepKind.DeletePrefix } step], IdempotencyKey.IsEmpty: true }
-            when directory.Features.HasLayout => DeleteEachAsync(new PrefixDeletion(stores, step.Key, coordinator)),
+            when directory.Features.HasLayout => DeleteEachAsync(new PrefixDeletion(stores, step.Key, transaction.Author, coordinator)),
         _ => RetryWriteAsync(transaction.FirstKey, () => Routes.TransactAsync(transaction, routing), transaction.OnlyReads),
     };
 

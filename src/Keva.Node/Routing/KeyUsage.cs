@@ -15,6 +15,7 @@ internal enum KeepReason
     PrefixDeletes = 4,
     Transactions = 5,
     Etcd = 6,
+    Versions = 7,
 }
 
 internal sealed record KeptPrefix(string Prefix, KeepReason Reason);

@@ -7,7 +7,8 @@ using Keva.Store.Layouts;
 namespace Keva.Node.Routing;
 
 /// <summary>Deletes all keys with a prefix, group by group. An attempt may be repeated, and the counts add up.</summary>
-internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> prefix, CoordinatorClient coordinator)
+/// <param name="author">The <see cref="Transaction.Author"/> of each deletion.</param>
+internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> prefix, string? author, CoordinatorClient coordinator)
 {
     private int deleted;
     private long revision;
@@ -17,7 +18,7 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
         KevaFailure? failure = null;
         foreach (var range in table.Layout.Homes.In(KeyInterval.ForPrefix(prefix)))
         {
-            var deletion = new LayoutChange.Delete(range).ToTransaction();
+            var deletion = new LayoutChange.Delete(range).ToTransaction() with { Author = author };
             var groups = range.Home.Groups.Select(table.GroupNamed);
             foreach (var outcome in await Task.WhenAll(groups.Select(group => stores.TransactAsync(group, deletion))))
             {
@@ -30,7 +31,8 @@ internal sealed class PrefixDeletion(GroupStores stores, ReadOnlyMemory<byte> pr
         if (failure is { IsHeld: true })
         {
             // Some key of a busy prefix may always be held, so a round deletes the rest.
-            var rest = await coordinator.WriteAsync(Transaction.Of(TransactionStep.DeletePrefix(prefix)), spansGroups: true);
+            var whole = Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { Author = author };
+            var rest = await coordinator.WriteAsync(whole, spansGroups: true);
             failure = rest.Error;
             deleted += rest.Transaction?.Deleted ?? 0;
             revision = Math.Max(revision, rest.Revision);

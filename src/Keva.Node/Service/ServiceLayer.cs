@@ -107,6 +107,7 @@ internal sealed class ServiceLayer
             Upgrade = upgrade,
             Deletions = deletions,
             NamesAuthors = () => setup.Spaces.Features.HasAuthors,
+            VersionRules = () => setup.Spaces.Table.VersionRules,
             Revoked = new RevokedSessions(groups.Main, router.FindAnswerAsync),
         };
     }

@@ -10,6 +10,7 @@ using Keva.Node.Service.Locks;
 using Keva.Node.Service.Operations;
 using Keva.Node.Service.Sessions;
 using Keva.Node.Service.Usage;
+using Keva.Node.Service.Versions;
 
 namespace Keva.Node.Service;
 
@@ -60,6 +61,8 @@ internal sealed record Services
     public LockService Locks => new(Keys, Routing, Rules, LockRequests, Clock) { Unguarded = UnguardedKeys ?? Keys };
 
     public LockDirectory LockDirectory => new(UnguardedKeys ?? Keys, Routing, Token, AwaitMembers);
+
+    public VersionHistory History => new(Keys, UnguardedKeys ?? Keys, Token, () => Operations.Directory.Table.VersionRules);
 
     private AccessToken? Token { get; init; }
 

@@ -45,7 +45,7 @@ public readonly ref struct BackupRecord
 
     /// <summary>
     /// Converts a stored record for a backup. Returns false if the record would be meaningless in another cluster. That applies to records
-    /// that belong to a session, and to all of the store's internal records except access tokens.
+    /// that belong to a session, and to all of the store's internal records except access tokens and versions.
     /// </summary>
     public static bool TryOf(RecordView kept, out BackupRecord record)
     {

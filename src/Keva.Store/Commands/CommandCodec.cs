@@ -18,7 +18,7 @@ namespace Keva.Store.Commands;
 /// body of Advance (14)   revision : int64
 /// </code>
 /// In version 2, the records that the command writes get the fast hash (<see cref="RecordHash"/>). Nothing else differs.
-/// Version 3 adds a <see cref="CommandTrailer"/> to version 2. Only transactions with a time use it.
+/// Version 3 adds a <see cref="CommandTrailer"/> to version 2. Only transactions with a time use it, also etcd's.
 /// These bytes may stay in a journal indefinitely. So each new command gets a new kind number. If the encoding of an existing command
 /// changes, the new encoding gets a new version, and the old version must remain readable. A node cannot apply a kind that it does not
 /// know. So a cluster may use a new kind of command only when all its members can read it (<see cref="CommandVersions"/>).
@@ -77,14 +77,7 @@ public static class CommandCodec
         var kind = command.Kind;
         var isTimed = kind != CommandKind.Transaction;
         var timeSize = isTimed ? TimeSize : 0;
-        CommandTrailer? trailer = isTimed && command.Author is { } author ? new(author, command.Time) : null;
-        var bytes = Begin(origin, kind, checked(timeSize + TransactionCodec.SizeOf(command, isTimed) + (trailer?.Size ?? 0)));
-        if (trailer is not null)
-        {
-            bytes[VersionAt] = VersionWithTrailer;
-            trailer.Value.Write(bytes);
-        }
-
+        var bytes = Begin(origin, kind, checked(timeSize + TransactionCodec.SizeOf(command, isTimed)), command.Author, command.Time);
         if (isTimed)
         {
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(EnvelopeSize), command.Time);
@@ -117,7 +110,7 @@ public static class CommandCodec
 
     internal static byte[] Encode(ProposalOrigin origin, RangeTransaction command)
     {
-        var bytes = Begin(origin, command.Kind, checked(TimeSize + (int)RangeTransactionCodec.SizeOf(command)));
+        var bytes = Begin(origin, command.Kind, checked(TimeSize + (int)RangeTransactionCodec.SizeOf(command)), command.Author);
         bytes.AsSpan(EnvelopeSize, TimeSize).Clear();
         var body = bytes.AsSpan(EnvelopeSize + TimeSize);
         RangeTransactionCodec.Write(ref body, command);
@@ -126,7 +119,14 @@ public static class CommandCodec
 
     /// <summary>Reads a <see cref="RangeTransaction"/> of either kind; null if the body is malformed.</summary>
     internal static RangeTransaction? ReadRanges(in CommandEnvelope envelope, out long time) =>
-        TryReadTime(envelope.Body, out time) ? RangeTransactionCodec.Read(envelope.Body[TimeSize..], envelope.Kind) : null;
+        TryReadTime(envelope.Body, out time) && (envelope.Trailer?.Time ?? time) == time
+        && RangeTransactionCodec.Read(envelope.Body[TimeSize..], envelope.Kind) is { } read
+            ? envelope.Trailer is { } trailer ? read with { Author = trailer.Author } : read
+            : null;
+
+    /// <summary>The leader's time in a command; 0 if the command has none.</summary>
+    internal static long TimeOf(ReadOnlyMemory<byte> payload) =>
+        DependsOnTime(payload) && TryReadTime(payload[EnvelopeSize..], out var time) ? time : 0;
 
     /// <summary>Whether the leader must write the current time into the command when the command enters the log.</summary>
     public static bool DependsOnTime(ReadOnlyMemory<byte> payload) =>
@@ -177,7 +177,7 @@ public static class CommandCodec
 
         var kind = (CommandKind)span[KindAt];
         var hasTrailer = span[VersionAt] == VersionWithTrailer;
-        var trailer = hasTrailer && kind.IsTransaction() && DependsOnTime(payload) ? CommandTrailer.Read(span[EnvelopeSize..]) : null;
+        var trailer = hasTrailer && kind != CommandKind.EndDue && DependsOnTime(payload) ? CommandTrailer.Read(span[EnvelopeSize..]) : null;
         if (!kind.IsKnown() || (hasTrailer && trailer is null))
         {
             return false;
@@ -301,12 +301,14 @@ public static class CommandCodec
         }
     }
 
-    private static byte[] Begin(ProposalOrigin origin, CommandKind kind, int bodySize)
+    private static byte[] Begin(ProposalOrigin origin, CommandKind kind, int bodySize, string? author = null, long time = 0)
     {
-        var bytes = GC.AllocateUninitializedArray<byte>(checked(EnvelopeSize + bodySize));
+        CommandTrailer? trailer = author is null ? null : new(author, time);
+        var bytes = GC.AllocateUninitializedArray<byte>(checked(EnvelopeSize + bodySize + (trailer?.Size ?? 0)));
         WriteOrigin(bytes, origin);
-        bytes[VersionAt] = Version;
+        bytes[VersionAt] = trailer is null ? Version : VersionWithTrailer;
         bytes[KindAt] = (byte)kind;
+        trailer?.Write(bytes);
         return bytes;
     }
 

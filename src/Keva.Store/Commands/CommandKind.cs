@@ -65,7 +65,7 @@ internal static class CommandKinds
 
     /// <summary>Whether this release can read commands of this kind.</summary>
     public static bool IsKnown(this CommandKind kind) =>
-        kind >= CommandKind.Set && CommandVersions.Of(kind) <= CommandVersions.LatestWithKind;
+        kind >= CommandKind.Set && CommandVersions.Of(kind) <= CommandVersions.Latest;
 
     /// <summary>
     /// Whether the result that the store keeps for retries leaves out the values that are not sent to the client

@@ -41,19 +41,16 @@ public static class CommandVersions
     internal const int FastHash = 14;
 
     /// <summary>
-    /// The opt-in version in which a command can name its author (<see cref="CommandTrailer"/>), and a token can have the right
-    /// <c>observe</c>. It has no step of its own.
+    /// The opt-in version in which a command can name its author (<see cref="CommandTrailer"/>), keys can have versions
+    /// (<see cref="StepKind.ChangeVersions"/>), and a token can have the right <c>observe</c>.
     /// </summary>
     internal const int Authors = 15;
 
     // From version 4 on, each version reserves one kind of command: a transaction whose CommandKind is the version plus this offset.
     private const int KindOffset = 2;
 
-    /// <summary>The highest version that has a kind of command.</summary>
-    internal static int LatestWithKind { get; } = StepForm.All.Max(step => step.Version);
-
     /// <summary>The highest version that this release can read.</summary>
-    public static int Latest { get; } = Math.Max(LatestWithKind, Authors);
+    public static int Latest { get; } = StepForm.All.Max(step => step.Version);
 
     /// <summary>
     /// The version to which a cluster moves automatically once all its members can read it. A cluster moves to a later version only when

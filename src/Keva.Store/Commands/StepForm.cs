@@ -62,6 +62,9 @@ public enum StepKind : byte
 
     /// <summary>One phase of a two-phase commit over several Raft groups. It must be the only step. Only nodes use it.</summary>
     Round = 15,
+
+    /// <summary>Makes or drops a rule for the versions of keys, or purges versions. Only nodes use it.</summary>
+    ChangeVersions = 16,
 }
 
 /// <summary>
@@ -94,6 +97,7 @@ public sealed record StepForm(StepKind Kind, int Version)
         new(StepKind.Refuse, CommandVersions.Layouts) { IsOptIn = true },
         new(StepKind.Compact, CommandVersions.Compaction) { IsOptIn = true },
         new(StepKind.Round, CommandVersions.Rounds) { IsOptIn = true },
+        new(StepKind.ChangeVersions, CommandVersions.Authors) { IsOptIn = true },
     ];
 
     public StepTarget Target { get; private init; } = StepTarget.Key;

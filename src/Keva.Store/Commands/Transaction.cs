@@ -21,7 +21,8 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
         get
         {
             var repeatable = IsKeptInBrief ? CommandKind.RepeatableTransaction : CommandKind.TimedTransaction;
-            var kind = IdempotencyKey.IsEmpty ? CommandKind.Transaction : repeatable;
+            var single = Author is null ? CommandKind.Transaction : CommandKind.TimedTransaction;
+            var kind = IdempotencyKey.IsEmpty ? single : repeatable;
             foreach (var condition in If)
             {
                 kind = CommandKinds.Later(kind, condition.RequiredKind);
@@ -71,8 +72,8 @@ public sealed record Transaction(ImmutableArray<Condition> If, ImmutableArray<Tr
     internal string? Caller { get; init; }
 
     /// <summary>
-    /// The name of the client's token, which owns the idempotency record; empty for a client without a token. Null below
-    /// <see cref="CommandVersions.Authors"/>, and for the node's own transactions.
+    /// The name of the client's token, for the idempotency record and for versions; empty for a client without a token. Null if the
+    /// transaction needs no author, below <see cref="CommandVersions.Authors"/>, and for the node's own transactions.
     /// </summary>
     internal string? Author { get; init; }
 

@@ -80,6 +80,11 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
     private static TransactionResult Done(bool hasChanged, params IReadOnlyList<KeyValueRecord> records) =>
         new(true, records, 0) { HasChanged = hasChanged };
 
+    // Only a restore brings versions, and only to group 0.
+    private static bool BelongsTo(Slice slice, string group, KeyValueRecord record) => SystemKeys.IsOfVersions(record.KeySpan)
+        ? slice.IsRestore && group == RaftGroup.MainName
+        : KeptAnswers.RoutingKeyOf(record) is { IsEmpty: false } key && slice.Keys.Contains(key.Span);
+
     // Group 0 makes the layouts, so it adopts none. A group that has ended must take no keys.
     private bool MayAdopt(LayoutChange.Adopt change) => change.Group.Length == 0
         ? change.Layout.Number == Spaces.StoredLayout?.Number
@@ -93,7 +98,7 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
             || (spaces.Named(name) is { } space && (!space.IsEnding || layout.Groups.Contains(name, StringComparer.Ordinal)));
         if (!layout.Rules.IsSameAs(plan.Expected) || layout.IsInDoubt || layout.Slice is { IsRestore: true }
             || plan.Groups.Any(group => group.Name.Length == 0 || spaces.Named(group.Name) is not null)
-            || !plan.Wanted.Map.Groups.All(IsReady)
+            || !plan.Wanted.Map.Groups.All(IsReady) || spaces.VersionRules.FindMoved(plan.Wanted) is not null
             || layout.Homes.Ranges.Length + (2 * plan.Wanted.All.Length) > LayoutCodec.MaxRanges / 2)
         {
             return LayoutChanged;
@@ -215,7 +220,7 @@ internal readonly struct LayoutExecutor(RecordTable table, SpaceStart start)
     {
         if (install.Layout.Slice is not { } slice || install.ClosedAt == 0 || !install.Records.All(record =>
             record.ModRevision <= install.ClosedAt && !Leases.IsLease(record.Lifetime.Session)
-            && KeptAnswers.RoutingKeyOf(record) is { IsEmpty: false } key && slice.Keys.Contains(key.Span)))
+            && BelongsTo(slice, install.Group, record)))
         {
             return LayoutChanged;
         }

@@ -25,6 +25,9 @@ internal sealed record RangeTransaction(ImmutableArray<Condition> If, ImmutableA
     /// <inheritdoc cref="Transaction.Caller"/>
     internal string? Caller { get; init; }
 
+    /// <inheritdoc cref="Transaction.Author"/>
+    internal string? Author { get; init; }
+
     public long ContentBytes => RangeTransactionCodec.SizeOf(this);
 
     /// <summary>Whether no branch writes. The transaction then need not go through the log.</summary>

@@ -89,6 +89,7 @@ internal sealed class DecisionExecutor(RecordTable table, RoundCommand.Decide de
             return new DecidedTransaction(revision, TransactionResult.Refused(refusal));
         }
 
+        table.Versions.Begin(transaction.Author, time);
         var result = RunSteps(transaction, steps, own, shares) with { Succeeded = succeeded };
         revision += result.HasChanged ? 1 : 0;
         var answer = keeper is null ? default : SaveAnswer(transaction, result, keeper);

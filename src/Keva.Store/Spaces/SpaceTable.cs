@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Keva.Store.Layouts;
 using Keva.Store.Spaces;
+using Keva.Store.Versions;
 
 namespace Keva.Store;
 
@@ -36,6 +37,9 @@ public sealed class SpaceTable
     /// <summary>The groups that have ended after their keys had left, each with a revision after which it has changed no key.</summary>
     internal ImmutableSortedDictionary<string, long> Emptied { get; private set; } =
         ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
+    /// <summary>The prefixes that have versions. Their keys must stay in group 0.</summary>
+    internal VersionRules VersionRules { get; private set; } = VersionRules.None;
 
     /// <summary>The layout in the group's state. Null until keys are first moved: before that, each space has its prefix.</summary>
     internal Layout? StoredLayout { get; private set; }
@@ -164,6 +168,8 @@ public sealed class SpaceTable
 
     internal SpaceTable WithEmptied(string name, long? revision) =>
         Copy(copy => copy.Emptied = revision is { } last ? Emptied.SetItem(name, last) : Emptied.Remove(name));
+
+    internal SpaceTable With(VersionRules rules) => Copy(copy => copy.VersionRules = rules);
 
     internal SpaceTable WithHolds(int change) => Copy(copy => copy.holds += change);
 

@@ -38,6 +38,44 @@ public sealed class DashboardLocksTests(ITestOutputHelper output)
     }
 
     [FactIfProgram(BrowserPage.Program)]
+    public async Task The_page_shows_the_content_of_jobs_and_recurring_jobs_and_changes_all_dead_letters_of_a_queue()
+    {
+        const string Markup = "<img src=x>";
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var keva = new KevaClient(cluster.Nodes[0].Url);
+        (string Key, string Value)[] keys =
+        [
+            ("mail/jobs/1", $$"""{"to":"{{Markup}}"}"""), ("mail/claims/1", "web2:4711"), ("mail/jobs/2", """{"to":"bob"}"""),
+            ("mail/jobs/3", new string('x', 100_000)), ("mail/delayed/9000000000000-2-4", """{"to":"eve"}"""),
+            ("mail/schedules/digest", "2027-01-02T06:00:00Z 0 7 * * * Europe/Berlin"), ("sms/dead/1", "call me"),
+            .. Enumerable.Range(100, 40).Select(number => (FormattableString.Invariant($"mail/dead/{number}"), """{"to":"nobody"}""")),
+        ];
+        await Task.WhenAll(keys.Select(one => keva.SetAsync("queue/" + one.Key, one.Value)));
+        await using var page = await BrowserPage.StartAsync(1280, 720, isPhone: false);
+
+        await page.GoToAsync(cluster.Nodes[0].Url + "/#locks");
+
+        await page.WaitForTextAsync("#problems", "The queues have 41 dead letters");
+        await page.WaitForTextAsync("#running-jobs", $$"""{"to":"{{Markup}}"}1 · on web2:4711""");
+        await page.WaitForTextAsync("#ready-jobs", "bob");
+        await page.WaitForTextAsync("#ready-jobs", "Open the content (97.7 KiB)");
+        await page.WaitForTextAsync("#delayed-jobs", "after 2 attempts");
+        await page.WaitForTextAsync("#schedule-table", "0 7 * * * Europe/Berlin");
+        await page.WaitForTextAsync("#letters", "call me");
+        await page.ClickAsync("#letter-queues > :first-child .retry");
+        await page.WaitForTextAsync("#letter-note", "Retried 40 dead letters of mail.");
+        await page.WaitForTextAsync("#ready-count", "25 of 42");
+        await page.SaveScreenshotAsync(Path.Combine(AppContext.BaseDirectory, "screenshots", "jobs.png"));
+        await page.ResizeAsync(320, 640);
+        await page.WaitForAsync("document.documentElement.scrollWidth <= innerWidth", "the page fits a phone");
+        await page.ClickAsync("#letter-queues .danger");
+        await page.ClickAsync("#letter-delete");
+        await page.WaitForTextAsync("#letter-note", "Deleted 1 dead letter of sms.");
+        Assert.Empty(await keva.ListAsync("queue/sms/").ToArrayAsync());
+        Assert.Empty(page.Console);
+    }
+
+    [FactIfProgram(BrowserPage.Program)]
     public async Task The_page_lists_dead_letters_as_text_and_retries_or_deletes_them_within_the_rights_of_its_token()
     {
         const string Error = "IOException: <img src=x> is no address";
@@ -64,7 +102,7 @@ public sealed class DashboardLocksTests(ITestOutputHelper output)
 
         await page.WaitForTextAsync("#letters", Error);
         await page.WaitForTextAsync("#letters", "<b>2</b>");
-        await page.ClickAsync("#letters li:first-child summary");
+        await page.ClickAsync("#letters li:first-child .stack summary");
         await page.SaveScreenshotAsync(Path.Combine(AppContext.BaseDirectory, "screenshots", "dead-letters.png"));
         await page.ClickAsync("#letters li:first-child .retry");
         await page.WaitForTextAsync("#letter-note", "has no right 'write:queue/mail/");

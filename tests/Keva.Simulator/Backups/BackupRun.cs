@@ -36,6 +36,7 @@ internal sealed class BackupRun
     private readonly BackupClients clients;
     private readonly BackupWriters writers;
     private readonly SimulatedFollower follower;
+    private readonly VersionClients? versions;
     private int running;
 
     public BackupRun(SimulatedCluster cluster, BackupPlan plan, SeededRandom random)
@@ -47,6 +48,7 @@ internal sealed class BackupRun
         clients = new BackupClients(cluster, caller, random.Fork());
         writers = new BackupWriters(cluster, plan, random.Fork());
         follower = new SimulatedFollower(cluster, writers, random.Fork());
+        versions = BackupPlan.HasVersions(cluster.Seed) ? new VersionClients(cluster, caller, random.Fork()) : null;
     }
 
     private Space? PresentSpace => nodes.AnyNode.Spaces.Table.Named(SpacePrefix);
@@ -59,9 +61,13 @@ internal sealed class BackupRun
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
         cluster.World.Execute(nodes.AnyNode.TryUpgrade);
         terminal.Await("the upgrade", () => cluster.Running.All(node => node.Views.Current.CommandVersion == CommandVersions.Latest));
-        Start(clients.WriteAsync, clients.WriteAsync, clients.RenewAsync, clients.DeleteManyAsync, clients.DownloadAsync);
+        StartAllClients();
         follower.Start();
         AwaitCurrentChanges();
+
+        // The first rules come in the middle of a chain.
+        versions?.Begin(terminal, nodes.AnyNode);
+        StartVersionClients();
         Action[] steps = [Move, Move, Move, ChangeSpace, ChangeSpace, Repair, DisturbNode, DisturbNode, DisturbDirectory];
         Action[] hardSteps = [StallWriter, StepClock, LoopWriter, LoseMajority, CrashFollower];
         for (var step = 0; step < plan.Steps; step++)
@@ -224,7 +230,8 @@ internal sealed class BackupRun
         });
         clients.OnSpaceRestored(BackupContent.Read(new MemoryStream(backup)), cluster.Running.First().Host.TimeProvider.GetUtcNow());
         caller.IsOver = false;
-        Start(clients.WriteAsync, clients.WriteAsync, clients.RenewAsync, clients.DeleteManyAsync, clients.DownloadAsync);
+        StartAllClients();
+        StartVersionClients();
     }
 
     /// <summary>The space loses its majority, and continues from a replica that lacks the last writes.</summary>
@@ -323,6 +330,11 @@ internal sealed class BackupRun
 
         (writers.MaxDelay, writers.Disk.Capacity) = (delay, capacity);
     }
+
+    private void StartAllClients() =>
+        Start(clients.WriteAsync, clients.WriteAsync, clients.RenewAsync, clients.DeleteManyAsync, clients.DownloadAsync);
+
+    private void StartVersionClients() => Start(versions is null ? [] : [versions.ChangeAsync, versions.AdministerAsync]);
 
     private void Start(params Func<Task>[] all)
     {

@@ -151,7 +151,8 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
         var where = $"from {start.File} at revision {start.Moment.Revision} to revision {later.Description.Revision}";
         foreach (var key in built.Keys.Keys.Union(later.Keys.Keys))
         {
-            var isLeftOut = start.Without.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+            var subject = key.StartsWith("\u00ffj", StringComparison.Ordinal) ? key[2..] : key;
+            var isLeftOut = start.Without.Any(prefix => subject.StartsWith(prefix, StringComparison.Ordinal));
             var (actual, expected) = (built.Keys.GetValueOrDefault(key), isLeftOut ? null : later.Keys.GetValueOrDefault(key));
             if (actual is not null && expected is not null && key.EndsWith(BackupClients.Renewed, StringComparison.Ordinal))
             {
@@ -175,5 +176,5 @@ internal sealed class RestoreJudge(SimulatedCluster cluster, SimulatedBackupDisk
 
     private static string ShapeOf(BackupDescription description) =>
         $"{string.Join(' ', description.Groups.Select(group => (group.Prefix, group.Group, group.Replicas)))} "
-        + string.Join(' ', description.Rules ?? []);
+        + $"{string.Join(' ', description.Rules ?? [])} {string.Join(' ', description.Versioned ?? [])}";
 }

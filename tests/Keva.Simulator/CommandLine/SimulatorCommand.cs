@@ -26,6 +26,7 @@ internal static class SimulatorCommand
         var ranges = new Option<bool>("--ranges") { Description = "Take only seeds with etcd's transactions and leases." };
         var transactions = new Option<bool>("--transactions") { Description = "Take only seeds that test transactions over groups." };
         var backups = new Option<bool>("--backups") { Description = "Take only seeds with scheduled backups and their changes." };
+        var versions = new Option<bool>("--versions") { Description = "Take only seeds with backups and versions of keys." };
         var applications = new Option<bool>("--applications") { Description = "Let applications use the real client and its recipes." };
         var replay = new Option<bool>("--replay") { Description = "With --applications: compare each trace with another process's." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
@@ -54,7 +55,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            stalls, rollbacks, transactions, backups, applications, replay, awake,
+            stalls, rollbacks, transactions, backups, versions, applications, replay, awake,
         };
         root.SetAction(result =>
         {
@@ -72,6 +73,7 @@ internal static class SimulatorCommand
             all = result.GetValue(ranges) ? RangePlan.SeedsFrom(from) : all;
             all = result.GetValue(transactions) ? TransactionPlan.SeedsFrom(from) : all;
             all = result.GetValue(backups) ? BackupPlan.SeedsFrom(from) : all;
+            all = result.GetValue(versions) ? BackupPlan.SeedsFrom(from).Where(BackupPlan.HasVersions) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
             var kind = new SeedKind(result.GetValue(applications), result.GetValue(replay));
             if (result.GetValue(awake) is { Length: > 0 } names)

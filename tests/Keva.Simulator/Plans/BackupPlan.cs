@@ -16,6 +16,9 @@ internal sealed record BackupPlan(int Nodes, int Writers, int Steps, BackupSetti
 
     public static IEnumerable<int> SeedsFrom(int first) => Enumerable.Range(first, int.MaxValue - Math.Max(first, 0)).Where(OwnsSeed);
 
+    /// <summary>In one of five such seeds, keys have versions.</summary>
+    public static bool HasVersions(int seed) => OwnsSeed(seed) && seed % 120 == 60;
+
     public static BackupPlan Draw(SeededRandom random)
     {
         var nodes = random.Pick([1, 3, 4, 5, 5, 5]);

@@ -10,6 +10,7 @@ public sealed class CSharpExampleTests
     [
         "docs/DOTNET.md",
         "docs/EMBEDDING.md",
+        "docs/HISTORY.md",
         .. Directory.GetFiles(Repository.PathOf("src"), "PACKAGE.md", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(Repository.Root, path)),
     ];

@@ -30,5 +30,6 @@ internal static class FuzzTargets
         .. BackupTargets.All(),
         .. ChangeTargets.All(),
         .. FollowerTargets.All(),
+        .. VersionTargets.All(),
     ];
 }

@@ -28,6 +28,13 @@ internal sealed class NewNodeRestore(BackupInput input, string directory, string
                 + $"run: keva restore {source} --space {Terminal.OneLine(ShellWords.Quote(prefix))}");
         }
 
+        if (restore.DropsVersions)
+        {
+            Terminal.Error(string.Create(
+                CultureInfo.InvariantCulture,
+                $"the versions of keys and their rules were left out, because command version {commandVersion} does not know them"));
+        }
+
         var place = $"--node-identity {identity} --working-directory {ShellWords.Quote(directory)}";
         var report = string.Create(
             CultureInfo.InvariantCulture,

@@ -10,7 +10,7 @@ using Keva.Client.Requests;
 
 namespace Keva.Cli.Commands.Keys;
 
-/// <summary><c>keva kv get|set|delete|list|touch|incr|watch</c>: reads and changes keys of a running cluster.</summary>
+/// <summary><c>keva kv</c>: reads and changes keys of a running cluster.</summary>
 internal static class KvCommand
 {
     private const string GetDescription = """
@@ -74,6 +74,9 @@ internal static class KvCommand
         command.Subcommands.Add(CreateTouch(node));
         command.Subcommands.Add(CreateIncrement(node));
         command.Subcommands.Add(KvWatchCommand.Create(node));
+        command.Subcommands.Add(KvHistoryCommand.CreateHistory(node));
+        command.Subcommands.Add(KvHistoryCommand.CreateRevert(node));
+        command.Subcommands.Add(KvVersionsCommand.Create(node));
         return command;
     }
 
@@ -248,9 +251,9 @@ internal static class KvCommand
 
     private static bool IsFalse(Token token) => bool.TryParse(token.Value, out var value) && !value;
 
-    private static Argument<string> KeyArgument() => new("key") { Description = "the key, without any escaping" };
+    public static Argument<string> KeyArgument() => new("key") { Description = "the key, without any escaping" };
 
-    private static Option<long?> RevisionOption() =>
+    public static Option<long?> RevisionOption() =>
         new("--if-revision") { Description = "only if the key has this revision", HelpName = "n" };
 
     private static string PathOf(string key) => "/v1/storage/key/" + Uri.EscapeDataString(key);

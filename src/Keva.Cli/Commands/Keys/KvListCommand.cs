@@ -127,7 +127,7 @@ internal static class KvListCommand
         (long?)key.TimeToLive?.TotalSeconds,
         key.IsOfSession ? true : null);
 
-    private static int ParseLimit(ArgumentResult result)
+    public static int ParseLimit(ArgumentResult result)
     {
         if (!int.TryParse(result.Tokens[0].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number == 0)
         {

@@ -29,7 +29,8 @@ internal sealed class LayoutChange(NodeConnection connection, CommandOutput outp
         {
             output.Print(plan, CliJson.Default.SpreadPlanModel, SpreadPlanText.KeptOf(plan));
             var price = plan.SpansGroups ? "spread the keys anyway" : "break that program";
-            Terminal.Error($"nothing can move, because {SpreadPlanText.ReasonOf(blocker)}. Name another prefix, or {price} with --force");
+            var way = blocker.Reason == "versions" ? "drop their rule" : $"{price} with --force";
+            Terminal.Error($"nothing can move, because {SpreadPlanText.ReasonOf(blocker)}. Name another prefix, or {way}");
             return ExitCode.Failure;
         }
 

@@ -44,6 +44,7 @@ internal static class SpreadPlanText
     public static string ReasonOf(KeptPrefixModel kept) => kept.Reason switch
     {
         "asked" => "you asked for it with --keep",
+        "versions" => "these keys have versions (keva kv versions)",
         "leases" => "Akka.NET keeps its leases here",
         "etcd" => "etcdctl or Kubernetes uses this key",
         "watches" => "a program watches these keys, and a member is down or runs an older release",

@@ -1,5 +1,6 @@
 using Keva.Node.Fronts.Http.Dashboard;
 using Keva.Node.Fronts.Http.Routes.Cluster;
+using Keva.Node.Fronts.Http.Routes.Keys;
 using Keva.Node.Fronts.Http.Routes.Placement;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Gateway;
@@ -31,6 +32,7 @@ internal static class HttpFront
         HttpRoute[] routes =
         [
             .. CreateRoutes(services, access, telemetry, backups, loggers.CreateLogger("Keva")),
+            .. new HistoryEndpoint(options).Routes,
             .. new UsageEndpoint(layer.UsageSurvey, layer.FolderSurvey).Routes,
         ];
         return new KevaHttpServer(options, services, loggers, routes, telemetry.Requests, requests, guard);
@@ -49,6 +51,8 @@ internal static class HttpFront
             .. new MembershipEndpoints(operations.Members).Routes,
             .. new SpacesEndpoint(operations.Directory, views, operations.Spaces, operations.Recovery).Routes,
             new SpreadEndpoint(operations.Directory, views, operations.Layouts).Route,
+            .. new VersionRulesEndpoint(operations.Versions).Routes,
+            new QueuesEndpoint(services.Keys, clock).Route,
             new ReplicasEndpoint(operations.Replicas).Route,
             new UpgradeEndpoint(operations.Upgrade, views).Route,
             new ActorsEndpoint(operations.NodeActor).Route,

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Keva.Api;
 using Keva.Node.Placement.Backups;
 using Keva.Store.Layouts;
+using Keva.Store.Versions;
 
 namespace Keva.Node.Copies;
 
@@ -59,6 +60,11 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<string>? Without { get; init; }
 
+    /// <summary>The prefixes that have a rule for versions; null if there is none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? Versioned { get; init; }
+
     /// <summary>The parts whose keys the backup lacks.</summary>
     internal IEnumerable<string> MissingParts => Parts?.Where(part => part.IsMissing).Select(part => part.Prefix) ?? [];
 
@@ -78,6 +84,8 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
         Rules = layout?.Rules.All.Select(BackupRule.Of).ToArray(),
     };
 
+    internal BackupDescription WithVersioned(IReadOnlyList<string> prefixes) => this with { Versioned = prefixes is [] ? null : prefixes };
+
     /// <summary>Whether no prefix in <see cref="Without"/> can have keys in this space or part.</summary>
     internal bool HasAllKeysOf(string group) => (Without ?? []).All(prefix => !BackupSpace.IsPartName(group)
         && !group.StartsWith(prefix, StringComparison.Ordinal) && !prefix.StartsWith(group, StringComparison.Ordinal));
@@ -94,6 +102,8 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
                 && BackupSpace.AreValid(description.Spaces ?? [])
                 && description.Chain?.IsValid != false
                 && (description.Without ?? []).All(prefix => prefix is { Length: > 0 })
+                && description.Versioned is null or { Count: <= VersionRules.MaxCount }
+                && (description.Versioned ?? []).All(prefix => prefix is { Length: > 0 and <= VersionRule.MaxPrefixBytes })
                 && BackupRule.AreValid(description.Rules ?? [])
                 && (description.Parts ?? []).All(part => part is { IsPart: true, LastTerm: >= 0, LastIndex: >= 0 })
                     ? description

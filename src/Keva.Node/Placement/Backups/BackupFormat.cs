@@ -7,7 +7,10 @@ namespace Keva.Node.Placement.Backups;
 /// </summary>
 internal static class BackupFormat
 {
-    public const uint Latest = 1;
+    public const uint First = 1;
+
+    /// <summary>Adds the records of versions. Only a backup that has them gets this format, so release 1.1 reads all others.</summary>
+    public const uint Latest = 2;
 
     /// <summary>The size of a frame's header, which holds the kind of the frame and the number of bytes that follow.</summary>
     public const int FrameHeaderSize = 1 + sizeof(uint);

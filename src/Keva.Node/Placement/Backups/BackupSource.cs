@@ -8,6 +8,7 @@ using Keva.Node.Hosting;
 using Keva.Node.Recovery.Backups;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Versions;
 
 namespace Keva.Node.Placement.Backups;
 
@@ -22,6 +23,9 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
     /// <summary>Whether the cluster's groups share one order of revisions.</summary>
     public bool IsOrdered { get; init; }
 
+    /// <summary>The prefixes that have a rule for versions.</summary>
+    public IReadOnlyList<string>? Versioned { get; init; }
+
     /// <summary>The description of a backup that has the snapshot.</summary>
     public BackupDescription Describe(ClusterView view, DateTimeOffset now)
     {
@@ -33,7 +37,7 @@ internal readonly record struct BackupOpening(ICheckpointSnapshot? Snapshot, Kev
             Main = new LogEntryModel(applied.Term.Value, applied.Index.Value),
             Ordered = IsOrdered ? true : null,
         };
-        return whole.With(Groups ?? [], Layout);
+        return whole.With(Groups ?? [], Layout).WithVersioned(Versioned ?? []);
     }
 }
 
@@ -96,6 +100,8 @@ internal sealed class BackupSource(
     /// <summary>Without this, each group is shown at a revision of its own.</summary>
     public BackupRevision? Revisions { get; init; }
 
+    public Func<VersionRules> VersionRules { get; init; } = static () => Store.Versions.VersionRules.None;
+
     public static KevaFailure GroupFailure(string group, KevaFailure failure) => group == RaftGroup.MainName ? failure : failure with
     {
         Message = $"The backup failed, because it needs {NameList.JoinSpaces([group])}: {failure.Message.TrimEnd('.')}.",
@@ -156,14 +162,16 @@ internal sealed class BackupSource(
     private async Task<BackupOpening?> OpenUnlessMovedAsync(Layout? before, bool skipsUnavailable, CancellationToken cancellation)
     {
         uint[] numbers = [.. groups().Select(group => group.Number)];
+        var versioned = VersionRules().Prefixes;
         var opening = await OpenGroupsAsync(before, skipsUnavailable, cancellation);
         var failure = opening.Snapshot is null || (opening.Groups is null && before is null && layout() is null)
             ? null
             : (await service.GetAsync(AnyKey)).Error;
         var hasSameGroups = before is not null || groups().Select(group => group.Number).SequenceEqual(numbers);
-        if (failure is null && layout()?.Number == before?.Number && hasSameGroups)
+        var hasSameRules = VersionRules().Prefixes.SequenceEqual(versioned, StringComparer.Ordinal);
+        if (failure is null && layout()?.Number == before?.Number && hasSameGroups && hasSameRules)
         {
-            return opening;
+            return opening.Snapshot is null ? opening : opening with { Versioned = versioned };
         }
 
         opening.Snapshot?.Dispose();

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Keva.Journal.Checkpoints;
 using Keva.Node.Copies;
 using Keva.Node.Group.Checkpoints;
+using Keva.Store;
 using Keva.Store.Backups;
 
 namespace Keva.Node.Placement.Backups;
@@ -13,6 +14,7 @@ internal sealed class BackupWriter : IDisposable
 {
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly ArrayBufferWriter<byte> frame = new();
+    private bool hasVersions;
 
     /// <summary>The number of records so far.</summary>
     public long Count { get; private set; }
@@ -21,7 +23,8 @@ internal sealed class BackupWriter : IDisposable
     {
         frame.ResetWrittenCount();
         frame.Write(BackupFormat.Magic);
-        BinaryPrimitives.WriteUInt32LittleEndian(frame.GetSpan(sizeof(uint)), BackupFormat.Latest);
+        hasVersions = description.Versioned is not null;
+        BinaryPrimitives.WriteUInt32LittleEndian(frame.GetSpan(sizeof(uint)), hasVersions ? BackupFormat.Latest : BackupFormat.First);
         frame.Advance(sizeof(uint));
         var content = description.Encode();
         WriteHeader(BackupFormat.Description, content.Length);
@@ -33,6 +36,7 @@ internal sealed class BackupWriter : IDisposable
     /// Adds the next records from a checkpoint to the backup. Skips records that are valid only in this cluster, such as the keys of
     /// sessions. Returns no bytes if it skips all records.
     /// </summary>
+    /// <exception cref="BackupException">The records have versions, and the description has not announced any.</exception>
     public ReadOnlyMemory<byte> Add(ReadOnlySpan<CheckpointRecord> records)
     {
         frame.ResetWrittenCount();
@@ -40,6 +44,10 @@ internal sealed class BackupWriter : IDisposable
         foreach (ref readonly var kept in records)
         {
             length += BackupRecord.TryOf(CheckpointRecords.View(kept), out var record) ? record.Size : 0;
+            if (!hasVersions && SystemKeys.IsOfVersions(record.Key))
+            {
+                throw new BackupException("a rule for versions was made just as the backup began; try again");
+            }
         }
 
         if (length == 0)

@@ -51,7 +51,7 @@ internal sealed class LayoutOperations(
         var replicas = request.Replicas ?? ReplicasOfParts(table);
         var parts = request.Parts ?? PartCount.For(View.Health.Members.Count, replicas, rules.Parts);
         var together = request.Together ?? rules.All.FirstOrDefault(rule => rule.Prefix == request.Prefix)?.Home.Together ?? "";
-        var kept = KeptPrefixesOf(request, rules, LayoutPlanner.Spread(rules, request.Prefix, together, parts, keep: []), use);
+        var kept = KeptPrefixesOf(request, table, LayoutPlanner.Spread(rules, request.Prefix, together, parts, keep: []), use);
 
         // If a program needs all keys of the prefix together, none of them moves.
         var wanted = kept.Any(one => one.Prefix == request.Prefix)
@@ -151,9 +151,12 @@ internal sealed class LayoutOperations(
     private static int ReplicasOfParts(SpaceTable table) =>
         table.All.FirstOrDefault(space => space is { IsPart: true, IsEnding: false })?.Replicas ?? Space.DefaultReplicas;
 
-    /// <summary>The prefixes that stay in group 0: those that the operator names, and those whose use the rules would harm.</summary>
-    private static KeptPrefix[] KeptPrefixesOf(SpreadRequest request, LayoutRules before, LayoutRules after, ClusterKeyUsage use)
+    /// <summary>What stays in group 0: the prefixes that the operator names, that have versions, or that spreading would harm.</summary>
+    private static KeptPrefix[] KeptPrefixesOf(SpreadRequest request, SpaceTable table, LayoutRules after, ClusterKeyUsage use)
     {
+        var before = table.Layout.Rules;
+        var versioned = table.VersionRules.Overlapping(Encoding.UTF8.GetBytes(request.Prefix))
+            .Select(rule => new KeptPrefix(rule.Prefix.Length > request.Prefix.Length ? rule.Prefix : request.Prefix, KeepReason.Versions));
         var spread = new Layout(0, after.Map, after);
         var used = use.Uses.Prepend(new KeptPrefix(Leases, KeepReason.Leases))
             .Where(_ => !request.Force)
@@ -166,8 +169,8 @@ internal sealed class LayoutOperations(
                 && before.RuleOf(one.Prefix)?.Home.IsSpread != true && after.RuleOf(one.Prefix)?.Home.IsSpread == true);
         var forEtcd = use.ServesEtcd && request.Prefix.Length == 0 ? EtcdKeys : [];
         var kept = new List<KeptPrefix>();
-        foreach (var one in request.Keep.Select(prefix => new KeptPrefix(prefix, KeepReason.Asked)).Concat(used).Concat(forEtcd)
-            .OrderBy(one => one.Prefix, StringComparer.Ordinal))
+        var asked = request.Keep.Select(prefix => new KeptPrefix(prefix, KeepReason.Asked));
+        foreach (var one in versioned.Concat(asked).Concat(used).Concat(forEtcd).OrderBy(one => one.Prefix, StringComparer.Ordinal))
         {
             if (kept.Count == 0 || !one.Prefix.StartsWith(kept[^1].Prefix, StringComparison.Ordinal))
             {
@@ -184,6 +187,11 @@ internal sealed class LayoutOperations(
         {
             return new KevaFailure(
                 KevaError.ChangeUnderWay, "The cluster is being restored or recovered; see keva spread --status. Nothing was done.");
+        }
+
+        if (table.VersionRules.FindMoved(change.Wanted) is { } versioned)
+        {
+            return SpaceOperations.KeepsVersions(versioned);
         }
 
         if (change.Wanted.Map.Groups.FirstOrDefault(name => table.Named(name) is { IsEnding: true }) is { } ending && plan.Changes)

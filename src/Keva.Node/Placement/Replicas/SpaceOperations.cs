@@ -10,6 +10,7 @@ using Keva.Node.Routing;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Versions;
 
 namespace Keva.Node.Placement.Replicas;
 
@@ -311,6 +312,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
             ? await emptied.RemoveBlockingAsync(prefix, mayHaveKeys: false)
             : null);
 
+    public static KevaFailure KeepsVersions(VersionRule rule) => new(
+        KevaError.PreconditionFailed,
+        $"The keys under '{rule.Prefix}' have versions, so they must stay in the main group. Nothing was done. "
+        + "To do without the versions, use keva kv versions drop.");
+
     public static KevaFailure? ValidateChanged(WriteOutcome outcome) =>
         outcome.Transaction is { Succeeded: false } ? ConcurrentChange : null;
 
@@ -337,6 +343,11 @@ internal sealed class SpaceOperations(IKeyValueStore cluster, IKeyValueStore sto
                 KevaError.BadRequest,
                 "The keys under 'akka-lease/' are deleted when their session ends. Keys in a space cannot belong to a session "
                 + "until you run keva cluster upgrade.");
+        }
+
+        if (directory.Table.VersionRules.Overlapping(prefix).FirstOrDefault() is { } versioned)
+        {
+            return KeepsVersions(versioned);
         }
 
         return directory.Table.All.Length >= MaxSpaces

@@ -148,6 +148,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     public IReadOnlyList<Warning> Warnings => registry.Current;
 
     /// <summary>The state of the node's scheduled backups; null if the node writes none.</summary>
+    public QueueMeasurements Queues => queues();
+
     public BackupStatusModel? Backup => backup?.Invoke();
 
     public string NodeName => name;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Keva.Node.Recovery.Scheduled;
+using Keva.Store;
 using Keva.Store.Backups;
 
 namespace Keva.Node.Recovery.Changes;
@@ -18,6 +19,8 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
     private ArrayBufferWriter<byte> frame = new();
     private long? openedAt;
     private long bytesLeft;
+    private uint format = ChangeFormat.First;
+    private uint formatOfFile;
 
     // Only the directory's thread uses these fields.
     private Stream? file;
@@ -37,6 +40,7 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
     public void Add(in Change change)
     {
         change.AppendTo(frame);
+        format = change.IsOfKey && SystemKeys.IsOfVersions(change.Key) ? ChangeFormat.Latest : format;
         Moments.HasNewChanges = true;
     }
 
@@ -50,7 +54,7 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
     {
         var content = frame.WrittenMemory;
         var size = content.IsEmpty ? 0 : ChangeFormat.FrameOverhead + content.Length;
-        if (openedAt is { } opened && (size > bytesLeft || clock.GetElapsedTime(opened) >= MaxFileAge))
+        if (openedAt is { } opened && (size > bytesLeft || format != formatOfFile || clock.GetElapsedTime(opened) >= MaxFileAge))
         {
             await FinishFileAsync();
         }
@@ -64,11 +68,11 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
         {
             var overhead = ChangeFormat.FileOverhead + ChangeFormat.EndMark.Length;
             bytesLeft = await makeRoom(overhead + size) - overhead;
-            openedAt = clock.GetTimestamp();
+            (openedAt, formatOfFile) = (clock.GetTimestamp(), format);
         }
 
-        var (name, before) = (Name, SavedRevision);
-        await directory.CallAsync(() => Append(name, before, content.Span), CancellationToken.None);
+        var (name, before, fileFormat) = (Name, SavedRevision, formatOfFile);
+        await directory.CallAsync(() => Append(name, before, fileFormat, content.Span), CancellationToken.None);
         bytesLeft -= size;
         (SavedFile, SavedRevision) = (name.Number, Moments.Revision);
         frame.ResetWrittenCount();
@@ -102,12 +106,12 @@ internal sealed class ChainWriter(BackupDirectory directory, ChangeFileName firs
         }
     }
 
-    private void Append(ChangeFileName name, long revisionBefore, ReadOnlySpan<byte> content)
+    private void Append(ChangeFileName name, long revisionBefore, uint fileFormat, ReadOnlySpan<byte> content)
     {
         if (file is null)
         {
             file = directory.Disk.Create(name.ToString());
-            hash = ChangeFormat.Begin(file, new ChangeFileHeader(name.Chain, name.Number, revisionBefore, hash));
+            hash = ChangeFormat.Begin(file, new ChangeFileHeader(name.Chain, name.Number, revisionBefore, hash), fileFormat);
             directory.Disk.Sync(file);
             directory.Disk.SyncName(name.ToString());
         }

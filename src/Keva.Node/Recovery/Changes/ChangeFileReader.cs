@@ -43,7 +43,8 @@ internal sealed class ChangeFileReader(Stream stream, string name)
             throw new BackupException($"{name} is no change file of Keva");
         }
 
-        if (BinaryPrimitives.ReadUInt32LittleEndian(preamble[ChangeFormat.Magic.Length..]) is not ChangeFormat.Latest and var format)
+        var format = BinaryPrimitives.ReadUInt32LittleEndian(preamble[ChangeFormat.Magic.Length..]);
+        if (format is < ChangeFormat.First or > ChangeFormat.Latest)
         {
             throw new BackupException($"{name} has the format {format}. Use the version of Keva that wrote it, or a newer one");
         }

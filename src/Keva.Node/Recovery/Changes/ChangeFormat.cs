@@ -35,7 +35,10 @@ internal sealed record ChangeFileHeader(ulong Chain, long Number, long Revision,
 /// </summary>
 internal static class ChangeFormat
 {
-    public const uint Latest = 1;
+    public const uint First = 1;
+
+    /// <summary>Adds the records of versions. Only a chain that has met them gets this format.</summary>
+    public const uint Latest = 2;
     public const int PreambleSize = 12;
 
     /// <summary>A frame begins with the length of its content, and a checksum of that length.</summary>
@@ -55,11 +58,11 @@ internal static class ChangeFormat
     public static ReadOnlySpan<byte> EndMark => "Kend"u8;
 
     /// <summary>Writes the beginning of a file, and returns the hash of its first frame.</summary>
-    public static UInt128 Begin(Stream file, ChangeFileHeader header)
+    public static UInt128 Begin(Stream file, ChangeFileHeader header, uint format = First)
     {
         Span<byte> preamble = stackalloc byte[PreambleSize];
         Magic.CopyTo(preamble);
-        BinaryPrimitives.WriteUInt32LittleEndian(preamble[Magic.Length..], Latest);
+        BinaryPrimitives.WriteUInt32LittleEndian(preamble[Magic.Length..], format);
         file.Write(preamble);
         return WriteFrame(file, chain: 0, previous: 0, header.Encode());
     }

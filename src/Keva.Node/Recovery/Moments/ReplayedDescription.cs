@@ -1,3 +1,4 @@
+using System.Text;
 using Keva.Api;
 using Keva.Node.Copies;
 using Keva.Node.Hosting;
@@ -15,6 +16,7 @@ internal sealed class ReplayedDescription(RestorePoint point)
 {
     private readonly BackupDescription start = point.Backup.Description;
     private readonly Dictionary<uint, GroupPosition> positions = [];
+    private readonly SortedSet<string> versioned = new(point.Backup.Description.Versioned ?? [], StringComparer.Ordinal);
     private GroupList? groups;
 
     public void Add(in Change change)
@@ -32,12 +34,17 @@ internal sealed class ReplayedDescription(RestorePoint point)
         {
             positions[position.Group] = position;
         }
+        else if (change.IsOfKey && change.Key.StartsWith(SystemKeys.VersionRules.Span))
+        {
+            var prefix = Encoding.UTF8.GetString(change.Key[SystemKeys.VersionRules.Length..]);
+            _ = change.Kind == ChangeKind.Set ? versioned.Add(prefix) : versioned.Remove(prefix);
+        }
     }
 
     public BackupDescription Build()
     {
         var spaces = groups?.Groups.Where(group => group.IsInUse).Select(Describe) ?? start.Groups;
-        var description = start.With([.. spaces.Select(WithPosition)], groups?.Wanted);
+        var description = start.With([.. spaces.Select(WithPosition)], groups?.Wanted).WithVersioned([.. versioned]);
         return description with
         {
             Time = point.Moment.Time.UtcDateTime,

@@ -18,9 +18,10 @@ internal sealed class MissingKeysRestorer(IKeyValueStore store, SpaceDirectory d
 
     /// <param name="group">The space or part whose keys to write; null for all keys.</param>
     /// <param name="backup">The backup, read up to the end of its description.</param>
+    /// <param name="caller">The name of the token, for the versions of the keys.</param>
     /// <exception cref="IOException">The backup is incomplete or damaged.</exception>
     public async Task<(MissingKeysModel? Counts, KevaFailure? Failure)> RestoreAsync(
-        string? group, BackupReader backup, CancellationToken cancellation)
+        string? group, BackupReader backup, string? caller, CancellationToken cancellation)
     {
         if (group is not null && directory.Table.Named(group) is null)
         {
@@ -33,7 +34,7 @@ internal sealed class MissingKeysRestorer(IKeyValueStore store, SpaceDirectory d
         {
             foreach (var writes in CreationsOf(records, group).Chunk(MaxWritesInFlight))
             {
-                var outcomes = await Task.WhenAll(writes.Select(write => store.TransactAsync(write)));
+                var outcomes = await Task.WhenAll(writes.Select(write => store.TransactAsync(write with { Caller = caller })));
                 if (outcomes.FirstOrDefault(outcome => outcome.Error is not null).Error is { } failure)
                 {
                     return (null, new KevaFailure(KevaError.OutcomeUnknown, $"Some keys may be restored, but not all: {failure.Message}"));

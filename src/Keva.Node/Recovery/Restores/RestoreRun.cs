@@ -117,7 +117,7 @@ internal sealed class RestoreRun(Func<string, Transaction, Task<WriteOutcome>> t
         {
             if (record.TimeToLiveAt(now) is not null)
             {
-                (record.IsOfUser ? keys : tokens).Add(record.ToState());
+                (SystemKeys.IsToken(record.Key) ? tokens : keys).Add(record.ToState());
             }
         }
 

@@ -23,13 +23,20 @@ internal sealed class SpreadRestore(
     private static readonly KevaFailure InDoubt = new(
         KevaError.PreconditionFailed, "The cluster is being recovered, so nothing was restored. Use a new, empty cluster.");
 
+    private static readonly KevaFailure LacksVersions = new(
+        KevaError.UpgradeNeeded, "The backup has versions of keys. Run keva cluster upgrade first. Nothing was restored.");
+
+    private static readonly KevaFailure HasVersionRules = new(
+        KevaError.PreconditionFailed,
+        "The cluster has rules for versions, so it is not empty. Remove them with keva kv versions drop. Nothing was restored.");
+
     /// <summary>The backup's rules for a cluster with this many parts. If the backup had no spread keys, all its keys are spread.</summary>
     public static LayoutRules RulesOf(BackupDescription backup, int parts)
     {
         var rules = backup.Rules is { } saved
             ? new LayoutRules(saved.Select(rule => rule.For(parts)))
             : Layout.FromSpaces(backup.Groups.Where(group => !group.IsPart).Select(space => space.Prefix)).Rules;
-        return rules.Parts > 0 ? rules : LayoutPlanner.Spread(rules, "", "", parts, keep: ["akka-lease/"]);
+        return rules.Parts > 0 ? rules : LayoutPlanner.Spread(rules, "", "", parts, keep: ["akka-lease/", .. backup.Versioned ?? []]);
     }
 
     /// <summary>Checks the cluster, and founds the groups. This closes no key, and may be repeated.</summary>
@@ -52,6 +59,7 @@ internal sealed class SpreadRestore(
 
         return directory.Table.Layout switch
         {
+            _ when backup.Versioned is not null && groups.Main.View.CommandVersion < CommandVersions.Authors => LacksVersions,
             { IsInDoubt: true } => InDoubt,
             { Slice.IsRestore: true } closed => RestoreRun.ValidateResume(closed, backup),
             _ => await ValidateEmptyAsync() ?? await ApplyRulesAsync(backup),
@@ -73,7 +81,9 @@ internal sealed class SpreadRestore(
     private async Task<KevaFailure?> ValidateEmptyAsync()
     {
         var page = await store.ListAsync(new KeyRange { Limit = 1 });
-        return page.Error ?? (page.Keys.Count > 0 ? RestoreRun.HasKeys : null);
+        return page.Error
+            ?? (page.Keys.Count > 0 ? RestoreRun.HasKeys : null)
+            ?? (directory.Table.VersionRules.All.IsEmpty ? null : HasVersionRules);
     }
 
     private async Task<KevaFailure?> ApplyRulesAsync(BackupDescription backup)

@@ -19,11 +19,11 @@ internal sealed class DeletionLog(ILogger logger)
     private const int MaxListed = 16;
 
     /// <summary>Whether any branch deletes a prefix. Every transaction takes this test, so it must not allocate.</summary>
-    public static bool Covers(Transaction transaction) =>
+    private static bool Covers(Transaction transaction) =>
         transaction.Then.Any(DeletesPrefix) || transaction.Else.Any(DeletesPrefix);
 
     /// <summary>Whether any branch deletes a range. Every transaction takes this test, so it must not allocate.</summary>
-    public static bool Covers(RangeTransaction transaction) =>
+    private static bool Covers(RangeTransaction transaction) =>
         transaction.Then.Any(DeletesRange) || transaction.Else.Any(DeletesRange);
 
     public Task<WriteOutcome> ObserveAsync(Transaction transaction, Task<WriteOutcome> write) =>

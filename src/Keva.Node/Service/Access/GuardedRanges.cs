@@ -21,8 +21,9 @@ internal sealed class GuardedRanges(IRangeStore store, AccessToken token) : IRan
             .Concat(transaction.AllSteps.Select(step => Authorize(step, transaction)))
             .FirstOrDefault(failure => failure is not null);
         refusal ??= await AuthorizeAttachAsync(transaction);
-        var named = DeletionLog.Covers(transaction) ? transaction with { Caller = token.Name } : transaction;
-        var outcome = refusal is null ? await store.RunAsync(named, consistency) : new RangeOutcome(refusal);
+        var outcome = refusal is null
+            ? await store.RunAsync(transaction with { Caller = token.Name }, consistency)
+            : new RangeOutcome(refusal);
         return outcome.Error is null && OnlyAsksForLease(transaction)
             && Authorize(outcome.Result!.Steps[0].Records, isWrite: false) is { } hidden
             ? new RangeOutcome(hidden)

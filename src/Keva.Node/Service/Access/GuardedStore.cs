@@ -16,10 +16,14 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
     public ClusterView View => store.View;
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
-        MissingRight.ForKey(token, key.Span, isWrite: true) is { } refusal ? Refuse(refusal) : store.SetAsync(key, value, routing);
+        MissingRight.ForKey(token, key.Span, isWrite: true) is { } refusal
+            ? Refuse(refusal)
+            : store.SetForAsync(token.Name, key, value, routing);
 
     public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
-        MissingRight.ForKey(token, key.Span, isWrite: true) is { } refusal ? Refuse(refusal) : store.DeleteAsync(key, routing);
+        MissingRight.ForKey(token, key.Span, isWrite: true) is { } refusal
+            ? Refuse(refusal)
+            : store.DeleteForAsync(token.Name, key, routing);
 
     public Task<ReadOutcome> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         MissingRight.ForKey(token, key.Span, isWrite: false) is { } refusal
@@ -66,8 +70,7 @@ internal sealed class GuardedStore(IKeyValueStore store, AccessToken token) : IK
             }
         }
 
-        var needsName = !transaction.IdempotencyKey.IsEmpty || DeletionLog.Covers(transaction);
-        return store.TransactAsync(needsName ? transaction with { Caller = token.Name } : transaction, routing);
+        return store.TransactAsync(transaction with { Caller = token.Name }, routing);
     }
 
     private static Task<WriteOutcome> Refuse(KevaFailure failure) => Task.FromResult(WriteOutcome.Failed(failure));

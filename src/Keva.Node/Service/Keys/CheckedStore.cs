@@ -7,6 +7,7 @@ using Keva.Node.Service.Sessions;
 using Keva.Node.Watching;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Versions;
 
 namespace Keva.Node.Service.Keys;
 
@@ -23,13 +24,39 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
     /// <summary>Whether all members can read a command that names its author.</summary>
     public Func<bool> NamesAuthors { get; init; } = static () => false;
 
+    public Func<VersionRules> VersionRules { get; init; } = static () => Store.Versions.VersionRules.None;
+
     public ClusterView View => store.View;
 
     public Task<WriteOutcome> SetAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing = WriteRouting.Forward) =>
-        rules.CheckSet(key.Span, value.Span) is { } failure ? RefuseAsync(failure) : store.SetAsync(key, value, routing);
+        SetForAsync("", key, value, routing);
 
     public Task<WriteOutcome> DeleteAsync(ReadOnlyMemory<byte> key, WriteRouting routing = WriteRouting.Forward) =>
-        rules.CheckDelete(key.Span) is { } failure ? RefuseAsync(failure) : store.DeleteAsync(key, routing);
+        DeleteForAsync("", key, routing);
+
+    public Task<WriteOutcome> SetForAsync(string caller, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, WriteRouting routing)
+    {
+        if (rules.CheckSet(key.Span, value.Span) is { } failure)
+        {
+            return RefuseAsync(failure);
+        }
+
+        return VersionRules().Find(key.Span) is null
+            ? store.SetAsync(key, value, routing)
+            : WriteWithAuthorAsync(caller, TransactionStep.Set(key, value), routing);
+    }
+
+    public Task<WriteOutcome> DeleteForAsync(string caller, ReadOnlyMemory<byte> key, WriteRouting routing)
+    {
+        if (rules.CheckDelete(key.Span) is { } failure)
+        {
+            return RefuseAsync(failure);
+        }
+
+        return VersionRules().Find(key.Span) is null
+            ? store.DeleteAsync(key, routing)
+            : WriteWithAuthorAsync(caller, TransactionStep.Delete(key), routing);
+    }
 
     public Task<WriteOutcome> TransactAsync(Transaction transaction, WriteRouting routing = WriteRouting.Forward)
     {
@@ -38,7 +65,7 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             return RefuseAsync(failure);
         }
 
-        if (!transaction.IdempotencyKey.IsEmpty && NamesAuthors())
+        if ((!transaction.IdempotencyKey.IsEmpty && NamesAuthors()) || VersionRules().Concern(transaction))
         {
             transaction = transaction with { Author = transaction.Caller ?? "" };
         }
@@ -97,6 +124,20 @@ internal sealed class CheckedStore(IKeyValueStore store, RequestRules rules) : I
             : store.WatchGroupsAsync(prefix, since, cancellation);
 
     private static Task<WriteOutcome> RefuseAsync(KevaFailure failure) => Task.FromResult(WriteOutcome.Failed(failure));
+
+    /// <summary>Only a transaction has room for an author and a time. The outcome is that of a plain set or delete.</summary>
+    private async Task<WriteOutcome> WriteWithAuthorAsync(string author, TransactionStep step, WriteRouting routing)
+    {
+        var outcome = await store.TransactAsync(Transaction.Of(step) with { Author = author }, routing);
+        var record = outcome.Transaction?.Steps is [var only] ? only : default;
+        var hasDeleted = step.Kind == StepKind.Delete && !record.IsNone;
+        return outcome with
+        {
+            Existed = hasDeleted || record is { IsNone: false, Version: > 1 },
+            Previous = hasDeleted ? record.Value : default,
+            Transaction = null,
+        };
+    }
 
     /// <summary>If the cluster has as many sessions as older releases allow, lifts that limit. This ends the way back to them.</summary>
     private async Task<WriteOutcome> CreateSessionAsync(Transaction creation, WriteRouting routing)

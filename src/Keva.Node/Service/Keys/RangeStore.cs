@@ -93,10 +93,16 @@ internal sealed class RangeStore(KeyValueService cluster, RequestRules rules, Cl
             return new RangeOutcome(heldBack);
         }
 
+        if (spaces().VersionRules.Concern(transaction))
+        {
+            transaction = transaction with { Author = transaction.Caller ?? "" };
+        }
+
         // The most common write has a command that every node applies with less work.
         ICommand command = transaction is
         {
             If: [], Then: [RangeStep.Put { Lease: 0, KeepsValue: false, KeepsLifetime: false, ReturnsPrevious: false } put], Else: [],
+            Author: null,
         }
             ? new SetCommand(put.Key, put.Value)
             : transaction;

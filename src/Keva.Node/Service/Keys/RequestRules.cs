@@ -189,7 +189,8 @@ internal sealed class RequestRules(int maxKeyBytes, int maxValueBytes)
         var key = step.Key.Span;
         return step.Kind switch
         {
-            StepKind.ChangeLayout or StepKind.Refuse or StepKind.Compact or StepKind.Round => Invalid("Only nodes use this kind of step."),
+            StepKind.ChangeLayout or StepKind.Refuse or StepKind.Compact or StepKind.Round or StepKind.ChangeVersions =>
+                Invalid("Only nodes use this kind of step."),
             _ when step.Form.Target == StepTarget.Space => Invalid("Create and delete spaces with 'keva space', or at /v1/spaces."),
             _ when step.Form.OnlyReads => CheckExistingKey(key),
             _ when SystemKeys.Contains(key) => IsValidOnSystemKey(step) ? null : KeyValueLimits.Reserved,

@@ -11,6 +11,7 @@ using Keva.Node.Recovery.Following;
 using Keva.Node.Recovery.Repairs;
 using Keva.Node.Recovery.Restores;
 using Keva.Node.Routing;
+using Keva.Node.Service.Versions;
 using Keva.Node.State;
 
 namespace Keva.Node.Service.Operations;
@@ -57,11 +58,13 @@ internal sealed class OperatorServices
             groups.Main, GroupsOfBackup, () => GroupsWithoutLayout.LayoutToCopy(Directory.Table), new MoveHold(groups.Main).SetAsync)
         {
             Revisions = new BackupRevision(groups, Directory, clock),
+            VersionRules = () => Directory.Table.VersionRules,
         };
         Changes = new ChangeSource(setup.Feeds, groups, Directory, Views, actors, clock);
         Followers = new FollowerRegistry(groups.Main, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
+        Versions = new VersionRuleService(groups.Main, Directory, () => barrier.WaitAsync());
     }
 
     public ClusterViewHolder Views => setup.Views;
@@ -98,6 +101,8 @@ internal sealed class OperatorServices
     public SpreadRestore Restore { get; }
 
     public MissingKeysRestorer MissingKeys { get; }
+
+    public VersionRuleService Versions { get; }
 
     private DateTimeOffset? NewestWriteAt() => Views.LastContact(setup.Clock) ?? setup.LastWriteBeforeStart;
 

@@ -30,7 +30,8 @@ internal sealed class QueueCensus(IKeyValueStore store, TimeProvider clock) : ID
 
     public void Dispose() => ended.Cancel();
 
-    public async Task<QueueMeasurements> CountAsync()
+    /// <param name="isWanted">Takes the name of a queue; null to count all queues.</param>
+    public async Task<QueueMeasurements> CountAsync(Func<string, bool>? isWanted = null)
     {
         var range = new KeyRange { Prefix = Root, Delimiter = "/"u8.ToArray(), SkipsUnavailable = true };
         if (await TryAsync(() => ListAsync(range)) is not { } folders)
@@ -38,7 +39,9 @@ internal sealed class QueueCensus(IKeyValueStore store, TimeProvider clock) : ID
             return QueueMeasurements.None;
         }
 
-        string[] names = [.. folders.Prefixes.Select(one => Encoding.UTF8.GetString(one.Span[Root.Length..^1])).Where(QueueCounter.IsName)];
+        var names = folders.Prefixes.Select(one => Encoding.UTF8.GetString(one.Span[Root.Length..^1]))
+            .Where(name => QueueCounter.IsName(name) && isWanted?.Invoke(name) != false)
+            .ToArray();
         var counter = new QueueCounter(ListCountedAsync);
         var queues = new List<QueueCounts>();
         foreach (var name in names.Take(MaxQueues).TakeWhile(_ => !ended.IsCancellationRequested))
@@ -49,7 +52,10 @@ internal sealed class QueueCensus(IKeyValueStore store, TimeProvider clock) : ID
             }
         }
 
-        return new QueueMeasurements(queues, HasMore: names.Length > MaxQueues || folders.Next is not null);
+        return new QueueMeasurements(queues, HasMore: names.Length > MaxQueues || folders.Next is not null)
+        {
+            IsWhole = queues.Count == names.Length && folders.Skipped.Count == 0,
+        };
     }
 
     private static async Task<T?> TryAsync<T>(Func<Task<T>> read)

@@ -58,6 +58,7 @@ public static class ErrorMap
         KevaError.Locked => (StatusCodes.Status409Conflict, null),
         KevaError.NotAnInteger => (StatusCodes.Status409Conflict, null),
         KevaError.Overflow => (StatusCodes.Status409Conflict, null),
+        KevaError.NotVersioned => (StatusCodes.Status409Conflict, null),
         KevaError.Compacted => (StatusCodes.Status410Gone, null),
         KevaError.IdempotencyKeyReused => (StatusCodes.Status422UnprocessableEntity, null),
         KevaError.UnknownRevision => (StatusCodes.Status422UnprocessableEntity, null),

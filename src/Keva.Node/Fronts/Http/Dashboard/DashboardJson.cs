@@ -43,6 +43,7 @@ internal static class DashboardJson
             JsonSerializer.Serialize(json, backup, ApiJson.Default.BackupStatusModel);
         }
 
+        json.WriteNumber("dead_letters"u8, sample.DeadLetters);
         json.WritePropertyName("traffic"u8);
         Write(json, sample.Traffic);
         json.WriteStartArray("warnings"u8);

@@ -18,6 +18,7 @@ namespace Keva.Node.Fronts.Http.Dashboard;
 /// <param name="Traffic">The requests since the previous sample.</param>
 /// <param name="Warnings">The node's warnings for operators.</param>
 /// <param name="Backup">Null if the node writes no scheduled backups.</param>
+/// <param name="DeadLetters">The dead letters of all queues, as of the node's last count.</param>
 internal sealed record DashboardSample(
     DateTimeOffset At,
     string Version,
@@ -28,7 +29,8 @@ internal sealed record DashboardSample(
     JournalStatistics? Journal,
     Traffic Traffic,
     IReadOnlyList<Warning> Warnings,
-    BackupStatusModel? Backup = null);
+    BackupStatusModel? Backup = null,
+    long DeadLetters = 0);
 
 /// <summary>The store at one moment.</summary>
 /// <param name="Keys">The number of keys.</param>

@@ -26,7 +26,8 @@ internal sealed class NodeDashboardSource(ClusterViewHolder views, NodeTelemetry
         telemetry.Journal,
         traffic.Take(),
         telemetry.Warnings,
-        telemetry.Backup);
+        telemetry.Backup,
+        telemetry.Queues.Queues.Sum(queue => queue.Dead));
 
     public void Dispose() => traffic.Dispose();
 }

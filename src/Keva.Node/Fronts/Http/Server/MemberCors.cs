@@ -70,6 +70,7 @@ internal sealed class MemberCors(MemberOrigins members)
         || path.SequenceEqual(TransactionEndpoint.Path)
         || (path is KeysPath or LocksEndpoint.Path && method is "GET" or "OPTIONS")
         || path is UsageEndpoint.Path or UsageEndpoint.FoldersPath or TokensEndpoint.OwnPath
+        || path is HistoryEndpoint.Path or HistoryEndpoint.RevertPath or QueuesEndpoint.Path
         || path.SequenceEqual(SpacesPath)
         || path.SequenceEqual(SpreadPath)
         || (path.StartsWith(DashboardPath, StringComparison.Ordinal)

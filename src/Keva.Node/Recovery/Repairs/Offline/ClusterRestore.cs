@@ -11,6 +11,7 @@ using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Store;
 using Keva.Store.Commands;
+using Keva.Store.Versions;
 
 namespace Keva.Node.Offline;
 
@@ -84,6 +85,9 @@ public sealed class ClusterRestore
     /// <summary>The spaces that wait for their keys, because they were skipped or are not in the backup.</summary>
     internal IReadOnlyList<string> WaitingSpaces { get; private set; } = [];
 
+    /// <summary>Whether the backup has versions of keys, and the command version is too low for them.</summary>
+    internal bool DropsVersions => description.Versioned is not null && configuration.CommandVersion < CommandVersions.Authors;
+
     /// <summary>Called after each step, so that tests can simulate a crash there.</summary>
     internal Action? StepDone { get; init; }
 
@@ -142,7 +146,7 @@ public sealed class ClusterRestore
         var copies = new List<KeyValueRecord>();
         foreach (var record in records)
         {
-            if (!without.Contains(record.Key))
+            if (!without.Contains(VersionKeys.SubjectOf(record.Key)) && !(DropsVersions && SystemKeys.IsOfVersions(record.Key)))
             {
                 copies.Add(record.ToState());
                 Keys += record.IsOfUser ? 1 : 0;

@@ -140,7 +140,8 @@ public sealed class StoppedNode : IDisposable
         };
         var listed = ListGroups(layout);
         listed.Sort((one, other) => Encoding.UTF8.GetBytes(one.Prefix).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(other.Prefix)));
-        await target.WriteAsync(writer.Begin(description.With(listed, layout)), cancellation);
+        description = description.With(listed, layout).WithVersioned(recovery.State.Spaces.VersionRules.Prefixes);
+        await target.WriteAsync(writer.Begin(description), cancellation);
         for (var (number, isLast) = (0L, false); !isLast; number++)
         {
             CheckpointChunk? chunk = null;

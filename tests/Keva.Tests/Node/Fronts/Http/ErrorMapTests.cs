@@ -33,6 +33,7 @@ public sealed class ErrorMapTests
         { KevaError.AnswerTooLarge, 413, "answer_too_large", false },
         { KevaError.UnsupportedMediaType, 415, "unsupported_media_type", false },
         { KevaError.NotLeader, 421, "not_leader", false },
+        { KevaError.NotVersioned, 409, "not_versioned", false },
         { KevaError.WrongCluster, 421, "wrong_cluster", false },
         { KevaError.Busy, 429, "busy", true },
         { KevaError.Internal, 500, "internal", false },

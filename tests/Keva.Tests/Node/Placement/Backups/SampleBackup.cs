@@ -35,7 +35,10 @@ internal static class SampleBackup
     }
 
     public static byte[] Of(StateMachine state, int recordsInPart = 2) =>
-        Of(state.From(default).Select(CheckpointRecords.From), Description with { Revision = Math.Max(1, state.Revision) }, recordsInPart);
+        Of(
+            state.From(default).Select(CheckpointRecords.From),
+            Description.WithVersioned(state.Spaces.VersionRules.Prefixes) with { Revision = Math.Max(1, state.Revision) },
+            recordsInPart);
 
     public static byte[] Of(IEnumerable<CheckpointRecord> records, BackupDescription? description = null, int recordsInPart = 2)
     {

@@ -3,13 +3,16 @@ using Keva.Journal;
 using Keva.Journal.Directories;
 using Keva.Node.Copies;
 using Keva.Node.Offline;
+using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Repairs;
 using Keva.Node.Remoting;
 using Keva.Node.State;
 using Keva.Raft;
 using Keva.Store;
+using Keva.Store.Versions;
 using Keva.Tests.Journal.Support;
 using Keva.Tests.Node.Placement.Backups;
+using Keva.Tests.Store;
 
 namespace Keva.Tests.Node.Recovery.Repairs;
 
@@ -102,6 +105,33 @@ public sealed class ClusterRestoreTests : IDisposable
 
         Assert.Contains("it contains 'letter.txt'", refusal.Message, StringComparison.Ordinal);
         Assert.Single(Directory.GetFileSystemEntries(DirectoryPath));
+    }
+
+    [Theory]
+    [InlineData(15, "a/1 b/1 rule rule a/1 b/1")]
+    [InlineData(15, "a/1 rule rule a/1", "b/")]
+    [InlineData(14, "a/1 b/1")]
+    public async Task A_restore_keeps_the_versions_of_its_keys_if_the_command_version_knows_them(
+        int commandVersion, string expected, params string[] without)
+    {
+        var replica = new StoreReplica();
+        foreach (var prefix in new[] { "a/", "b/" })
+        {
+            replica.Apply(new VersionCommand.Keep(new VersionRule(prefix, 10, VersionRule.MinBudget)).ToTransaction().Encode(default));
+            replica.Set(prefix + "1", "v");
+        }
+
+        // Only a backup with versions has the second format, which release 1.1 refuses.
+        var backup = SampleBackup.Of(replica.Machine);
+        Assert.Equal((1, 2), (SampleBackup.Of(SampleBackup.State())[BackupFormat.Magic.Length], backup[BackupFormat.Magic.Length]));
+        using var reader = new BackupReader(new MemoryStream(backup), "the backup");
+        var restore = new ClusterRestore(reader, await reader.BeginAsync(default), Self, commandVersion) { Without = without };
+
+        await restore.RunAsync(DirectoryPath, progress: null, default);
+
+        var keys = (await LoadAsync()).From(default).Select(record => VersionKeys.SubjectOf(record.Key.Span).ToArray());
+        Assert.Equal(expected, string.Join(' ', keys.Select(key => SystemKeys.Contains(key) ? "rule" : Encoding.UTF8.GetString(key))));
+        Assert.Equal(commandVersion < 15, restore.DropsVersions);
     }
 
     private async Task RestoreAsync(byte[] backup, Action? stepDone = null, string? directory = null, string[]? without = null)

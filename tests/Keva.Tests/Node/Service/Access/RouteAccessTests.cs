@@ -63,6 +63,11 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/storage/txn"] = Clients,
         ["/v1/storage/watch"] = Clients,
         ["/v1/storage/folders"] = Clients,
+        ["/v1/storage/history"] = Clients,
+        ["/v1/storage/revert"] = Clients,
+        ["/v1/queues"] = Clients,
+        ["/v1/versions"] = Admins,
+        ["/v1/versions/purge"] = Admins,
         ["/v1/usage"] = Observers,
         ["/v1/token"] = Everybody[1..],
         ["/v1/tokens"] = Admins,
@@ -134,6 +139,13 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
     [InlineData("GET", "/v1/storage/folders", "operator observer")]
     [InlineData("GET", "/v1/storage/watch?prefix=app/", "reader writer")]
     [InlineData("GET", "/v1/storage/watch", "")]
+    [InlineData("GET", "/v1/storage/history?key=app/x", "reader writer")]
+    [InlineData("GET", "/v1/storage/history?key=other", "")]
+    [InlineData("GET", "/v1/storage/history?prefix=app/", "reader writer")]
+    [InlineData("GET", "/v1/storage/history?prefix=app", "")]
+    [InlineData("GET", "/v1/storage/history?prefix=", "")]
+    [InlineData("POST", "/v1/storage/revert?key=app/x", "writer")]
+    [InlineData("POST", "/v1/storage/revert?key=shared", "")]
     [InlineData("POST", "/", "writer", """{"cmd":"set","key":"app/x","val":"1"}""")]
     [InlineData("POST", "/", "reader writer", """{"cmd":"get","key":"app/x"}""")]
     [InlineData("POST", "/", "", """{"cmd":"list","key":""}""")]

@@ -31,6 +31,7 @@ export function clusterOf(pictures, preferred) {
     health: judging.health ?? unknownHealth,
     store: (leading ?? preferred).store ?? all.find((picture) => picture.store)?.store ?? null,
     inSpaces: judging.in_spaces ?? { keys: 0, bytes: 0, complete: true },
+    deadLetters: preferred.dead_letters ?? 0,
     seenBy: preferred.node,
     notReadyReason: preferred.ready ? null : preferred.not_ready_reason,
     detours: detoursOf(members),

@@ -7,6 +7,7 @@ import { Editor } from './editor.js';
 import { idOf, printable } from './folders.js';
 import { KeyList } from './key-list.js';
 import { bestForm, shownAs, textOf } from './values.js';
+import { Versions } from './versions.js';
 
 const editableBytes = 64 * 1024;
 
@@ -17,6 +18,7 @@ export class KeyBrowser {
   #value = null; // the displayed value and its key; may briefly belong to the previous selection
   #formChosenFor = null; // the id for which the display form was last chosen
   #editor;
+  #versions;
   #isToBeSeen = false; // whether to scroll to the value once it has loaded
   #asked = null; // the value that is to be deleted
 
@@ -24,7 +26,11 @@ export class KeyBrowser {
   constructor(origin) {
     this.#origin = origin;
     this.#editor = new Editor(origin, (key) => this.#afterChange(key));
-    this.#list = new KeyList(origin, (entry, isToBeSeen) => this.#select(entry, isToBeSeen), () => this.#read());
+    this.#list = new KeyList(origin, (entry, isToBeSeen) => this.#select(entry, isToBeSeen), () => {
+      this.#read();
+      this.#versions.refresh();
+    });
+    this.#versions = new Versions(origin, (entry) => this.#list.select(entry));
     byId('key-list').addEventListener('keydown', (event) => {
       if (event.key === 'Delete' && this.#value !== null && this.#value.id === this.#selected?.id) {
         this.#askToDelete();
@@ -60,6 +66,7 @@ export class KeyBrowser {
   #select(entry, isToBeSeen) {
     this.#isToBeSeen = isToBeSeen;
     this.#selected = entry;
+    this.#versions.follow(this.#list.prefix, entry);
     if (entry === null) {
       this.#showNoValue('Choose a key.');
     }

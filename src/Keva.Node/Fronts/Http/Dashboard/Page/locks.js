@@ -3,8 +3,8 @@
 import { DeadLetters } from './dead-letters.js';
 import { byId, setText } from './dom.js';
 import { count, nothing } from './format.js';
-import { readLetters, readQueues } from './queues.js';
-import { listLocks } from './requests.js';
+import { showJobs } from './jobs.js';
+import { countQueues, listLocks } from './requests.js';
 import { show } from './tables.js';
 
 const refreshInterval = 3000;
@@ -22,19 +22,20 @@ const lockColumns = [
 
 const queueColumns = [
   { label: 'Queue', isHeader: true, of: (queue) => queue.name },
-  { label: 'Ready', isNumber: true, of: (queue) => `${queue.mayHaveMoreDue ? '≥ ' : ''}${count(queue.ready)}` },
+  { label: 'Ready', isNumber: true, of: (queue) => count(queue.ready) },
   { label: 'Running', isNumber: true, of: (queue) => count(queue.running) },
-  { label: 'Delayed', isNumber: true, of: (queue) => `${queue.mayHaveMoreDue ? '≤ ' : ''}${count(queue.delayed)}` },
+  { label: 'Delayed', isNumber: true, of: (queue) => count(queue.delayed) },
   { label: 'Dead', isNumber: true, of: (queue) => count(queue.dead), level: (queue) => (queue.dead > 0 ? 'look' : null) },
 ];
 
 const panels = [
   { id: 'lock', columns: lockColumns, read: readLocks, empty: 'No lock that you may read is held.', command: 'keva locks', dueAt: 0 },
-  { id: 'queue', columns: queueColumns, read: readQueuesAndLetters, empty: 'No queue has jobs.', command: 'keva queue show', dueAt: 0 },
+  { id: 'queue', columns: queueColumns, read: readQueues, empty: 'No queue that you may read has jobs.', command: 'keva queue show', dueAt: 0 },
 ];
 
 let currentOrigin = location.origin;
 const deadLetters = new DeadLetters(() => currentOrigin, () => refresh(panels[1], currentOrigin));
+byId('job-queue').addEventListener('change', () => refresh(panels[1], currentOrigin));
 
 /** Call this often. Each panel is read again a few seconds after its last answer, while the view is open. */
 export function refreshLocks(origin) {
@@ -49,7 +50,7 @@ async function refresh(panel, origin) {
   try {
     const { rows, hasMore } = await panel.read(origin);
     const note = rows.length === 0 ? panel.empty : '';
-    draw(panel, rows, hasMore ? `There are more. '${panel.command}' lists them all.` : note);
+    draw(panel, rows, hasMore ? `This list is not complete. '${panel.command}' shows all.` : note);
   } catch (failure) {
     draw(panel, [], failure.message);
   }
@@ -68,14 +69,13 @@ async function readLocks(origin) {
   return { rows: locks.sort((one, other) => one.name.localeCompare(other.name)), hasMore: next !== undefined };
 }
 
-async function readQueuesAndLetters(origin) {
+async function readQueues(origin) {
   try {
-    const queues = await readQueues(origin);
-    const { rows, hasMore } = await readLetters(origin, queues.rows);
-    deadLetters.show(rows, hasMore);
-    return queues;
+    const { queues, more } = await countQueues(origin);
+    await Promise.all([deadLetters.show(queues), showJobs(origin, queues)]);
+    return { rows: queues.filter(({ ready, running, delayed, dead }) => ready + running + delayed + dead > 0), hasMore: more };
   } catch (failure) {
-    deadLetters.show([], false);
+    await Promise.all([deadLetters.show([]), showJobs(origin, [])]);
     throw failure;
   }
 }

@@ -65,9 +65,19 @@ export async function sumFolders(origin, prefix) {
   return (await send(`${origin}/v1/storage/folders?prefix=${encodeURIComponent(prefix)}`)).json();
 }
 
-/** The rights of the page's token. */
-export async function readRights(origin) {
-  return (await (await send(`${origin}/v1/token`)).json()).allow;
+/** How many jobs each queue has, as the node counts them. */
+export async function countQueues(origin) {
+  return (await send(`${origin}/v1/queues`)).json();
+}
+
+/** A page of versions. */
+export async function readHistory(origin, query) {
+  return (await send(`${origin}/v1/storage/history?${query}`)).json();
+}
+
+/** @param expected the revision that the key must have; 0 if the key must not exist */
+export async function revertKey(origin, id, to, expected) {
+  return (await send(`${origin}/v1/storage/revert?key=${id}&to=${to}`, { method: 'POST', headers: { 'If-Match': `"${expected}"` } })).json();
 }
 
 /** The first page of the locks. */
@@ -75,14 +85,9 @@ export async function listLocks(origin) {
   return (await send(`${origin}/v1/locks`)).json();
 }
 
-/** The first page of the prefixes that end with the next slash after this prefix. */
-export async function listFolders(origin, prefix, limit) {
-  return (await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&delimiter=/&limit=${limit}`)).json();
-}
-
-/** The first keys with this prefix, and how many keys have the prefix. */
-export async function listPage(origin, prefix, limit, withValues = false) {
-  return (await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&count=true&limit=${limit}&values=${withValues}`)).json();
+/** @param after the id after which the page begins */
+export async function listPage(origin, prefix, limit, withValues = false, after = '') {
+  return (await send(`${origin}/v1/storage/keys?prefix=${encodeURIComponent(prefix)}&after=${after}&limit=${limit}&values=${withValues}`)).json();
 }
 
 export async function transact(origin, transaction) {

@@ -75,3 +75,6 @@ function hexOf(bytes) {
 
   return lines.join('\n');
 }
+
+/** The text of a value in a node's JSON answer; null if the value is not UTF-8. */
+export const storedText = ({ val, val64 }) => (val64 === undefined ? val ?? '' : null);

@@ -82,6 +82,10 @@ function problemsOfCluster(cluster) {
     problems.push({ level: 'look', text: `Several versions run: ${texts.sort().join('; ')}`, hint: 'Finish the upgrade.' });
   }
 
+  if (cluster.deadLetters > 0) {
+    problems.push({ level: 'look', text: `The queues have ${plural(cluster.deadLetters, 'dead letter', 'dead letters')}`, hint: 'Retry or delete them under Locks and queues.' });
+  }
+
   return problems;
 }
 

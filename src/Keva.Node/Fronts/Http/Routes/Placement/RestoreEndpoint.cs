@@ -83,7 +83,7 @@ internal sealed class RestoreEndpoint(SpaceRecovery recovery, SpreadRestore spre
         MissingKeysModel? counts = null;
         var failure = await RestoreExclusiveAsync(exchange, async (backup, _) =>
         {
-            (counts, var problem) = await missing.RestoreAsync(group, backup, exchange.Aborted);
+            (counts, var problem) = await missing.RestoreAsync(group, backup, exchange.Token?.Name, exchange.Aborted);
             return problem;
         });
         BodyReader.LeaveUnread(exchange);

@@ -18,7 +18,7 @@ internal static class DescribedRequests
     private static readonly (string, string) Foreign = ("Origin", "http://example.org");
 
     public static IEnumerable<DescribedRequest> All =>
-        [.. ForKeys, .. ForLocks, .. ForTokens, .. ForCommands, .. ForPages, .. ForCluster, .. ForGossip];
+        [.. ForKeys, .. ForLocks, .. ForTokens, .. ForVersions, .. ForCommands, .. ForPages, .. ForCluster, .. ForGossip];
 
     // This node has no tokens. The access tests cover the remaining cases.
     private static IEnumerable<DescribedRequest> ForTokens =>
@@ -86,6 +86,30 @@ internal static class DescribedRequests
         new("DELETE", Key, 412, "", ("If-Match", "\"1\"")),
         new("DELETE", Key, 200),
         new("DELETE", Key, 204),
+    ];
+
+    private static IEnumerable<DescribedRequest> ForVersions =>
+    [
+        new("GET", "/v1/storage/history?key=kept/a", 409),
+        new("PUT", "/v1/versions", 200, """{"prefix":"kept/","count":3}"""),
+        new("PUT", "/v1/versions", 400, """{"prefix":"other/","count":1}"""),
+        new("PUT", "/v1/versions", 412, """{"prefix":"kept/below/"}"""),
+        new("PUT", StorageEndpoint.PathPrefix + "kept/a", 200, "1"),
+        new("POST", "/v1/storage/revert?key=kept/a", 404),
+        new("DELETE", StorageEndpoint.PathPrefix + "kept/a", 200),
+        new("POST", "/v1/storage/revert?key=kept/a", 412, "", ("If-Match", "*")),
+        new("POST", "/v1/storage/revert?key=kept/a", 400, "", ("Idempotency-Key", "twice")),
+        new("POST", "/v1/storage/revert?key=kept/a", 200),
+        new("GET", "/v1/storage/history?key=kept/a", 200),
+        new("GET", "/v1/storage/history?prefix=kept/&limit=2", 200),
+        new("GET", "/v1/storage/history", 400),
+        new("GET", "/v1/versions", 200),
+        new("POST", "/v1/versions/purge", 400, """{"prefix":""}"""),
+        new("POST", "/v1/versions/purge", 200, """{"key":"kept/a"}"""),
+        new("DELETE", "/v1/versions?prefix=kept/", 200),
+        new("DELETE", "/v1/versions?prefix=kept/", 404),
+        new("PUT", StorageEndpoint.PathPrefix + "queue/mail/jobs/1", 200, "job"),
+        new("GET", "/v1/queues", 200),
     ];
 
     private static IEnumerable<DescribedRequest> ForLocks =>

@@ -89,7 +89,7 @@ public sealed class OpenApiServedTests(SingleNode alone) : IClassFixture<SingleN
             var operation = document.OperationOf(method, target);
             var response = await gateway.SendAsync(method, target, body: body);
             var described = document.ResponsesOf(operation).Where(answer => answer.Status == response.Status).ToList();
-            if (described.Count > 0 && !IsOfMembers(error))
+            if (described.Count > 0 && !IsOfOtherRoutes(error))
             {
                 answers.Check(operation, response.Status, response.Headers, response.Text);
             }
@@ -124,8 +124,9 @@ public sealed class OpenApiServedTests(SingleNode alone) : IClassFixture<SingleN
         }
     }
 
-    /// <summary>Membership errors. Requests for keys never return them, though other errors have the same status.</summary>
-    private static bool IsOfMembers(KevaError error) => error is KevaError.QuorumAtRisk or KevaError.MemberIsUp or KevaError.ChangeUnderWay;
+    /// <summary>Errors about members and versions. Requests for keys never return them, though other errors have the same status.</summary>
+    private static bool IsOfOtherRoutes(KevaError error) =>
+        error is KevaError.QuorumAtRisk or KevaError.MemberIsUp or KevaError.ChangeUnderWay or KevaError.NotVersioned;
 
     /// <summary>The error statuses that a write can get on any route.</summary>
     private static bool IsOfEveryWrite(int status) => status is 400 or 429 or 500 or 504 or 507;

@@ -1,0 +1,187 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using System.Text.Unicode;
+using Keva.Cli.Commands.Gossip;
+using Keva.Cli.Outputs;
+using Keva.Client;
+using Keva.Client.Requests;
+using Keva.Node.Base.Text;
+
+namespace Keva.Cli.Commands.Keys;
+
+/// <summary><c>keva kv history</c> and <c>keva kv revert</c>: show the versions of keys, and return a key to one of them.</summary>
+internal static class KvHistoryCommand
+{
+    private const string HistoryDescription = """
+        Shows who changed a key, when, and to what. The newest version comes first.
+        The key needs a rule from 'keva kv versions keep', and the token needs only the right to read the key. Long values are cut: to
+        print one whole, use --revision. With --format json, all values are whole.
+        Example:
+          keva kv history settings/price
+          keva kv history settings/price --revision 42
+          keva kv history --prefix settings/
+          keva kv history --prefix settings/ --deleted
+        """;
+
+    private const string RevertDescription = """
+        Returns a key to its previous version. A deleted key comes back.
+        This is an ordinary write, which makes a new version, so a second revert undoes the first. Exits with 4 if the version is not kept,
+        and with 5 if somebody else has changed the key meanwhile.
+        Example:
+          keva kv revert settings/price
+          keva kv revert settings/price --to 42 --if-revision 57
+        """;
+
+    private const int DefaultLimit = 100;
+    private const int MaxPageSize = 1000;
+    private const int MaxShownLength = 60;
+
+    public static Command CreateHistory(NodeOptions node)
+    {
+        var key = new Argument<string?>("key") { Description = "the key, without any escaping", Arity = ArgumentArity.ZeroOrOne };
+        var prefix = new Option<string?>("--prefix") { HelpName = "text", Description = "show the changes of all keys with this prefix" };
+        var deleted = new Option<bool>("--deleted") { Description = "with --prefix: only the keys that are gone now" };
+        var revision = new Option<long?>("--revision") { HelpName = "n", Description = "print only the value of this version" };
+        var limit = new Option<int>("--limit")
+        {
+            HelpName = "number",
+            Description = "show at most this many versions (default: 100)",
+            CustomParser = KvListCommand.ParseLimit,
+        };
+        var history = new Command("history", HistoryDescription) { key, prefix, deleted, revision, limit };
+        history.Validators.Add(result =>
+        {
+            var hasPrefix = result.GetResult(prefix) is not null;
+            if (result.GetResult(key) is { Tokens.Count: > 0 } == hasPrefix)
+            {
+                result.AddError("name a key, as in 'kv history settings/price', or give --prefix, as in 'kv history --prefix settings/'");
+            }
+            else if (hasPrefix ? result.GetResult(revision) is not null : result.GetResult(deleted) is { Implicit: false })
+            {
+                result.AddError(hasPrefix ? "--revision needs a key" : "--deleted needs --prefix");
+            }
+        });
+        history.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
+        {
+            var requests = new VersionRequests(connection.Requester);
+            var (name, most) = (parsed.GetValue(key), parsed.GetResult(limit) is null ? DefaultLimit : parsed.GetValue(limit));
+            var query = (name is null ? VersionRequests.OfPrefix(parsed.GetValue(prefix)!) : VersionRequests.OfKey(name))
+                + (parsed.GetValue(deleted) ? "&deleted=true" : "")
+                + (parsed.GetValue(revision) is { } only ? Text($"&revision={only}") : "")
+                + Text($"&limit={Math.Min(most + 1L, MaxPageSize)}");
+            var versions = await requests.ListAsync(query, cancellation).TakeWhile((_, index) => index <= most).ToListAsync(cancellation);
+            return parsed.GetValue(revision) is { } wanted
+                ? PrintValue(versions.FirstOrDefault(), wanted, output)
+                : PrintList([.. versions.Take(most)], hasMore: versions.Count > most, withKeys: name is null, output);
+        }));
+        return history;
+    }
+
+    public static Command CreateRevert(NodeOptions node)
+    {
+        var key = KvCommand.KeyArgument();
+        var to = new Option<long?>("--to") { HelpName = "revision", Description = "return to this version, from 'keva kv history'" };
+        var ifRevision = KvCommand.RevisionOption();
+        var revert = new Command("revert", RevertDescription) { key, to, ifRevision };
+        revert.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
+        {
+            var name = parsed.GetRequiredValue(key);
+            if (await connection.Keys.RevertAsync(name, parsed.GetValue(to), parsed.GetValue(ifRevision), cancellation) is not { } done)
+            {
+                Terminal.Error("the key has changed meanwhile; nothing was done. See 'keva kv history'");
+                return ExitCode.ConditionFailed;
+            }
+
+            var state = done.Deleted ? "is deleted, as it was" : "has the value that it had";
+            output.Print(
+                new RevertOutput(name, done.Revision, done.To, done.Deleted),
+                CliJson.Default.RevertOutput,
+                Text($"revision {done.Revision}: '{Terminal.OneLine(name)}' {state} at revision {done.To}"));
+            return ExitCode.Ok;
+        }));
+        return revert;
+    }
+
+    private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+
+    private static int PrintValue(KevaVersion? version, long revision, CommandOutput output)
+    {
+        if (version is not { Kind: KevaChangeKind.Set, IsTooLarge: false })
+        {
+            Terminal.Error(version is null
+                ? Text($"the key has no version with revision {revision}")
+                : Text($"the version with revision {revision} has no value: {ValueOf(version)}"));
+            return ExitCode.NotFound;
+        }
+
+        if (output.IsJson || !Console.IsOutputRedirected)
+        {
+            output.Print(OutputOf(version), CliJson.Default.VersionOutput, Terminal.TextOf(version.Value.Span));
+        }
+        else
+        {
+            StandardStreams.Output.Write(version.Value.Span);
+        }
+
+        return ExitCode.Ok;
+    }
+
+    private static int PrintList(KevaVersion[] versions, bool hasMore, bool withKeys, CommandOutput output)
+    {
+        string[] Row(string revision, string time, string author, string key, string value) =>
+            withKeys ? [revision, time, author, key, value] : [revision, time, author, value];
+
+        var rows = versions.Select(version => Row(
+            Text($"{version.Revision}"),
+            version.Time is { } time ? Text($"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}") : "(unknown)",
+            AuthorOf(version),
+            Terminal.OneLine(version.Key),
+            ValueOf(version)));
+        var table = versions.Length == 0 ? "no versions" : Columns.Align([Row("revision", "time", "author", "key", "value"), .. rows]);
+        output.Print(new HistoryOutput([.. versions.Select(OutputOf)], hasMore), CliJson.Default.HistoryOutput, table);
+        if (hasMore && !output.IsJson)
+        {
+            Terminal.Error("there are older versions; to see them, raise --limit");
+        }
+
+        return ExitCode.Ok;
+    }
+
+    private static string AuthorOf(KevaVersion version) => version switch
+    {
+        { Kind: KevaChangeKind.Expired } => "-",
+        { Author: null } => "(unknown)",
+        { Author: "" } => "(no token)",
+        _ => Terminal.OneLine(version.Author),
+    };
+
+    private static string ValueOf(KevaVersion version)
+    {
+        if (version is not { Kind: KevaChangeKind.Set, IsTooLarge: false })
+        {
+            return $"({(version.IsTooLarge ? "too large to keep" : NameOf(version.Kind))})";
+        }
+
+        // Four bytes for each character reach past the cut.
+        var text = Terminal.OneLine(Terminal.TextOf(version.Value.Span[..Math.Min(version.Value.Length, 4 * (MaxShownLength + 1))]));
+        return text.Length <= MaxShownLength
+            ? text
+            : $"{TextTruncation.Truncate(text, MaxShownLength)}… ({SizeText.Short(version.Value.Length)})";
+    }
+
+    private static string NameOf(KevaChangeKind kind) => kind switch
+    {
+        KevaChangeKind.Set => "set",
+        KevaChangeKind.Expired => "expired",
+        _ => "deleted",
+    };
+
+    private static VersionOutput OutputOf(KevaVersion version)
+    {
+        var value = version is { Kind: KevaChangeKind.Set, IsTooLarge: false } ? version.Value.ToArray() : null;
+        var text = value is not null && Utf8.IsValid(value) ? Encoding.UTF8.GetString(value) : null;
+        return new VersionOutput(
+            version.Key, version.Revision, NameOf(version.Kind), version.Time?.UtcDateTime, version.Author, text, value);
+    }
+}

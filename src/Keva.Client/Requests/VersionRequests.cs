@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Keva.Client.Json;
+
+namespace Keva.Client.Requests;
+
+/// <summary>Reads the versions of keys.</summary>
+internal sealed class VersionRequests(Requester requester)
+{
+    public static string OfKey(string key) => "key=" + RequestText.EscapePart(key);
+
+    public static string OfPrefix(string prefix) => "prefix=" + RequestText.EscapePart(prefix);
+
+    /// <param name="query">From <see cref="OfKey"/> or <see cref="OfPrefix"/>, perhaps with further parameters.</param>
+    public async IAsyncEnumerable<KevaVersion> ListAsync(string query, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        for (var after = ""; after is not null;)
+        {
+            var page = await ReadAsync(query + after, cancellation).ConfigureAwait(false);
+            foreach (var version in page.Versions)
+            {
+                yield return ToPublic(version);
+            }
+
+            after = page.Next is null ? null : "&after=" + RequestText.EscapePart(page.Next);
+        }
+    }
+
+    /// <summary>
+    /// Returns the version to which a revert returns, and the key's present revision. The caller then sends an ordinary conditional write,
+    /// which stays the same write however often it is retried.
+    /// </summary>
+    /// <param name="revision">Null for the previous version.</param>
+    /// <exception cref="KevaException"><c>not_found</c>: the cluster has no such version, or lacks its value.</exception>
+    public async Task<(KevaVersion Target, long Current)> FindTargetAsync(string key, long? revision, CancellationToken cancellation)
+    {
+        var wanted = revision?.ToString(CultureInfo.InvariantCulture);
+        var page = await ReadAsync($"{OfKey(key)}&revision={wanted ?? "previous"}", cancellation).ConfigureAwait(false);
+        return page.Versions switch
+        {
+            [{ TooLarge: false } target] => (ToPublic(target), page.Current),
+            [_] => throw Missing("The value of that version was too large to keep"),
+            _ => throw Missing(wanted is null ? "No earlier version of the key is kept" : $"The key has no version with revision {wanted}"),
+        };
+
+        static KevaException Missing(string reason) => new("not_found", reason + "; nothing was done.");
+    }
+
+    private static KevaVersion ToPublic(VersionMessage version)
+    {
+        var kind = version.Change switch
+        {
+            "set" => KevaChangeKind.Set,
+            "expired" => KevaChangeKind.Expired,
+            _ => KevaChangeKind.Deleted,
+        };
+        return new KevaVersion(kind, version.Key, version.Value, version.Revision)
+        {
+            Author = version.Author,
+            Time = version.Time,
+            IsTooLarge = version.TooLarge,
+        };
+    }
+
+    private async Task<HistoryMessage> ReadAsync(string query, CancellationToken cancellation)
+    {
+        var request = new NodeRequest("history", HttpMethod.Get, "/v1/storage/history?" + query);
+        var answer = await requester.AskNewRouteAsync(request, "keeps no versions of keys", cancellation).ConfigureAwait(false);
+        return KevaJson.Read(answer.Body.Span, KevaJson.Default.HistoryMessage);
+    }
+}

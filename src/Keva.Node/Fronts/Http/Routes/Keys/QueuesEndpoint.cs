@@ -1,0 +1,34 @@
+using System.Text;
+using Keva.Api;
+using Keva.Node.Access;
+using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Gateway;
+using Keva.Node.Gateway.Http;
+using Keva.Node.Service.Queues;
+
+namespace Keva.Node.Fronts.Http.Routes.Keys;
+
+/// <summary>Serves <c>GET /v1/queues</c>: counts the jobs of the queues that the caller may read.</summary>
+/// <param name="store">The store, without any check of rights.</param>
+internal sealed class QueuesEndpoint(IKeyValueStore store, TimeProvider clock)
+{
+    public const string Path = "/v1/queues";
+
+    public HttpRoute Route => new(Path, RouteAccess.Clients, ("GET", CountAsync));
+
+    private async ValueTask<KevaFailure?> CountAsync(HttpExchange exchange)
+    {
+        if (ReadParameters.RefuseAny(exchange.Target.Query) is { } failure)
+        {
+            return failure;
+        }
+
+        using var census = new QueueCensus(store, clock);
+        var counted = await census.CountAsync(name =>
+            exchange.Token?.Rights.MayReadAllBelow(Encoding.UTF8.GetBytes($"{QueueCounter.Root}{name}/")) != false);
+        exchange.ResponseHeaders.CacheControl = KevaHeaders.NoStore;
+        var answer = new QueueListModel(counted.Queues, More: counted.HasMore || !counted.IsWhole);
+        await exchange.SendJsonAsync(answer, ApiJson.Default.QueueListModel);
+        return null;
+    }
+}

@@ -1,0 +1,140 @@
+using System.Globalization;
+using Keva.Node.Gateway;
+using Keva.Node.Platform.Security;
+using Keva.Node.Service.Access;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Versions;
+
+namespace Keva.Node.Service.Versions;
+
+/// <summary>Shows the versions of keys to a client that may read these keys, and returns a key to one of its versions.</summary>
+/// <param name="keys">The store with the client's rights.</param>
+/// <param name="unguarded">The store without any check of rights.</param>
+/// <param name="token">Null if the client has all rights.</param>
+internal sealed class VersionHistory(IKeyValueStore keys, IKeyValueStore unguarded, AccessToken? token, Func<VersionRules> rules)
+{
+    private const int MaxPageBytes = 4 << 20;
+
+    private static readonly Comparer<KeyVersion> NewestFirst = Comparer<KeyVersion>.Create(static (one, other) =>
+        one.Revision != other.Revision ? other.Revision.CompareTo(one.Revision) : one.Key.Span.SequenceCompareTo(other.Key.Span));
+
+    private static readonly KevaFailure NotVersioned = new(
+        KevaError.NotVersioned,
+        "The cluster keeps no versions here. To keep them from now on, an admin runs: keva kv versions keep PREFIX. "
+        + "The backups may have earlier values: see keva backup history.");
+
+    private static readonly KevaFailure HasChanged = new(KevaError.PreconditionFailed, "The key has changed meanwhile; nothing was done.");
+
+    public Task<HistoryPage> ReadAsync(HistoryQuery query) => query.IsPrefix ? ReadPrefixAsync(query) : ReadKeyAsync(query);
+
+    /// <summary>Writes the value of a version again, or deletes the key if the version is a deletion.</summary>
+    /// <param name="revision">The revision of the version, or <see cref="HistoryQuery.Previous"/>.</param>
+    /// <param name="isExpected">Whether the key may be changed if it has this revision. A key that does not exist has 0.</param>
+    public async Task<(KeyVersion? Target, WriteOutcome Outcome)> RevertAsync(
+        ReadOnlyMemory<byte> key, long revision, Func<long, bool> isExpected, WriteRouting routing)
+    {
+        var page = await ReadKeyAsync(new HistoryQuery(key, IsPrefix: false) { Revision = revision });
+        var target = page.Versions is [var only] ? only : null;
+        if ((page.Error ?? (isExpected(page.Current) ? Validate(target, revision) : HasChanged)) is { } refusal)
+        {
+            return (null, WriteOutcome.Failed(refusal));
+        }
+
+        var step = target!.Kind == KeyChangeKind.Set ? TransactionStep.Set(key, target.Value) : TransactionStep.Delete(key);
+        var outcome = await keys.TransactAsync(new Transaction([Condition.RevisionIs(key, page.Current)], [step], []), routing);
+        return (target, outcome is { Error: null, Transaction.Succeeded: false } ? WriteOutcome.Failed(HasChanged) : outcome);
+    }
+
+    private static KevaFailure? Validate(KeyVersion? target, long revision) => target switch
+    {
+        null when revision == HistoryQuery.Previous => new(KevaError.NotFound, "No earlier version of the key is kept; nothing was done."),
+        null => new(
+            KevaError.NotFound,
+            string.Create(CultureInfo.InvariantCulture, $"The key has no version with revision {revision}; nothing was done.")),
+        { LacksValue: true } => new(KevaError.NotFound, "The value of that version was too large to keep; nothing was done."),
+        _ => null,
+    };
+
+    private static HistoryPage PageOf(IEnumerable<KeyVersion> sorted, HistoryQuery query, long storeRevision)
+    {
+        var versions = new List<KeyVersion>();
+        var (bytes, hasMore) = (0L, false);
+        foreach (var version in sorted)
+        {
+            bytes += version.Key.Length + version.Value.Length;
+            if (versions.Count == query.Limit || (bytes > MaxPageBytes && versions.Count > 0))
+            {
+                hasMore = true;
+                break;
+            }
+
+            versions.Add(version);
+        }
+
+        return new HistoryPage(null) { Versions = versions, HasMore = hasMore, StoreRevision = storeRevision };
+    }
+
+    private static bool IsOnPage(KeyVersion version, HistoryQuery query) =>
+        query.After is null || NewestFirst.Compare(version, query.After) > 0;
+
+    private async Task<HistoryPage> ReadKeyAsync(HistoryQuery query)
+    {
+        var read = await keys.GetAsync(query.Key, query.Consistency);
+        var all = new List<KeyVersion>();
+        var failure = read.Error
+            ?? (rules().Find(query.Key.Span) is null ? NotVersioned : null)
+            ?? await VersionScan.RunAsync(unguarded, VersionKeys.OfKey(query.Key.Span), (version, _) => all.Add(version));
+        if (failure is not null)
+        {
+            return new HistoryPage(failure);
+        }
+
+        // A value has no version if it is older than its rule, or if the version was pushed out.
+        all.RemoveAll(version => version.Revision > read.StoreRevision);
+        if (read.Found && !all.Exists(version => version.Revision == read.ModRevision))
+        {
+            all.Add(new KeyVersion(query.Key, read.ModRevision, KeyChangeKind.Set) { Value = read.Value });
+        }
+
+        all.Sort(NewestFirst);
+        var previous = all.Find(version => read.Found ? version.Revision < read.ModRevision : version.Kind == KeyChangeKind.Set)?.Revision;
+        var wanted = query.Revision == HistoryQuery.Previous ? previous : query.Revision;
+        var chosen = all.Where(version => IsOnPage(version, query) && (wanted == 0 || version.Revision == wanted));
+        return PageOf(chosen, query, read.StoreRevision) with { Current = read.Found ? read.ModRevision : 0, Previous = previous };
+    }
+
+    private async Task<HistoryPage> ReadPrefixAsync(HistoryQuery query)
+    {
+        if (token is not null && MissingRight.ForPrefix(token, query.Key.Span, isWrite: false) is { } refusal)
+        {
+            return new HistoryPage(refusal);
+        }
+
+        var read = await unguarded.GetAsync(SystemKeys.VersionRules, query.Consistency);
+        var newest = new SortedSet<KeyVersion>(NewestFirst);
+        KeyVersion? last = null;
+        var failure = read.Error
+            ?? (rules().Overlapping(query.Key).Any() ? null : NotVersioned)
+            ?? await VersionScan.RunAsync(unguarded, VersionKeys.OfPrefix(query.Key.Span), (version, _) =>
+            {
+                if (version.Revision <= read.StoreRevision)
+                {
+                    Offer(last, isLastOfKey: last?.Key.Span.SequenceEqual(version.Key.Span) == false);
+                    last = version;
+                }
+            });
+        Offer(last, isLastOfKey: true);
+        return failure is null ? PageOf(newest, query, read.StoreRevision) : new HistoryPage(failure);
+
+        // One version beyond the limit shows that there are more.
+        void Offer(KeyVersion? version, bool isLastOfKey)
+        {
+            var isWanted = !query.OnlyDeleted || (isLastOfKey && version?.Kind != KeyChangeKind.Set);
+            if (version is not null && isWanted && IsOnPage(version, query) && newest.Add(version) && newest.Count > query.Limit + 1)
+            {
+                newest.Remove(newest.Max!);
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using System.Globalization;
+using Keva.Api;
+using Keva.Node.Base.Text;
+using Keva.Node.Gateway;
+using Keva.Node.Routing;
+using Keva.Store;
+using Keva.Store.Commands;
+using Keva.Store.Versions;
+
+namespace Keva.Node.Service.Versions;
+
+/// <summary>Makes, lists and drops the rules for versions, and purges versions. Only administrators may call this class.</summary>
+/// <param name="cluster">Group 0.</param>
+/// <param name="awaitMembers">Waits until all healthy members have applied what group 0 has committed.</param>
+internal sealed class VersionRuleService(IKeyValueStore cluster, SpaceDirectory directory, Func<Task> awaitMembers)
+{
+    private static readonly KevaFailure NoSuchRule = new(
+        KevaError.NotFound, "No rule has exactly this prefix; 'keva kv versions list' shows the rules.");
+
+    private static readonly KevaFailure NotUpgraded = new(
+        KevaError.UpgradeNeeded,
+        "Older releases do not know versions. Once all nodes run this release, run keva cluster upgrade. Nothing was done.");
+
+    private VersionRules Rules => directory.Table.VersionRules;
+
+    public async Task<(VersionRulesModel? Rules, KevaFailure? Failure)> ListAsync()
+    {
+        var failure = await ConfirmTableAsync();
+        var listed = new List<VersionRuleModel>();
+        foreach (var rule in Rules.All.TakeWhile(_ => failure is null))
+        {
+            (var model, failure) = await DescribeAsync(rule);
+            listed.Add(model);
+        }
+
+        return (failure is null ? new VersionRulesModel(listed) : null, failure);
+    }
+
+    /// <summary>Makes a rule, or changes it. A limit that the request leaves out stays as it is.</summary>
+    public async Task<(VersionRuleModel? Rule, KevaFailure? Failure)> KeepAsync(KeepVersionsRequest request)
+    {
+        var failure = await ConfirmTableAsync();
+        var old = Rules.Named(request.Prefix);
+        var rule = new VersionRule(
+            request.Prefix,
+            request.Count ?? old?.Count ?? VersionRule.DefaultCount,
+            request.MaxBytes ?? old?.MaxBytes ?? VersionRule.DefaultBudget);
+        if ((failure ?? Validate(rule) ?? (await RunAsync(new VersionCommand.Keep(rule))).Error) is { } refusal)
+        {
+            return (null, refusal);
+        }
+
+        // A node names the author of a write only once it knows the rule.
+        await awaitMembers();
+        return ((await DescribeAsync(rule)).Rule, null);
+    }
+
+    /// <summary>Removes a rule with its versions. The keys stay.</summary>
+    public async Task<(PurgedVersionsModel? Purged, KevaFailure? Failure)> DropAsync(string prefix) =>
+        (await ConfirmTableAsync() ?? (Rules.Named(prefix) is null ? NoSuchRule : null)) is { } refusal
+            ? (null, refusal)
+            : PurgedBy(await RunAsync(new VersionCommand.Drop(prefix)));
+
+    public async Task<(PurgedVersionsModel? Purged, KevaFailure? Failure)> PurgeAsync(byte[] key, bool isPrefix)
+    {
+        var failure = await ConfirmTableAsync();
+
+        // Without a rule there are no versions, and the cluster may not even know the command.
+        return failure is not null || !Rules.Overlapping(key).Any()
+            ? (failure is null ? new PurgedVersionsModel(0) : null, failure)
+            : PurgedBy(await RunAsync(new VersionCommand.Purge(key, isPrefix)));
+    }
+
+    private static (PurgedVersionsModel?, KevaFailure?) PurgedBy(WriteOutcome outcome) =>
+        (outcome.Error is null ? new PurgedVersionsModel(outcome.Transaction!.Deleted) : null, outcome.Error);
+
+    private static KevaFailure Conflict(string sentence) => new(KevaError.PreconditionFailed, sentence + " Nothing was done.");
+
+    private KevaFailure? Validate(VersionRule rule)
+    {
+        if (!rule.IsValid)
+        {
+            return new KevaFailure(KevaError.BadRequest, string.Create(
+                CultureInfo.InvariantCulture,
+                $"A rule has a prefix of 1 to {VersionRule.MaxPrefixBytes} bytes, keeps {VersionRule.MinCount} to {VersionRule.MaxCount} "
+                + $"versions of each key, and has a budget of {SizeText.Format(VersionRule.MinBudget)} to "
+                + $"{SizeText.Format(VersionRule.MaxBudget)}."));
+        }
+
+        var table = directory.Table;
+        return Rules.Overlapping(rule.PrefixBytes).FirstOrDefault(other => other.Prefix != rule.Prefix) switch
+        {
+            _ when cluster.View.CommandVersion < CommandVersions.Authors => NotUpgraded,
+            { } other => Conflict($"The rule for '{other.Prefix}' overlaps this prefix, and a key can have only one rule."),
+            _ when table.IsInRepair => Conflict("The cluster is being restored or recovered; see keva spread --status."),
+            _ when !table.Layout.StaysInMain(rule.Keys) => Conflict(
+                "Only keys in the main group can have versions, and some of these keys are spread or in a space. "
+                + "To bring them back, use keva unspread."),
+            _ when Rules.Named(rule.Prefix) is null && Rules.All.Length >= VersionRules.MaxCount =>
+                Conflict($"The cluster has {VersionRules.MaxCount} rules already."),
+            _ => null,
+        };
+    }
+
+    private async Task<(VersionRuleModel Rule, KevaFailure? Failure)> DescribeAsync(VersionRule rule)
+    {
+        var (count, bytes) = (0L, 0L);
+        var failure = await VersionScan.RunAsync(
+            cluster, VersionKeys.OfPrefix(rule.PrefixBytes.Span), (_, charge) => (count, bytes) = (count + 1, bytes + charge));
+        return (new VersionRuleModel(rule.Prefix, rule.Count, rule.MaxBytes, count, bytes), failure);
+    }
+
+    private Task<WriteOutcome> RunAsync(VersionCommand command) => cluster.TransactAsync(command.ToTransaction());
+
+    // After a linearizable read, this node's table has every change that was acknowledged.
+    private async Task<KevaFailure?> ConfirmTableAsync() => (await cluster.GetAsync(SystemKeys.VersionRules)).Error;
+}

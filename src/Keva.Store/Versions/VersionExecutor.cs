@@ -1,0 +1,58 @@
+using System.Text;
+
+namespace Keva.Store.Versions;
+
+/// <summary>Carries out a <see cref="VersionCommand"/>.</summary>
+/// <param name="revision">The revision that the changes get.</param>
+internal readonly struct VersionExecutor(RecordTable table, long revision)
+{
+    /// <summary>A rule's keys must be in group 0 and stay there, and no key may have two rules.</summary>
+    public static bool Fits(SpaceTable spaces, VersionCommand? command) => command switch
+    {
+        null => false,
+        VersionCommand.Keep { Rule: var rule } => !spaces.IsInRepair && spaces.Layout.StaysInMain(rule.Keys)
+            && spaces.VersionRules.Overlapping(rule.PrefixBytes).All(other => other.Prefix == rule.Prefix)
+            && spaces.VersionRules.All.Count(other => other.Prefix != rule.Prefix) < VersionRules.MaxCount,
+        _ => true,
+    };
+
+    /// <summary>Call this only if the command <see cref="Fits"/>. Returns whether it has changed something.</summary>
+    /// <param name="result">The record of the rule that was written or removed.</param>
+    /// <param name="deleted">Grows by the number of removed versions.</param>
+    public bool Execute(VersionCommand command, out KeyValueRecord result, ref int deleted)
+    {
+        result = default;
+        var before = table.Records.CountOf(KeyInterval.ForPrefix(SystemKeys.Versions));
+        switch (command)
+        {
+            case VersionCommand.Keep { Rule: var rule }:
+                table.Set(SystemKeys.VersionRule(rule.PrefixBytes.Span), rule.Encode(), default, revision, out result);
+                Trim(rule);
+                break;
+            case VersionCommand.Drop { Prefix: var prefix } when table.Derived.Spaces.VersionRules.Named(prefix) is not null:
+                table.RemovePrefix(VersionKeys.OfPrefix(Encoding.UTF8.GetBytes(prefix)), revision);
+                result = table.Remove(SystemKeys.VersionRule(Encoding.UTF8.GetBytes(prefix)), KeyChangeKind.Deleted, revision);
+                break;
+            case VersionCommand.Purge { Key: var key } purge:
+                table.RemovePrefix(purge.IsPrefix ? VersionKeys.OfPrefix(key.Span) : VersionKeys.OfKey(key.Span), revision);
+                break;
+        }
+
+        var removed = before - table.Records.CountOf(KeyInterval.ForPrefix(SystemKeys.Versions));
+        deleted += removed;
+        return removed > 0 || !result.IsNone;
+    }
+
+    private void Trim(VersionRule rule)
+    {
+        var rest = KeyInterval.ForPrefix(VersionKeys.OfPrefix(rule.PrefixBytes.Span));
+        while (table.Records.FirstIn(rest) is { IsNone: false } first && VersionKeys.Parse(first.KeySpan) is var (key, _))
+        {
+            var versions = KeyInterval.ForPrefix(VersionKeys.OfKey(key));
+            table.Versions.TrimKey(rule, versions, revision);
+            rest = rest with { Start = versions.End };
+        }
+
+        table.Versions.TrimToBudget(rule, revision);
+    }
+}

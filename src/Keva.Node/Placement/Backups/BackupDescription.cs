@@ -27,6 +27,11 @@ public sealed record BackupDescription(string Cluster, string ClusterId, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal ulong? TermIdentity { get; init; }
 
+    /// <summary>In a scheduled backup without a chain: a time at which all its writes had been made. Null up to release 1.1.0.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal DateTime? OpenedAt { get; init; }
+
     /// <summary>The spaces of the cluster; null if it had none, or if an older release wrote the backup.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -18,7 +18,8 @@ internal sealed record StoredBackup(string File, long Bytes, BackupDescription D
     public Moment Moment { get; } = new(
         Description.Revision,
         DateTimeOffset.FromUnixTimeMilliseconds(
-            new DateTimeOffset(DateTime.SpecifyKind(Description.Chain?.OpenedAt ?? Description.Time, DateTimeKind.Utc))
+            new DateTimeOffset(
+                DateTime.SpecifyKind(Description.Chain?.OpenedAt ?? Description.OpenedAt ?? Description.Time, DateTimeKind.Utc))
                 .AddTicks(TimeSpan.TicksPerMillisecond - 1).ToUnixTimeMilliseconds()));
 
     /// <summary>The prefixes whose keys a restore from this backup's chain lacks.</summary>

@@ -186,9 +186,12 @@ internal sealed class BackupScheduler(BackupSettings settings, BackupPorts ports
         if (missing.Length == 0 || schedule.AcceptsPartial(begun))
         {
             name = missing.Length == 0 ? name : name with { Extension = BackupName.Partial };
+            var openedAt = clock.GetUtcNow().UtcDateTime;
+            var chain = link is null || missing.Length > 0 ? null : link with { OpenedAt = openedAt };
             var description = opening.Describe(view, name.Time) with
             {
-                Chain = link is null || missing.Length > 0 ? null : link with { OpenedAt = clock.GetUtcNow().UtcDateTime },
+                Chain = chain,
+                OpenedAt = chain is null ? openedAt : null,
                 TermIdentity = snapshot.Metadata.Terms.IdentityOf(snapshot.Metadata.Applied.Term) is not 0 and var term ? term : null,
             };
             await WriteAsync(name, description, snapshot, cancellation);

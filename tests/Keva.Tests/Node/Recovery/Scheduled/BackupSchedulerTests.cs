@@ -1,7 +1,9 @@
+using Keva.Node.Copies;
 using Keva.Node.Hosting;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Moments;
 using Keva.Node.Recovery.Scheduled;
 using Keva.Tests.Journal.Support;
 using Keva.Tests.Node.Fronts.Http;
@@ -30,6 +32,7 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
     private long freeBytes = 2 * LowDiskBytes;
     private int roomInFiles = int.MaxValue;
     private string first = "";
+    private TimeSpan openingTime;
 
     public BackupSchedulerTests() => scheduler = new BackupScheduler(
         new BackupSettings(directory.Path, Interval, Keep: 1),
@@ -178,6 +181,20 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
         await AssertRecoversAsync();
     }
 
+    /// <summary>An opening that has waited for a leader may bring writes that began during that wait.</summary>
+    [Fact]
+    public async Task A_backup_counts_for_a_restore_only_from_the_end_of_its_opening()
+    {
+        openingTime = TimeSpan.FromSeconds(3);
+        await NextTurnAsync();
+
+        await using var file = File.OpenRead(directory.File(Assert.Single(Files("*"))));
+        using var reader = new BackupReader(file, "the backup");
+        var description = await reader.BeginAsync(CancellationToken.None);
+
+        Assert.Equal(description.TakenAt + openingTime, new StoredBackup("", 0, description, HasKeys: true).Moment.Time);
+    }
+
     private Task NextTurnAsync()
     {
         time.Advance(Interval);
@@ -203,6 +220,7 @@ public sealed class BackupSchedulerTests : IAsyncLifetime, IDisposable
 
     private BackupOpening Open()
     {
+        time.Advance(openingTime);
         snapshots.Add(new FakeSnapshot(keys, chunk: 2, revision: 7));
         return new BackupOpening(snapshots[^1], null) { Groups = groups };
     }

@@ -162,16 +162,18 @@ internal sealed class BackupSource(
     private async Task<BackupOpening?> OpenUnlessMovedAsync(Layout? before, bool skipsUnavailable, CancellationToken cancellation)
     {
         uint[] numbers = [.. groups().Select(group => group.Number)];
-        var versioned = VersionRules().Prefixes;
+        var rules = VersionRules();
         var opening = await OpenGroupsAsync(before, skipsUnavailable, cancellation);
         var failure = opening.Snapshot is null || (opening.Groups is null && before is null && layout() is null)
             ? null
             : (await service.GetAsync(AnyKey)).Error;
         var hasSameGroups = before is not null || groups().Select(group => group.Number).SequenceEqual(numbers);
-        var hasSameRules = VersionRules().Prefixes.SequenceEqual(versioned, StringComparer.Ordinal);
+
+        // Equal rules would not do: the snapshot may have a rule that was made and dropped meanwhile.
+        var hasSameRules = ReferenceEquals(VersionRules(), rules);
         if (failure is null && layout()?.Number == before?.Number && hasSameGroups && hasSameRules)
         {
-            return opening.Snapshot is null ? opening : opening with { Versioned = versioned };
+            return opening.Snapshot is null ? opening : opening with { Versioned = rules.Prefixes };
         }
 
         opening.Snapshot?.Dispose();

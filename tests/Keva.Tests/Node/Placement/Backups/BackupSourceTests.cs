@@ -4,6 +4,7 @@ using Keva.Node.Gateway;
 using Keva.Node.Placement.Backups;
 using Keva.Store;
 using Keva.Store.Layouts;
+using Keva.Store.Versions;
 using Keva.Tests.Node.Fronts.Http;
 
 namespace Keva.Tests.Node.Placement.Backups;
@@ -14,6 +15,7 @@ public sealed class BackupSourceTests
     private readonly List<BackupGroup> groups = [];
     private readonly List<bool> holds = [];
     private Layout? layout;
+    private VersionRules rules = VersionRules.None;
 
     public BackupSourceTests() => Add("", new FakeSnapshot(["a"], chunk: 1, revision: 3));
 
@@ -129,10 +131,33 @@ public sealed class BackupSourceTests
         Assert.Empty(holds);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_backup_is_opened_again_if_a_rule_for_versions_was_made_meanwhile(bool isDroppedAgain)
+    {
+        var rule = new VersionRule("s/", VersionRule.DefaultCount, VersionRule.DefaultBudget);
+        var openings = 0;
+        groups[0] = new BackupGroup(default, (_, _) =>
+        {
+            if (++openings == 1)
+            {
+                rules = isDroppedAgain ? rules.With(rule).Without(rule) : rules.With(rule);
+            }
+
+            return Task.FromResult(new BackupOpening(new FakeSnapshot(["a"], chunk: 1, revision: 3), null));
+        });
+
+        var opening = await OpenAsync();
+
+        Assert.Equal((2, isDroppedAgain ? 0 : 1), (openings, opening.Versioned!.Count));
+    }
+
     private static Layout Moving() => new(1, HomeMap.AllInMain, new LayoutRules([new LayoutRule("", Home.Spread(1))]));
 
     private Task<BackupOpening> OpenAsync(bool skipsUnavailable = false) =>
-        new BackupSource(service, () => groups, () => layout, HoldAsync).OpenAsync(skipsUnavailable, default);
+        new BackupSource(service, () => groups, () => layout, HoldAsync) { VersionRules = () => rules }
+            .OpenAsync(skipsUnavailable, default);
 
     private Task HoldAsync(bool isHeld)
     {

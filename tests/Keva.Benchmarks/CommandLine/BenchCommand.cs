@@ -36,6 +36,11 @@ internal static class BenchCommand
         Description = "Also measure today's program with backup.changes, while keva backup follow runs on the same machine.",
     };
 
+    private static readonly Option<bool> WithVersions = new("--with-versions")
+    {
+        Description = "Also measure today's program while it keeps versions of other keys.",
+    };
+
     private static readonly Option<bool> EtcdUnshared = new("--etcd-unshared")
     {
         Description = "Also drive etcd with one gRPC connection for each request under way. Workloads with 64 KiB values always do.",
@@ -102,7 +107,7 @@ internal static class BenchCommand
         var root = new RootCommand(
             "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
-            Against, WithChanges, WithFollower, EtcdUnshared,
+            Against, WithChanges, WithFollower, WithVersions, EtcdUnshared,
             Seconds, Minutes, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
         root.Validators.Add(result =>
@@ -221,6 +226,7 @@ internal static class BenchCommand
             Ordinary = ordinary,
             WithChanges = result.GetValue(WithChanges) ? KevaBuild.WithChanges : null,
             WithFollower = result.GetValue(WithFollower) ? KevaBuild.WithFollower : null,
+            WithVersions = result.GetValue(WithVersions) ? KevaBuild.WithVersions : null,
             Directory = directory,
         };
         await using var generator = new GeneratorProcess(GeneratorProcess.LoadGenerator);

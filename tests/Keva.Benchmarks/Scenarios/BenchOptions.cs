@@ -39,8 +39,11 @@ internal sealed record BenchOptions
 
     public KevaBuild? WithFollower { get; init; }
 
+    public KevaBuild? WithVersions { get; init; }
+
     /// <summary>All builds of Keva that the run compares.</summary>
-    public KevaBuild[] Builds => [.. new[] { KevaBuild.Current, WithChanges, WithFollower, Ordinary, Release }.OfType<KevaBuild>()];
+    public KevaBuild[] Builds =>
+        [.. new[] { KevaBuild.Current, WithChanges, WithFollower, WithVersions, Ordinary, Release }.OfType<KevaBuild>()];
 
     /// <summary>The directory for the servers' data.</summary>
     public required string Directory { get; init; }

@@ -18,6 +18,9 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// <summary>Like <see cref="WithChanges"/>, and <c>keva backup follow</c> copies the files on the same machine.</summary>
     public static readonly KevaBuild WithFollower = Current with { SystemName = "follower" };
 
+    /// <summary>Today's program, with a rule for the versions of a prefix that the load does not write.</summary>
+    public static readonly KevaBuild WithVersions = Current with { SystemName = "versions" };
+
     /// <summary>The hash of an older build's commit; null for today's sources.</summary>
     public string? Commit { get; init; }
 

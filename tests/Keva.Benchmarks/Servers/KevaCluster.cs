@@ -172,8 +172,15 @@ internal sealed class KevaCluster : ServerCluster
         $"some spaces of {Name} have no leader, or keep moving",
         cancellation);
 
-    protected override void StartCompanions()
+    protected override async Task SetUpAsync(CancellationToken cancellation)
     {
+        if (build == KevaBuild.WithVersions)
+        {
+            using var rule = new StringContent("""{"prefix":"settings/"}""", Encoding.UTF8, "application/json");
+            using var answer = await Client.PutAsync($"{Nodes[0].Url}/v1/versions", rule, cancellation);
+            answer.EnsureSuccessStatusCode();
+        }
+
         if (build == KevaBuild.WithFollower)
         {
             var follower = new ServerNode("follower", ClusterDirectory, port: 0, peerPort: 0, host: null);

@@ -89,7 +89,7 @@ internal abstract class ServerCluster : IAsyncDisposable
             FsyncGuard.Verify(node);
         }
 
-        StartCompanions();
+        await SetUpAsync(cancellation);
     }
 
     /// <summary>Waits until all these nodes answer requests.</summary>
@@ -140,9 +140,8 @@ internal abstract class ServerCluster : IAsyncDisposable
         GC.SuppressFinalize(this);
     }
 
-    protected virtual void StartCompanions()
-    {
-    }
+    /// <summary>Called once all nodes are ready.</summary>
+    protected virtual Task SetUpAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     /// <summary>Whether the node answers a linearizable read.</summary>
     protected abstract Task<bool> IsReadyAsync(ServerNode node, CancellationToken cancellation);

@@ -368,8 +368,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     /// deletion, the call deletes the key.
     /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="toRevision">The revision of the version; null for the version before the present one.</param>
-    /// <param name="ifRevision">The revision that the key must have; 0 if it must not exist, and null for any.</param>
+    /// <param name="toRevision">The revision of the version; null for the last one with another value than the present one.</param>
+    /// <param name="ifRevision">The revision of the key's last change or deletion; 0 if the key must not exist, and null for any.</param>
     /// <param name="cancellationToken">Cancels the call. The write may still happen.</param>
     /// <returns>The revision of the change. If somebody else was faster, nothing is changed and the result is null.</returns>
     /// <exception cref="KevaException"><c>not_versioned</c>, or <c>not_found</c> if the cluster does not keep that version.</exception>

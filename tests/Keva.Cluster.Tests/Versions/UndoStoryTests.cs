@@ -68,6 +68,7 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
 
         Assert.Contains("'admin'", (await RunAsync(helper, "versions", "purge", "settings/mail")).Errors, StringComparison.Ordinal);
         Assert.Equal("purged 3 versions\n", (await RunAsync(admin, "versions", "purge", "settings/mail")).Output);
+        Assert.Equal(4, (await RunAsync(admin, "versions", "purge", "settings/mial")).ExitCode);
         Assert.Equal(4, (await RunAsync(helper, "revert", "settings/mail")).ExitCode);
         Assert.Matches("settings/ +10 +3 ", (await RunAsync(admin, "versions", "list")).Output);
         Assert.Equal(0, (await RunAsync(admin, "versions", "drop", "settings/")).ExitCode);
@@ -102,6 +103,8 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
         await SaveAsync(page, "history-dark-narrow");
         await page.ResizeAsync(1280, 900);
         await page.ClickAsync("#versions .revert");
+        await page.WaitForTextAsync("#revert-replaces", $"set by {Culprit}");
+        await page.ClickAsync("#revert-do");
         await FollowsAsync(Good, "10");
         await page.WaitForTextAsync("#versions > :first-child", "set by helper");
         Assert.Equal(0, (await page.EvaluateAsync("document.querySelectorAll('#keys img, #versions b').length")).GetInt32());

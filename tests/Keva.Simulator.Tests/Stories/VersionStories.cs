@@ -149,12 +149,14 @@ public sealed class VersionStories
         Keep(node, "s/");
         Assert.Equal(KevaError.NotFound, Revert()?.Error);
         node.Set("s/a", "broken");
+        node.Set("s/a", "broken");
 
         Assert.Equal(KevaError.PreconditionFailed, Revert(isExpected: current => current == first)?.Error);
         Assert.Equal((null, "before the rule"), (Revert(), node.Get("s/a")));
         Assert.Equal((null, "broken"), (Revert(), node.Get("s/a")));
-        node.Call("delete", all => all.Keys.DeleteAsync(Bytes("s/a")));
-        Assert.Equal((null, "broken"), (Revert(), node.Get("s/a")));
+        var deletion = node.Call("delete", all => all.Keys.DeleteAsync(Bytes("s/a"))).Revision;
+        Assert.Equal(KevaError.PreconditionFailed, Revert(isExpected: current => current == deletion - 1)?.Error);
+        Assert.Equal((null, "broken"), (Revert(isExpected: current => current == deletion), node.Get("s/a")));
         Assert.Equal((null, null), (Revert(), node.Get("s/a")));
         Assert.Equal((null, "before the rule"), (Revert(first), node.Get("s/a")));
 

@@ -25,7 +25,7 @@ internal static class KvHistoryCommand
         """;
 
     private const string RevertDescription = """
-        Returns a key to its previous version. A deleted key comes back.
+        Returns a key to its previous value. A deleted key comes back.
         This is an ordinary write, which makes a new version, so a second revert undoes the first. Exits with 4 if the version is not kept,
         and with 5 if somebody else has changed the key meanwhile.
         Example:

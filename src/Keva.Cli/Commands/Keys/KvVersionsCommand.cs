@@ -35,8 +35,8 @@ internal static class KvVersionsCommand
         """;
 
     private const string PurgeDescription = """
-        Removes the versions of a key, such as a leaked secret. The key and its rule stay.
-        Change or delete the key first, because its next change keeps the present value as a version. Earlier backups keep their versions.
+        Removes the versions of a key, such as a leaked secret. The key and its rule stay. Exits with 4 if there are none.
+        Change or delete the key first, because its next change keeps the present value as a version. Backups still have the values.
         Example:
           keva kv versions purge settings/password
           keva kv versions purge --prefix settings/secrets/
@@ -62,6 +62,13 @@ internal static class KvVersionsCommand
             CustomParser = ParseSize,
         };
         var keep = new Command("keep", KeepDescription) { prefix, count, maxBytes };
+        count.Validators.Add(result =>
+        {
+            if (result.Tokens is [var given] && int.TryParse(given.Value, CultureInfo.InvariantCulture, out var n) && n is < 2 or > 100)
+            {
+                result.AddError($"--count is a number from 2 to 100, not '{given.Value}'");
+            }
+        });
         keep.SetAction((parsed, cancellation) => node.RunAsync(parsed, async (connection, output) =>
         {
             var rule = await connection.Keys.Operations.KeepVersionsAsync(
@@ -122,7 +129,8 @@ internal static class KvVersionsCommand
             var name = parsed.GetValue(key);
             var count = await connection.Keys.Operations.PurgeVersionsAsync(name ?? parsed.GetValue(prefix)!, name is null, cancellation);
             output.Print(new PurgedVersionsModel(count), CliJson.Default.PurgedVersionsModel, $"purged {Versions(count)}");
-            return ExitCode.Ok;
+            Terminal.Error(count == 0 ? "no such versions are kept; check the name" : "backups and saved changes still have the values");
+            return count == 0 ? ExitCode.NotFound : ExitCode.Ok;
         }));
         return purge;
     }

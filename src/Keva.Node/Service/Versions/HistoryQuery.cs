@@ -40,4 +40,7 @@ internal sealed record HistoryPage(KevaFailure? Error)
 
     /// <summary>For one key: the revision to which a revert returns; null if no earlier version is kept.</summary>
     public long? Previous { get; init; }
+
+    /// <summary>For one key that does not exist: the revision of its deletion or expiry, if that version is kept.</summary>
+    public long? DeletedAt { get; init; }
 }

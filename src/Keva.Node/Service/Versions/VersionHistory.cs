@@ -30,13 +30,16 @@ internal sealed class VersionHistory(IKeyValueStore keys, IKeyValueStore unguard
 
     /// <summary>Writes the value of a version again, or deletes the key if the version is a deletion.</summary>
     /// <param name="revision">The revision of the version, or <see cref="HistoryQuery.Previous"/>.</param>
-    /// <param name="isExpected">Whether the key may be changed if it has this revision. A key that does not exist has 0.</param>
+    /// <param name="isExpected">
+    /// Whether the key may be changed if it has this revision. A key that does not exist has 0, and also the revision of its deletion.
+    /// </param>
     public async Task<(KeyVersion? Target, WriteOutcome Outcome)> RevertAsync(
         ReadOnlyMemory<byte> key, long revision, Func<long, bool> isExpected, WriteRouting routing)
     {
         var page = await ReadKeyAsync(new HistoryQuery(key, IsPrefix: false) { Revision = revision });
         var target = page.Versions is [var only] ? only : null;
-        if ((page.Error ?? (isExpected(page.Current) ? Validate(target, revision) : HasChanged)) is { } refusal)
+        var isUnchanged = isExpected(page.Current) || (page.DeletedAt is { } deletion && isExpected(deletion));
+        if ((page.Error ?? (isUnchanged ? Validate(target, revision) : HasChanged)) is { } refusal)
         {
             return (null, WriteOutcome.Failed(refusal));
         }
@@ -48,7 +51,7 @@ internal sealed class VersionHistory(IKeyValueStore keys, IKeyValueStore unguard
 
     private static KevaFailure? Validate(KeyVersion? target, long revision) => target switch
     {
-        null when revision == HistoryQuery.Previous => new(KevaError.NotFound, "No earlier version of the key is kept; nothing was done."),
+        null when revision == HistoryQuery.Previous => new(KevaError.NotFound, "No earlier value of the key is kept; nothing was done."),
         null => new(
             KevaError.NotFound,
             string.Create(CultureInfo.InvariantCulture, $"The key has no version with revision {revision}; nothing was done.")),
@@ -75,6 +78,9 @@ internal sealed class VersionHistory(IKeyValueStore keys, IKeyValueStore unguard
         return new HistoryPage(null) { Versions = versions, HasMore = hasMore, StoreRevision = storeRevision };
     }
 
+    private static bool HasValue(KeyVersion version, ReadOnlyMemory<byte> value) =>
+        version is { Kind: KeyChangeKind.Set, LacksValue: false } && version.Value.Span.SequenceEqual(value.Span);
+
     private static bool IsOnPage(KeyVersion version, HistoryQuery query) =>
         query.After is null || NewestFirst.Compare(version, query.After) > 0;
 
@@ -98,10 +104,19 @@ internal sealed class VersionHistory(IKeyValueStore keys, IKeyValueStore unguard
         }
 
         all.Sort(NewestFirst);
-        var previous = all.Find(version => read.Found ? version.Revision < read.ModRevision : version.Kind == KeyChangeKind.Set)?.Revision;
+
+        // A script may have written the present value several times.
+        var previous = all.Find(version => read.Found
+            ? version.Revision < read.ModRevision && !HasValue(version, read.Value)
+            : version.Kind == KeyChangeKind.Set)?.Revision;
         var wanted = query.Revision == HistoryQuery.Previous ? previous : query.Revision;
         var chosen = all.Where(version => IsOnPage(version, query) && (wanted == 0 || version.Revision == wanted));
-        return PageOf(chosen, query, read.StoreRevision) with { Current = read.Found ? read.ModRevision : 0, Previous = previous };
+        return PageOf(chosen, query, read.StoreRevision) with
+        {
+            Current = read.Found ? read.ModRevision : 0,
+            Previous = previous,
+            DeletedAt = !read.Found && all is [{ Kind: not KeyChangeKind.Set } newest, ..] ? newest.Revision : null,
+        };
     }
 
     private async Task<HistoryPage> ReadPrefixAsync(HistoryQuery query)

@@ -22,6 +22,7 @@ import { clearDiff, showDiff } from './version-diff.js';
 
 const pageSize = 100;
 
+const dialog = () => /** @type {HTMLDialogElement} */ (byId('revert-confirm'));
 const input = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (byId(id));
 
 /** @param {Version} version */
@@ -44,6 +45,7 @@ export class Versions {
   #current = 0;
   #reads = 0;
   #followsNewest = true;
+  #confirmed = () => {};
 
   /**
    * @param {() => string} origin returns the node to send requests to
@@ -56,6 +58,8 @@ export class Versions {
     byId('history-to-folder').addEventListener('click', () => this.#openFolder());
     byId('key-history').addEventListener('click', () => this.#open());
     byId('history-close').addEventListener('click', () => { byId('history-panel').hidden = true; });
+    byId('revert-cancel').addEventListener('click', () => dialog().close());
+    byId('revert-form').addEventListener('submit', () => this.#confirmed());
     byId('only-deleted').addEventListener('change', () => this.#turnTo(['']));
     byId('history-older').addEventListener('click', () => this.#turnTo([...this.#pages, this.#next]));
     byId('history-newer').addEventListener('click', () => this.#turnTo(this.#pages.slice(0, -1)));
@@ -145,8 +149,9 @@ export class Versions {
       ? [button('Difference', 'difference', () => this.#compare(String(this.#before(version)?.revision ?? 0), String(version.revision)))]
       : [button('Open', 'open', () => this.#onSelect(entryOf(version)))];
     if (isOfKey && version.change === 'set' && !version.too_large && !isPresent) {
-      const expected = this.#current;
-      buttons.push(button(expected === 0 ? 'Bring back' : 'Revert to this', 'revert', () => this.#revert(version, version.revision, expected)));
+      buttons.push(this.#current === 0
+        ? button('Bring back', 'revert', () => this.#revert(version, version.revision, 0))
+        : button('Revert to this', 'revert', () => this.#askToRevert(version)));
     } else if (!isOfKey && version.change !== 'set') {
       buttons.push(button('Bring back', 'revert', () => this.#revert(version, 'previous', 0)));
     }
@@ -199,6 +204,21 @@ export class Versions {
     if (this.#entry && after) {
       showDiff(this.#origin(), this.#entry.id, before, after);
     }
+  }
+
+  /**
+   * The list moves whenever somebody writes, so a click may hit another row than the user has meant.
+   * @param {Version} version
+   */
+  #askToRevert(version) {
+    const expected = this.#current;
+    const present = this.#versions.find(({ revision }) => revision === expected);
+    setText(byId('revert-title'), `Revert to revision ${version.revision}?`);
+    setText(byId('revert-key'), entryOf(version).name);
+    byId('revert-replaces').replaceChildren(`This replaces revision ${expected}`, ...(present ? [', ', describe(present)] : []), '.');
+    this.#confirmed = () => this.#revert(version, version.revision, expected);
+    dialog().showModal();
+    byId('revert-cancel').focus();
   }
 
   /**

@@ -381,8 +381,8 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
     internal async Task<RevertedModel?> RevertAsync(string key, long? toRevision, long? ifRevision, CancellationToken cancellationToken)
     {
         var versions = new VersionRequests(requester);
-        var (target, current) = await versions.FindTargetAsync(key, toRevision, cancellationToken).ConfigureAwait(false);
-        if ((ifRevision ?? current) != current)
+        var (target, current, deletion) = await versions.FindTargetAsync(key, toRevision, cancellationToken).ConfigureAwait(false);
+        if (ifRevision is { } expected && expected != current && expected != deletion)
         {
             return null;
         }

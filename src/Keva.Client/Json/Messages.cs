@@ -101,5 +101,8 @@ internal sealed record HistoryMessage(IReadOnlyList<VersionMessage> Versions)
     /// <summary>For one key: the revision of its present value; 0 if it does not exist.</summary>
     public long Current { get; init; }
 
+    /// <summary>For one key that does not exist: the revision of its deletion, if that version is kept.</summary>
+    public long? Deletion { get; init; }
+
     public string? Next { get; init; }
 }

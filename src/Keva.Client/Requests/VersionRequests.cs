@@ -27,18 +27,19 @@ internal sealed class VersionRequests(Requester requester)
     }
 
     /// <summary>
-    /// Returns the version to which a revert returns, and the key's present revision. The caller then sends an ordinary conditional write,
+    /// Returns the version to which a revert returns, and the key's present state. The caller then sends an ordinary conditional write,
     /// which stays the same write however often it is retried.
     /// </summary>
     /// <param name="revision">Null for the previous version.</param>
     /// <exception cref="KevaException"><c>not_found</c>: the cluster has no such version, or lacks its value.</exception>
-    public async Task<(KevaVersion Target, long Current)> FindTargetAsync(string key, long? revision, CancellationToken cancellation)
+    public async Task<(KevaVersion Target, long Current, long? Deletion)> FindTargetAsync(
+        string key, long? revision, CancellationToken cancellation)
     {
         var wanted = revision?.ToString(CultureInfo.InvariantCulture);
         var page = await ReadAsync($"{OfKey(key)}&revision={wanted ?? "previous"}", cancellation).ConfigureAwait(false);
         return page.Versions switch
         {
-            [{ TooLarge: false } target] => (ToPublic(target), page.Current),
+            [{ TooLarge: false } target] => (ToPublic(target), page.Current, page.Deletion),
             [_] => throw Missing("The value of that version was too large to keep"),
             _ => throw Missing(wanted is null ? "No earlier version of the key is kept" : $"The key has no version with revision {wanted}"),
         };

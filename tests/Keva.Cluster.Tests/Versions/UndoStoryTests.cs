@@ -135,6 +135,8 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
 
         var newest = await keva.GetHistoryAsync("settings/mail").FirstAsync();
         Assert.Equal((revision, Good, "helper"), (newest.Revision, newest.Text, newest.Author));
+        Assert.Null(await keva.TryRevertAsync("settings/price", ifRevision: changes[2].Revision));
+        Assert.NotNull(await keva.TryRevertAsync("settings/price", ifRevision: changes[0].Revision));
         Assert.Equal("not_found", (await Assert.ThrowsAsync<KevaException>(() => keva.TryRevertAsync("settings/mail", 1))).Code);
     }
 

@@ -151,16 +151,15 @@ public sealed class VersionStories
         node.Set("s/a", "broken");
         node.Set("s/a", "broken");
 
-        Assert.Equal(KevaError.PreconditionFailed, Revert(isExpected: current => current == first)?.Error);
+        Assert.Equal(KevaError.PreconditionFailed, Revert(isExpected: page => page.Current == first)?.Error);
         Assert.Equal((null, "before the rule"), (Revert(), node.Get("s/a")));
         Assert.Equal((null, "broken"), (Revert(), node.Get("s/a")));
         var deletion = node.Call("delete", all => all.Keys.DeleteAsync(Bytes("s/a"))).Revision;
-        Assert.Equal(KevaError.PreconditionFailed, Revert(isExpected: current => current == deletion - 1)?.Error);
-        Assert.Equal((null, "broken"), (Revert(isExpected: current => current == deletion), node.Get("s/a")));
+        Assert.Equal((null, "broken"), (Revert(isExpected: page => page.DeletedAt == deletion), node.Get("s/a")));
         Assert.Equal((null, null), (Revert(), node.Get("s/a")));
         Assert.Equal((null, "before the rule"), (Revert(first), node.Get("s/a")));
 
-        KevaFailure? Revert(long to = HistoryQuery.Previous, Func<long, bool>? isExpected = null) => node.Call("revert", all =>
+        KevaFailure? Revert(long to = HistoryQuery.Previous, Func<HistoryPage, bool>? isExpected = null) => node.Call("revert", all =>
             As(all, "bob", "write:s/*").History.RevertAsync(Bytes("s/a"), to, isExpected ?? (_ => true), default)).Outcome.Error;
     });
 

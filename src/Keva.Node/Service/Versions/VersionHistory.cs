@@ -30,16 +30,13 @@ internal sealed class VersionHistory(IKeyValueStore keys, IKeyValueStore unguard
 
     /// <summary>Writes the value of a version again, or deletes the key if the version is a deletion.</summary>
     /// <param name="revision">The revision of the version, or <see cref="HistoryQuery.Previous"/>.</param>
-    /// <param name="isExpected">
-    /// Whether the key may be changed if it has this revision. A key that does not exist has 0, and also the revision of its deletion.
-    /// </param>
+    /// <param name="isExpected">Whether the key may be changed if it has this history.</param>
     public async Task<(KeyVersion? Target, WriteOutcome Outcome)> RevertAsync(
-        ReadOnlyMemory<byte> key, long revision, Func<long, bool> isExpected, WriteRouting routing)
+        ReadOnlyMemory<byte> key, long revision, Func<HistoryPage, bool> isExpected, WriteRouting routing)
     {
         var page = await ReadKeyAsync(new HistoryQuery(key, IsPrefix: false) { Revision = revision });
         var target = page.Versions is [var only] ? only : null;
-        var isUnchanged = isExpected(page.Current) || (page.DeletedAt is { } deletion && isExpected(deletion));
-        if ((page.Error ?? (isUnchanged ? Validate(target, revision) : HasChanged)) is { } refusal)
+        if ((page.Error ?? (isExpected(page) ? Validate(target, revision) : HasChanged)) is { } refusal)
         {
             return (null, WriteOutcome.Failed(refusal));
         }

@@ -83,6 +83,11 @@ internal sealed class HistoryEndpoint(KevaHttpOptions options)
             json.WriteNumber("current"u8, page.Current);
         }
 
+        if (page.DeletedAt is { } deletion)
+        {
+            json.WriteNumber("deletion"u8, deletion);
+        }
+
         if (page.Previous is { } previous)
         {
             json.WriteNumber("previous"u8, previous);
@@ -126,7 +131,10 @@ internal sealed class HistoryEndpoint(KevaHttpOptions options)
         }
 
         var (target, outcome) = await exchange.Services.History.RevertAsync(
-            key, given.Query.Revision, current => preconditions?.AreMetBy(current) != false, exchange.Services.Routing);
+            key,
+            given.Query.Revision,
+            page => preconditions is null || preconditions.AreMetBy(page.Current) || (page.DeletedAt is { } at && preconditions.Names(at)),
+            exchange.Services.Routing);
         if (outcome.Error is null)
         {
             exchange.SetRevision(outcome.Revision);

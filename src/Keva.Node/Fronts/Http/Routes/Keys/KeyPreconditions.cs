@@ -57,6 +57,9 @@ internal sealed class KeyPreconditions
     /// <param name="revision">The revision of the key's last change; 0 if the key does not exist.</param>
     public bool AreMetBy(long revision) => match?.Contains(revision) != false && noneMatch?.Contains(revision) != true;
 
+    /// <summary>Whether <c>If-Match</c> lists exactly this revision.</summary>
+    public bool Names(long revision) => match?.Revisions.Contains(revision) == true;
+
     /// <summary>Combines the conditions into a single condition for the store. Returns null if that is not possible.</summary>
     public Condition? AsCondition(ReadOnlyMemory<byte> key) => (match, noneMatch) switch
     {

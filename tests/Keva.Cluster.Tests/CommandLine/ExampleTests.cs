@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Keva.Cli;
+using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -24,6 +25,42 @@ public sealed class ExampleTests(ITestOutputHelper output)
         foreach (var line in lines.Skip(1))
         {
             await Examples.AssertPrintsJsonAsync(runner, $"KEVA_TOKEN=$(cat admin.token) {line} --format json");
+        }
+    }
+
+    [FactOnLinux]
+    public async Task The_examples_for_versions_work_once_the_keys_have_the_revisions_that_they_name()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        await using var keva = new KevaClient(cluster.Nodes[0].Url);
+        var runner = new ExampleRunner(cluster);
+        await RunAsync(Examples.ForVersions[0]);
+        await SetAtAsync(42, "settings/price");
+        await SetAtAsync(57, "settings/price");
+        await SetAtAsync(60, "settings/password");
+        await SetAtAsync(62, "settings/secrets/key");
+
+        foreach (var path in Examples.ForVersions[1..])
+        {
+            await RunAsync(path);
+        }
+
+        async Task RunAsync(string path)
+        {
+            foreach (var line in Examples.Of(path).OrderByDescending(line => line.Contains("--if-revision", StringComparison.Ordinal)))
+            {
+                await Examples.AssertPrintsJsonAsync(runner, line + " --format json");
+            }
+        }
+
+        async Task SetAtAsync(long revision, string key)
+        {
+            for (var last = 0L; last < revision - 1;)
+            {
+                last = await keva.SetAsync("filler", "");
+            }
+
+            Assert.Equal(revision, await keva.SetAsync(key, FormattableString.Invariant($"value {revision}")));
         }
     }
 

@@ -26,6 +26,13 @@ internal static class Examples
     /// <summary>These need a directory with backups and changes.</summary>
     public static readonly string[] ForChanges = ["/backup/keva", "keva backup follow", "keva backup retire"];
 
+    /// <summary>These need keys with versions, in this order.</summary>
+    public static readonly string[] ForVersions =
+    [
+        "keva kv versions keep", "keva kv history", "keva kv revert", "keva kv versions list", "keva kv versions purge",
+        "keva kv versions drop",
+    ];
+
     /// <summary>These need a lock that is held.</summary>
     public static readonly string[] ForHeldLocks = ["keva locks revoke"];
 
@@ -51,7 +58,8 @@ internal static class Examples
             return ForChanges;
         }
 
-        if (Array.Find([ForHeldLocks, InTutorial, UnderSystemd], paths => paths.Contains(path, StringComparer.Ordinal)) is { } kind)
+        string[][] byPath = [ForHeldLocks, ForVersions, InTutorial, UnderSystemd];
+        if (Array.Find(byPath, paths => paths.Contains(path, StringComparer.Ordinal)) is { } kind)
         {
             return kind;
         }

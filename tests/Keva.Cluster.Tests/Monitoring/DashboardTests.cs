@@ -421,7 +421,8 @@ public sealed class DashboardTests(ITestOutputHelper output)
     }
 
     private static Task SeesRowsAsync(BrowserPage page, params string[] names) => page.WaitForAsync(
-        $"[...document.querySelectorAll('.key-text')].map(row => row.textContent).join() === {JsonSerializer.Serialize(names)}.join()",
+        "[...document.querySelectorAll('#key-list .key-text')].map(row => row.textContent).join() === "
+            + $"{JsonSerializer.Serialize(names)}.join()",
         $"the list shows {string.Join(", ", names)}");
 
     private static async Task SetAsync(BrowserPage page, string key, string value)

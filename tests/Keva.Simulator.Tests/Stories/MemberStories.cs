@@ -8,6 +8,41 @@ namespace Keva.Simulator.Tests.Stories;
 /// <summary>Nodes join, leave, lose their directories, and are removed.</summary>
 public sealed class MemberStories
 {
+    private static readonly string[] NamedFounders = ["membership.bootstrap-expect=3", "membership.founders=n1,n2,n3"];
+
+    [Fact]
+    public void New_nodes_form_no_second_cluster_while_the_named_founders_are_late() => Story.Run(
+        new(Joiners: 3) { Settings = NamedFounders },
+        cluster =>
+        {
+            cluster.Leader.Set("a", "1");
+            cluster.Crash(cluster.Nodes);
+
+            Array.ForEach(cluster.Joiners, node => node.Join(cluster.Joiners[0]));
+            cluster.Wait(TimeSpan.FromSeconds(30));
+            Assert.All(cluster.Joiners, node => Assert.Null(node.View.ClusterId));
+
+            cluster.Crash(cluster.Joiners);
+            cluster.Start(cluster.Nodes);
+            Array.ForEach(cluster.Joiners, node => node.Join(cluster.Nodes[0]));
+            cluster.WaitUntilReady();
+            Assert.All(cluster.Running, node => Assert.Equal("1", node.Get("a")));
+        });
+
+    [Fact]
+    public void The_named_founders_form_the_cluster_and_earlier_nodes_join_it() => Story.Run(
+        new(Nodes: 0, Joiners: 5) { Settings = NamedFounders },
+        cluster =>
+        {
+            Array.ForEach(cluster.Joiners[1..], node => node.Join(cluster.Joiners[4]));
+            cluster.Wait(TimeSpan.FromSeconds(30));
+            Assert.All(cluster.Running, node => Assert.Null(node.View.ClusterId));
+
+            cluster.Joiners[0].Join(cluster.Joiners[4]);
+
+            cluster.WaitUntilVotersAre(cluster.Joiners);
+        });
+
     [Fact]
     public void A_node_that_joins_after_the_log_was_trimmed_gets_a_snapshot() => Story.Run(
         Story.WithShortLog with { Joiners = 1 },

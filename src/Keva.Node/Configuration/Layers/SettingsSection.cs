@@ -199,12 +199,18 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     }
 
     /// <summary>Reads an array of names, or names with commas between them.</summary>
-    public ImmutableArray<string> Names(string key)
+    public ImmutableArray<string> Names(string key, int max = int.MaxValue)
     {
         var value = binder.TakeText($"{name}.{key}");
-        return ItemsOf(value) is { } names && names.All(one => NodeName.Validate(one) is null)
-            ? [.. names]
-            : Refuse<ImmutableArray<string>>(value, "must be names with commas between them, such as east,west", []);
+        if (ItemsOf(value) is not { } names || names.Any(one => NodeName.Validate(one) is not null))
+        {
+            return Refuse<ImmutableArray<string>>(value, "must be names with commas between them, such as east,west", []);
+        }
+
+        ImmutableArray<string> all = [.. names];
+        return all.Length <= max
+            ? all
+            : Refuse<ImmutableArray<string>>(value, FormattableString.Invariant($"may have at most {max} names"), []);
     }
 
     /// <summary>Reads any text. The caller checks it.</summary>

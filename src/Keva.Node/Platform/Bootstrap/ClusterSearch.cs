@@ -24,6 +24,9 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
     /// <summary>The number of nodes in this node's seed list.</summary>
     internal int SeedCount { get; init; }
 
+    /// <summary>If there are any, only these nodes form a cluster, however many nodes are expected.</summary>
+    internal IReadOnlyList<string> NamedFounders { get; init; } = [];
+
     /// <summary>The cluster to join; none until it is found.</summary>
     public ClusterId Found { get; private set; }
 
@@ -94,17 +97,21 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
 
     private void Wait(GossipPeer[] known, IReadOnlyList<string> otherClusters)
     {
-        var founders = known.Take(expected).ToArray();
-        var mayForm = expected > SeedCount / 2;
-        if (mayForm && founders.Length == expected && founders.Any(founder => founder.Name == self))
+        var isNamed = NamedFounders.Count > 0;
+        var founders = isNamed
+            ? Array.FindAll(known, peer => NamedFounders.Contains(peer.Name, StringComparer.Ordinal))
+            : [.. known.Take(expected)];
+        var mayForm = isNamed || expected > SeedCount / 2;
+        if (mayForm && founders.Length == (isNamed ? NamedFounders.Count : expected) && founders.Any(founder => founder.Name == self))
         {
             Founders = founders;
             var failed = string.Join(
                 ", ", founders.Where(founder => founder.Status == GossipStatus.Failed).Select(founder => founder.Name));
+            var agreement = isNamed ? "have the same membership.founders" : $"expect {expected} nodes (--expect)";
+            var succession = $". Only if its directory is lost, give its place to another node (keva force-leave {failed.Split(',')[0]})";
             Obstacle = failed.Length == 0
-                ? $"all nodes that are to form the cluster must reach each other, and must all expect {expected} nodes (--expect)"
-                : $"{failed} failed, and may have formed the cluster before: start it again. "
-                    + $"Only if its directory is lost, give its place to another node (keva force-leave {failed.Split(',')[0]})";
+                ? $"all nodes that are to form the cluster must reach each other, and must all {agreement}"
+                : $"{failed} failed, and may have formed the cluster before: start it again{(isNamed ? "" : succession)}";
             return;
         }
 
@@ -115,6 +122,12 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
         {
             Obstacle = $"the nodes to join are in the cluster '{string.Join("', '", otherClusters)}', and this node was given the name "
                 + $"'{clusterName}': correct cluster.name, or the addresses";
+        }
+        else if (isNamed)
+        {
+            var missing = string.Join(", ", NamedFounders.Except(alive.Select(peer => peer.Name), StringComparer.Ordinal));
+            Obstacle = $"no node that was found is in a cluster, and only {string.Join(", ", NamedFounders)} form one (membership.founders)"
+                + (missing.Length > 0 ? $"; missing: {missing}" : "");
         }
         else if (expected > 0 && !mayForm)
         {

@@ -58,6 +58,7 @@ internal sealed class ClusterSelection(MembershipOptions options)
             search = new ClusterSearch(options.ClusterName, options.Identity, options.Rules.BootstrapExpect, options.AdoptsClusterName)
             {
                 SeedCount = options.JoinAddresses.Distinct().Count(),
+                NamedFounders = [.. options.Rules.Founders.Distinct(StringComparer.Ordinal)],
             };
         }
 

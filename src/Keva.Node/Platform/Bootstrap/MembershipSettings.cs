@@ -36,12 +36,16 @@ public sealed record MembershipSettings
     /// <summary>The zones whose nodes should lead; empty for all zones.</summary>
     public ImmutableArray<string> LeaderZones { get; init; } = [];
 
+    /// <summary>The only nodes that may form a new cluster. If it is empty, <see cref="BootstrapExpect"/> decides.</summary>
+    internal ImmutableArray<string> Founders { get; init; } = [];
+
     internal bool IsInOtherZone => !LeaderZones.IsEmpty && !LeaderZones.Contains(Zone, StringComparer.Ordinal);
 
     internal static MembershipSettings Bind(SettingsSection section) => new()
     {
         Voters = (int)section.Count("voters", 1, 9),
         BootstrapExpect = (int)section.Count("bootstrap-expect", 0, 9),
+        Founders = section.Names("founders", max: 9),
         DeadServerCleanup = section.Duration("dead-server-cleanup", "0s", "365d"),
         FixedAddresses = section.Switch("fixed-addresses"),
         Zone = section.OptionalName("zone"),

@@ -80,12 +80,34 @@ public sealed class ClusterSelectionTests
         Assert.Equal(new ClusterDecision(new ClusterId(7)), a.Entry.Decision);
     }
 
+    [Theory]
+    [InlineData("a b c d")]
+    [InlineData("b c d f")]
+    [InlineData("a c d e f")]
+    public void Nodes_form_no_cluster_until_all_named_founders_are_there(string early)
+    {
+        var nodes = "a b c d e f".Split(' ').Select(name => new Joiner(name, "f", "b", "e", "b")).ToArray();
+        var first = early.Split(' ').Select(name => nodes[name[0] - 'a']).ToArray();
+
+        Array.ForEach(first, node => node.Sees(first));
+        Joiner.AllMeet(first);
+        Assert.All(first, node => Assert.Null(node.Entry.Decision));
+        Assert.All(first, node => Assert.Contains("(membership.founders); missing: ", node.Entry.Obstacle, StringComparison.Ordinal));
+
+        Array.ForEach(nodes, node => node.Sees(nodes));
+        Joiner.AllMeet(nodes);
+        Joiner.AllMeet(nodes);
+        var decisions = nodes.Select(node => node.Entry.Decision).OfType<ClusterDecision>().ToArray();
+        Assert.Single(decisions.Select(decision => decision.Cluster).Distinct());
+        Assert.Equal(["b", "e", "f"], decisions[0].FirstConfiguration!.Members.Select(member => member.Name).Order(StringComparer.Ordinal));
+    }
+
     private sealed class Joiner
     {
         private readonly string name;
         private readonly NodeId id;
 
-        public Joiner(string name)
+        public Joiner(string name, params string[] founders)
         {
             this.name = name;
             id = new NodeId((ulong)name[0]);
@@ -95,7 +117,7 @@ public sealed class ClusterSelectionTests
                 ClusterName = "keva",
                 InitialMembers = [],
                 JoinAddresses = [new HostAndPort("a", 3700)],
-                Membership = Defaults.Membership with { BootstrapExpect = 3 },
+                Membership = Defaults.Membership with { BootstrapExpect = 3, Founders = [.. founders] },
             }));
             Entry.Begin(new PeerHello("keva", ClusterId.None, id, name, $"{name}:3700", $"{name}:3800", "1.0", FirstConfiguration: null));
         }

@@ -10,6 +10,7 @@ using Keva.Node.Gossip;
 using Keva.Node.Gossip.Sockets;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Platform.Bootstrap;
+using Keva.Node.Platform.Gossip;
 using Keva.Node.Platform.Remoting;
 using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Telemetry;
@@ -47,6 +48,7 @@ internal sealed class NodeResources : IAsyncDisposable
         Views = new ClusterViewHolder(InitialView()) { Detours = () => network.Traffic.DetoursOf(settings.Identity) };
         Telemetry = new NodeTelemetry(
             TelemetrySetupFactory.Create(settings), directory, Views, network.Traffic, Inbound, TimeProvider.System, logger);
+        network.Resolver.FindByGossip = (host, port) => MemberTags.FindAddress(Telemetry.Statistics.Gossip.Pool, host, port);
         checkpoints = Telemetry.Instrument(stored);
         Ports = new NodePorts(
             foundation.Journal.Open(directory, Telemetry),

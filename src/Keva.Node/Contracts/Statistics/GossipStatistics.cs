@@ -8,6 +8,7 @@ namespace Keva.Node.Gossip;
 public sealed class GossipStatistics
 {
     private readonly long[] members = new long[1 + (int)Enum.GetValues<MemberStatus>().Max()];
+    private volatile IReadOnlyList<Member> pool = [];
     private long healthScore;
     private long refusedMessages;
     private long dropped;
@@ -39,6 +40,9 @@ public sealed class GossipStatistics
     /// <summary>The seeds that are in another cluster with this cluster's name.</summary>
     internal ForeignSeeds ForeignSeeds { get; } = new();
 
+    /// <summary>All members, including Serf agents.</summary>
+    internal IReadOnlyList<Member> Pool => pool;
+
     /// <summary>The number of members with this status, including Serf agents.</summary>
     public long Members(MemberStatus status) => Volatile.Read(ref members[(int)status]);
 
@@ -53,6 +57,7 @@ public sealed class GossipStatistics
 
     internal void Publish(IReadOnlyList<Member> all)
     {
+        pool = all;
         Span<long> counts = stackalloc long[members.Length];
         counts.Clear();
         foreach (var member in all)

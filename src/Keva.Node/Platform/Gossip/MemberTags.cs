@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Keva.Node.Base;
 using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
@@ -103,6 +104,16 @@ internal static class MemberTags
     /// </summary>
     public static string? ClusterNameOf(IReadOnlyDictionary<string, string> tags) =>
         IsNode(tags) && TryReadCluster(Tag(tags, Cluster), out var name, out _) ? name : null;
+
+    /// <summary>Where the live node gossips that announces this peer address; null if there is no such node.</summary>
+    public static IPAddress? FindAddress(IEnumerable<Serf.Member> members, string host, int port)
+    {
+        var announced = new HostAndPort(host, port).ToString();
+        return members
+            .FirstOrDefault(member => member.Status == Serf.MemberStatus.Alive && member.Address.Port == port && IsNode(member.Tags)
+                && Tag(member.Tags, PeerAddressTag) == announced)
+            ?.Address.Address;
+    }
 
     /// <summary>Returns null if these are not the tags of a Keva node.</summary>
     public static GossipPeer? Read(Serf.Member member)

@@ -1,4 +1,6 @@
+using System.Net;
 using Keva.Node.Base.Network;
+using Keva.Node.Platform.Remoting.Tcp;
 using Keva.Node.Remoting;
 
 namespace Keva.Node.Platform.Remoting;
@@ -10,6 +12,8 @@ internal sealed record PeerNetworkOptions(TransportSettings Settings)
     private const int MaxDefaultPending = 64;
     private const int MinDefaultPending = 4;
     private const int FilesPerPending = 64;
+
+    public PeerResolver Resolver { get; } = new(Dns.GetHostAddressesAsync);
 
     /// <summary>The largest body of a frame from a peer that has not sent its handshake yet.</summary>
     public int MaxHandshakeBytes { get; init; } = 64 * 1024;

@@ -87,6 +87,8 @@ internal sealed class RemotePeerNetwork : IPeerNetwork
     /// <summary>Counts the traffic on all connections.</summary>
     public PeerTraffic Traffic { get; } = new();
 
+    public PeerResolver Resolver => options.Resolver;
+
     /// <summary>
     /// The number of connections, in both directions, that hold a socket or a task. Includes connections that are still opening or already
     /// closing.

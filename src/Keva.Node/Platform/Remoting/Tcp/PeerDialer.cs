@@ -13,36 +13,13 @@ internal static class PeerDialer
     public static async Task<Socket> ConnectAsync(string host, int port, PeerNetworkOptions options, CancellationToken closing)
     {
         var begun = Stopwatch.GetTimestamp();
-        var addresses = await ResolveAsync(host, options.Settings.ConnectTimeout, closing);
+        var addresses = await options.Resolver.ResolveAsync(host, port, options.Settings.ConnectTimeout, closing);
         var left = options.Settings.ConnectTimeout - Stopwatch.GetElapsedTime(begun);
         using var attempts = new AddressAttempts(
             left > TimeSpan.Zero ? left : TimeSpan.Zero,
             (address, cancellation) => ConnectAsync(new IPEndPoint(address, port), options, cancellation),
             closing);
         return await attempts.ConnectAsync(addresses);
-    }
-
-    private static async Task<IPAddress[]> ResolveAsync(string host, TimeSpan time, CancellationToken closing)
-    {
-        if (IPAddress.TryParse(host, out var literal))
-        {
-            return [literal];
-        }
-
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(closing);
-        deadline.CancelAfter(time);
-        try
-        {
-            return await Dns.GetHostAddressesAsync(host, deadline.Token);
-        }
-        catch (SocketException exception)
-        {
-            throw new IOException($"the name '{host}' cannot be resolved: {exception.Message}", exception);
-        }
-        catch (OperationCanceledException exception) when (!closing.IsCancellationRequested)
-        {
-            throw new IOException($"the name '{host}' was not resolved within {time.TotalSeconds:0.###} s", exception);
-        }
     }
 
     private static async Task<Socket> ConnectAsync(IPEndPoint endPoint, PeerNetworkOptions options, CancellationToken cancellation)

@@ -138,6 +138,25 @@ public sealed class ClusterStatusReportTests
         Assert.Equal(["find out why host3 does not answer this command", "until then, do not stop host1 or host2"], report.Advice);
     }
 
+    [Theory]
+    [InlineData("host1")]
+    [InlineData("host2")]
+    public void Through_a_single_node_status_takes_the_health_of_the_others_from_the_leader(string asked)
+    {
+        var healthy = ReportThrough(WithHealth(asked, "host2"));
+        var weakened = ReportThrough(WithHealth(asked, "host2", silent: "host3"));
+        var unready = ReportThrough(WithHealth(asked, "host2") with { Ready = false });
+
+        Assert.Equal((true, true, 3), (healthy.HasQuorum, healthy.IsHealthy, healthy.MayStop.Count()));
+        Assert.Contains($"reaches only {asked}", new ClusterStatusText(healthy).ToText(), StringComparison.Ordinal);
+        Assert.Equal((true, false), (weakened.HasQuorum, weakened.IsHealthy));
+        Assert.Equal(["host3"], weakened.MayStop);
+        Assert.Equal((false, 0), (unready.HasQuorum, unready.MayStop.Count()));
+
+        ClusterStatusReport ReportThrough(ClusterModel seen) => ReportOf(
+            seen, seen.Members.Select(one => one.Name == asked ? Answer(asked, seen) : Silent(one.Name) with { IsUnreached = true }));
+    }
+
     [Fact]
     public void Status_advises_against_a_stop_while_a_voter_is_not_ready()
     {

@@ -216,7 +216,7 @@ public sealed class DashboardTests(ITestOutputHelper output)
         await page.GoToAsync(cluster["host1"].Url);
 
         await page.WaitForTextAsync("#headline", "host3 does not answer");
-        await page.WaitForTextAsync("#problems", "This browser cannot reach host2");
+        await page.WaitForTextAsync("#problems [data-level=good]", "This browser cannot reach host2");
         await page.WaitForTextAsync("#spaces", "orders/");
         foreach (var width in new[] { 1280, 1366, 1100, 390 })
         {

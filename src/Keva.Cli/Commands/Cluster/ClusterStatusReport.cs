@@ -70,7 +70,10 @@ internal sealed class ClusterStatusReport
         Term = views.Max(view => view.Term);
         CommitIndex = views.Max(view => view.CommitIndex);
         State = new StateHashComparison(views);
-        Health = SurveyedHealth.Evaluate(basis, views, answers, hasLeader: Leader is not null);
+        VouchedFor = MemberSurvey.ReachesOnlyOneNode(seen, answers)
+            ? [.. seen.Members.Where(member => member.Name != seen.Node && member.IsUp).Select(member => member.Name)]
+            : [];
+        Health = SurveyedHealth.Evaluate(basis, views, answers, hasLeader: Leader is not null, VouchedFor);
 
         // A node that is not ready may have an old table of spaces.
         var summary = views.Where(view => view.Ready == true).OrderBy(view => view != basis)
@@ -89,13 +92,24 @@ internal sealed class ClusterStatusReport
         var seen = await new ClusterClient(node).GetAsync(cancellation);
         var spread = SpreadClient.TryGetAsync(node.Requester, cancellation);
         var spaces = SpaceSurvey.CollectAsync(node, cancellation);
-        return new ClusterStatusReport(seen, await MemberSurvey.AskAllAsync(node, seen, cancellation), await spaces)
+        var answers = await MemberSurvey.AskAllAsync(node, seen, cancellation);
+        if (MemberSurvey.ReachesOnlyOneNode(seen, answers))
+        {
+            // The other members may just have failed instead. So only the node's newest view counts.
+            seen = await new ClusterClient(node).GetAsync(cancellation);
+            answers = [.. answers.Select(answer => answer.View is null ? answer : answer with { View = seen })];
+        }
+
+        return new ClusterStatusReport(seen, answers, await spaces)
         {
             Spread = await spread is { Parts: > 0 } or { Move: not null } ? await spread : null,
         };
     }
 
     public ClusterModel Seen { get; }
+
+    /// <summary>The running members that only the asked node reaches. See <see cref="MemberSurvey.ReachesOnlyOneNode"/>.</summary>
+    public IReadOnlyList<string> VouchedFor { get; }
 
     public string? Leader { get; }
 

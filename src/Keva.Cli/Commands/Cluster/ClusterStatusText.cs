@@ -133,7 +133,15 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
     /// <summary>The parts of the report that do not fit into columns.</summary>
     private IEnumerable<(string Text, Style Style)> Notes()
     {
-        foreach (var member in report.Members)
+        if (report.VouchedFor.Count > 0)
+        {
+            yield return (
+                $"This command reaches only {report.Seen.Node}, as behind a forwarded port. So it lacks the warnings and backups of "
+                    + $"{string.Join(", ", report.VouchedFor)}, and takes their health from the leader.",
+                TerminalTable.Dim);
+        }
+
+        foreach (var member in report.Members.ExceptBy(report.VouchedFor, member => member.Name, StringComparer.Ordinal))
         {
             if (member.Problem is { } problem)
             {

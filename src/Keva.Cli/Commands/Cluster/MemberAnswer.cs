@@ -11,6 +11,9 @@ namespace Keva.Cli.Commands.Cluster;
 internal sealed record MemberAnswer(string Name, ClusterModel? View, string? Problem, IReadOnlyList<WarningModel> Warnings)
 {
     public BackupStatusModel? Backup { get; init; }
+
+    /// <summary>Whether no node at all has answered at the member's address.</summary>
+    public bool IsUnreached { get; init; }
 }
 
 /// <summary>Asks every member how it sees the cluster. If the answers differ, something is wrong.</summary>
@@ -22,6 +25,15 @@ internal static class MemberSurvey
     public static async Task<IReadOnlyList<MemberAnswer>> AskAllAsync(
         NodeConnection asked, ClusterModel seen, CancellationToken cancellation) =>
         await Task.WhenAll(seen.Members.Select(member => AskAsync(asked, seen, member, cancellation)));
+
+    /// <summary>
+    /// Whether the command reaches only the node that it has asked, although that node is ready and hears from other members. That is
+    /// normal behind a forwarded port or a load balancer, so the leader's word about the other members must do.
+    /// </summary>
+    public static bool ReachesOnlyOneNode(ClusterModel seen, IReadOnlyList<MemberAnswer> answers) =>
+        seen is { Ready: true, Health.JudgedBy: not null }
+        && answers.All(answer => answer.IsUnreached != (answer.Name == seen.Node))
+        && seen.Members.Any(member => member.Name != seen.Node && member.IsUp);
 
     private static async Task<MemberAnswer> AskAsync(
         NodeConnection asked, ClusterModel seen, ClusterMemberModel member, CancellationToken cancellation)
@@ -55,7 +67,8 @@ internal static class MemberSurvey
         }
         catch (KevaException exception)
         {
-            return NoAnswer(RequestFailure.Explain(exception, address ?? asked.Node));
+            var problem = RequestFailure.Explain(exception, address ?? asked.Node);
+            return NoAnswer(problem) with { IsUnreached = exception.Code == KevaException.NoAnswer };
         }
 
         MemberAnswer Answer(ClusterModel cluster, WarningsModel noticed) =>

@@ -8,7 +8,8 @@ namespace Keva.Cli.Commands.Cluster;
 
 /// <summary>
 /// Determines the health of a cluster from what the leader says about each member, and from what each member says about itself. A voter
-/// counts as serving only if it answers the CLI and is ready, whatever the leader says about it.
+/// counts as serving only if it answers the CLI and is ready, whatever the leader says about it. The exception is a CLI that can reach only
+/// one node.
 /// </summary>
 internal static class SurveyedHealth
 {
@@ -19,8 +20,13 @@ internal static class SurveyedHealth
     /// <param name="views">The cluster as each answering member sees it.</param>
     /// <param name="answers">The answers of all members.</param>
     /// <param name="hasLeader">Whether a leader is known.</param>
+    /// <param name="vouchedFor">The members for which the leader's word is enough.</param>
     public static ClusterHealth Evaluate(
-        ClusterModel basis, IReadOnlyList<ClusterModel> views, IReadOnlyList<MemberAnswer> answers, bool hasLeader)
+        ClusterModel basis,
+        IReadOnlyList<ClusterModel> views,
+        IReadOnlyList<MemberAnswer> answers,
+        bool hasLeader,
+        IReadOnlyList<string> vouchedFor)
     {
         // Every member repeats what it has heard from the leader. So the leader's assessment of the members is known even if the leader
         // does not answer the CLI.
@@ -34,7 +40,8 @@ internal static class SurveyedHealth
             var byLeader = hasLeader ? reported : MemberStanding.Unknown;
             var line = evaluated?.Find(member.Name) ?? member;
             var part = member.IsVoter ? VotingPart.Voter : VotingPart.None;
-            return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, Combine(byLeader, answer, hasLeader))
+            var standing = vouchedFor.Contains(member.Name, StringComparer.Ordinal) ? byLeader : Combine(byLeader, answer, hasLeader);
+            return new MemberHealth(new NodeId((ulong)i + 1), member.Name, member.KevaAddress, part, standing)
             {
                 Fitness = MemberFitness.FromLabel(line.Handicap, line.SyncMs),
                 Answered = answer?.View is not null,

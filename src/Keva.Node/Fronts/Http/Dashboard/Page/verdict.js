@@ -18,8 +18,9 @@ const seriousWarnings = new Set(['disk_full', 'store_full', 'quarantined']);
 export function verdictOf(cluster, leaderlessMs, unreached) {
   const problems = [...problemsOfCluster(cluster), ...cluster.members.flatMap((member) => problemsOfMember(member, cluster)), ...warningsOf(cluster)];
   if (unreached.length > 0) {
+    const reachesOnlyOne = cluster.members.filter((member) => member.own).length === 1;
     problems.push({
-      level: 'look',
+      level: reachesOnlyOne ? 'good' : 'look',
       text: `This browser cannot reach ${list(unreached)}`,
       hint: 'The page lacks the requests, disks and warnings of such a member. That is normal behind a proxy or a forwarded port.',
     });
@@ -67,7 +68,8 @@ function wordsFor(cluster, leaderlessMs, problems) {
 }
 
 function servingHeadline(problems) {
-  return problems.length === 0 ? 'All is well' : `Serving, with ${plural(problems.length, 'thing', 'things')} to look at`;
+  const count = problems.filter(({ level }) => level !== 'good').length;
+  return count === 0 ? 'All is well' : `Serving, with ${plural(count, 'thing', 'things')} to look at`;
 }
 
 function problemsOfCluster(cluster) {

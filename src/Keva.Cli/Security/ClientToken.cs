@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using Keva.Client;
 
 namespace Keva.Cli;
 
@@ -10,13 +12,17 @@ namespace Keva.Cli;
 internal static class ClientToken
 {
     public const string Variable = "KEVA_TOKEN";
+    private const string FileVariable = KevaClientOptions.TokenFileVariable;
     private const string OptionName = "--token-file";
     private const int MaxBytes = 4096;
+
+    // A command may look for its token several times, but the standard input has it only once.
+    private static readonly Lazy<string> FirstLineOfInput = new(ReadFirstLine);
 
     /// <param name="recursive">Whether subcommands have the option, too.</param>
     public static Option<string?> CreateOption(bool recursive = false) => new(OptionName)
     {
-        Description = $"a file with the token that the cluster asks for (default: the token in {Variable})",
+        Description = $"a file with the token, or - for the first line of the standard input (default: {Variable}, or {FileVariable})",
         HelpName = "file",
         Recursive = recursive,
     };
@@ -26,20 +32,29 @@ internal static class ClientToken
     {
         token = null;
         problem = null;
-        var source = OptionName;
-        string text;
-        if (file is null)
+        string text, source;
+        if (file == "-")
         {
-            text = Environment.GetEnvironmentVariable(Variable) ?? "";
-            source = Variable;
-            if (text.Length == 0)
+            // A terminal would show the token.
+            (text, source) = (Console.IsInputRedirected ? FirstLineOfInput.Value : "", "the standard input");
+        }
+        else if (file is null && Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given)
+        {
+            (text, source) = (given, Variable);
+        }
+        else
+        {
+            (file, source) = file is null ? (Environment.GetEnvironmentVariable(FileVariable), FileVariable) : (file, OptionName);
+            if (source == FileVariable && string.IsNullOrEmpty(file))
             {
                 return true;
             }
-        }
-        else if (!TryRead(file, out text!, out problem))
-        {
-            return false;
+
+            if (!TryRead(file!, out text!, out problem))
+            {
+                problem = source == FileVariable ? $"{FileVariable}: {problem}" : problem;
+                return false;
+            }
         }
 
         // Editors and shells often add a newline after the token.
@@ -78,5 +93,21 @@ internal static class ClientToken
             problem = exception.Message;
             return false;
         }
+    }
+
+    /// <summary>Reads byte by byte, so that the command gets all further lines. Returns no text for an overlong line.</summary>
+    private static string ReadFirstLine()
+    {
+        using var input = StandardStreams.OpenInput();
+        var line = new byte[MaxBytes];
+        for (var length = 0; length < line.Length; length++)
+        {
+            if (input.Read(line, length, 1) == 0 || line[length] == '\n')
+            {
+                return Encoding.UTF8.GetString(line, 0, length).TrimStart('\uFEFF');
+            }
+        }
+
+        return "";
     }
 }

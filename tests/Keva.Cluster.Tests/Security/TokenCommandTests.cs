@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Keva.Cluster.Tests.Harness;
 using Keva.Tests.Node.Platform.Telemetry;
 using Xunit.Abstractions;
@@ -38,6 +39,32 @@ public sealed class TokenCommandTests(ITestOutputHelper output)
         var again = await node.OperateAsync("token", "create", "admin", "--allow", "admin", "--output", second, "--token-file", file);
         Assert.NotEqual(0, again.ExitCode);
         Assert.False(File.Exists(second));
+    }
+
+    [Fact]
+    public async Task A_token_may_come_from_the_file_of_a_variable_or_from_the_first_line_of_the_input()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        using var files = new TemporaryDirectory();
+        var token = (await node.DoAsync(
+            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory)).Trim();
+        var (file, missing) = (files.WriteFile("token", token + "\n"), files.Sub("missing"));
+
+        Assert.Equal(0, (await RunAsync(missing, $"\uFEFF{token}\r\nthe value", "set", "a", "-", "--token-file", "-")).ExitCode);
+        Assert.Equal("the value", (await RunAsync(file, "", "get", "a")).Output);
+        Assert.Contains("KEVA_TOKEN_FILE: ", (await RunAsync(missing, "", "get", "a")).Errors, StringComparison.Ordinal);
+        foreach (var input in new[] { "", "two words", new string('x', 5000) })
+        {
+            var refused = await RunAsync(file, input, "get", "a", "--token-file", "-");
+            Assert.Equal(2, refused.ExitCode);
+            Assert.Contains("the standard input has no valid token", refused.Errors, StringComparison.Ordinal);
+        }
+
+        Task<ProgramResult> RunAsync(string variable, string input, params string[] arguments) => KevaProcess.RunAsync(
+            ["kv", .. arguments, "--address", node.Url],
+            Encoding.UTF8.GetBytes(input),
+            new Dictionary<string, string> { ["KEVA_TOKEN_FILE"] = variable });
     }
 
     [Fact]

@@ -6,6 +6,8 @@ namespace Keva.Cluster.Tests.Packaging;
 /// <summary>The commands in docs/DEPLOYMENT.md that make certificates for <c>deploy/kubernetes.yaml</c>.</summary>
 public sealed class KubernetesCertificateTests : IDisposable
 {
+    private static readonly string[] ServiceSuffixes = ["", ".default", ".default.svc", ".default.svc.cluster.local"];
+
     private readonly TemporaryDirectory directory = new();
 
     public void Dispose() => directory.Dispose();
@@ -22,7 +24,7 @@ public sealed class KubernetesCertificateTests : IDisposable
             string[] announced = [.. DeploymentFiles.AddressesOf(pod).Select(address => address.Split(':')[0]).Distinct()];
             Assert.NotEmpty(announced);
             Assert.All(
-                [pod, .. announced, DeploymentFiles.UserService()],
+                [pod, .. announced, .. ServiceSuffixes.Select(suffix => DeploymentFiles.UserService() + suffix)],
                 name => Assert.True(certificate.MatchesHostname(name), $"{pod}: {name}"));
         }
     }

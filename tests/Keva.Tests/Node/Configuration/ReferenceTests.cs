@@ -49,6 +49,7 @@ public sealed class ReferenceTests
             .SelectMany(section => section.Value.GetProperties(BindingFlags.Public | BindingFlags.Instance), (section, property) =>
                 $"{section.Key}.{KebabCase(property.Name)}")
             .Append("cluster.name")
+            .Append("membership.founders")
             .Append("store.quotas");
         Assert.Equal(properties.Order(StringComparer.Ordinal), Defaults().Keys.Order(StringComparer.Ordinal));
     }
@@ -144,8 +145,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 26 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 4 paths, 4 lists.
-        Assert.Equal(Defaults().Count - 26, checkedRanges);
+        // The 27 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 4 paths, 5 lists.
+        Assert.Equal(Defaults().Count - 27, checkedRanges);
     }
 
     [Fact]

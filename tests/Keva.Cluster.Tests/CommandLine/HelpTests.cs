@@ -59,8 +59,9 @@ public sealed class HelpTests
                                       http://127.0.0.1:3800)
           --ca <file>                 the authority of the nodes' certificates, in PEM
                                       (default: KEVA_CA, then those of this machine)
-          --token-file <file>         a file with the token that the cluster asks for
-                                      (default: the token in KEVA_TOKEN)
+          --token-file <file>         a file with the token, or - for the first line of
+                                      the standard input (default: KEVA_TOKEN, or
+                                      KEVA_TOKEN_FILE)
           --format <table|text|json>  table, text or json (default: table on a terminal,
                                       text in a pipe)
           -h, --help                  shows this

@@ -147,9 +147,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>The node's warnings for operators.</summary>
     public IReadOnlyList<Warning> Warnings => registry.Current;
 
-    /// <summary>The state of the node's scheduled backups; null if the node writes none.</summary>
     public QueueMeasurements Queues => queues();
 
+    /// <summary>The state of the node's scheduled backups; null if the node writes none.</summary>
     public BackupStatusModel? Backup => backup?.Invoke();
 
     public string NodeName => name;

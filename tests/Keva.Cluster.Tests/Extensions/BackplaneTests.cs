@@ -51,6 +51,7 @@ public sealed class BackplaneTests(ITestOutputHelper output)
 
         async Task RemoveOneOfTwoAsync()
         {
+            await AwaitSubscriptionAsync(writer, reader);
             SetLocally(reader, "kept");
             SetLocally(reader, "removed");
             await writer.RemoveAsync("removed");
@@ -79,6 +80,21 @@ public sealed class BackplaneTests(ITestOutputHelper output)
         await writer.RemoveAsync("other", Reliably);
         await cluster.Nodes[0].Client.SendAsync(HttpMethod.Delete, "/v1/storage/keys?prefix=backplane/");
         await Eventually.BecomesTrueAsync(() => !Has(reader, "price"), "the reader heeds the clearing");
+    }
+
+    /// <summary>An instance expires its entries in several passes. It takes the next message only after the last pass.</summary>
+    private static async Task AwaitSubscriptionAsync(IFusionCache writer, IFusionCache reader)
+    {
+        var key = Guid.NewGuid().ToString();
+        var received = new TaskCompletionSource();
+        reader.Events.Backplane.MessageReceived += (_, arrival) => _ = arrival.Message.CacheKey == key && received.TrySetResult();
+        await Eventually.BecomesTrueAsync(
+            async () =>
+            {
+                await writer.RemoveAsync(key);
+                return received.Task.IsCompleted;
+            },
+            "the reader takes messages");
     }
 
     private static bool Has(IFusionCache cache, string key) => cache.TryGet<string>(key).HasValue;

@@ -52,6 +52,7 @@ namespace Keva.Api;
 [JsonSerializable(typeof(SpreadRequest))]
 [JsonSerializable(typeof(TokenRequest))]
 [JsonSerializable(typeof(TokensModel))]
+[JsonSerializable(typeof(StopPermitModel))]
 [JsonSerializable(typeof(UpgradeModel))]
 [JsonSerializable(typeof(UsageModel))]
 [JsonSerializable(typeof(UserEventRequest))]

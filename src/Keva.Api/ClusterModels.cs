@@ -104,3 +104,8 @@ internal sealed record JoinModel(int Contacted);
 
 /// <summary>The answer to <c>POST /v1/cluster/upgrade</c>.</summary>
 internal sealed record UpgradeModel(int CommandVersion);
+
+/// <summary>The answer to <c>POST /v1/cluster/stop-permit</c>.</summary>
+/// <param name="Reason">Why the node may stop, or must wait.</param>
+/// <param name="Holder">The other member that has the permit; null if there is none.</param>
+internal sealed record StopPermitModel(bool Granted, string Reason, string? Holder = null);

@@ -8,4 +8,7 @@ internal static class ErrorReasons
 
     /// <summary>No single Raft group has all keys. Clients up to 1.1 search the message for "are not together".</summary>
     public const string NotTogether = "not_together";
+
+    /// <summary>The node has no data, and so it knows no token.</summary>
+    public const string NoData = "no_data";
 }

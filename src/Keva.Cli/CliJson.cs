@@ -58,6 +58,7 @@ namespace Keva.Cli;
 [JsonSerializable(typeof(TokenFileOutput))]
 [JsonSerializable(typeof(TokensModel))]
 [JsonSerializable(typeof(TopOutput))]
+[JsonSerializable(typeof(StopPermitModel))]
 [JsonSerializable(typeof(UpgradeModel))]
 [JsonSerializable(typeof(UserEventRequest))]
 [JsonSerializable(typeof(ValueOutput))]

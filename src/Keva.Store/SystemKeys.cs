@@ -32,6 +32,8 @@ namespace Keva.Store;
 /// ff 'p' | prefix                                            a <see cref="Space"/>; with no prefix: the last group number used, uint32
 /// ff 'r'                                                     the entry from which the cluster was recovered: term, index as int64
 /// ff 'r' 'c'                                                 the ids that the cluster had before its recoveries, as text
+/// ff 'r' 'f'                                                 the cluster's id, as text, once its unattended recovery is finished
+/// ff 'r' 's' | name                                          a member waits to stop; with no name: the member that may stop, as text
 /// ff 't'                                                     the last term, int64, in which the store renewed all sessions
 /// ff 'u'                                                     only the memory limits the number of sessions; no value
 /// ff 'v'                                                     the command version that a user has just asked for, uint16
@@ -72,6 +74,8 @@ public static class SystemKeys
     internal static readonly ReadOnlyMemory<byte> WantedVersion = new byte[] { Mark, (byte)'v' };
     internal static readonly ReadOnlyMemory<byte> RecoveredFrom = new byte[] { Mark, (byte)'r' };
     internal static readonly ReadOnlyMemory<byte> FormerClusters = new byte[] { Mark, (byte)'r', (byte)'c' };
+    internal static readonly ReadOnlyMemory<byte> RecoveryFinished = new byte[] { Mark, (byte)'r', (byte)'f' };
+    internal static readonly ReadOnlyMemory<byte> Stops = new byte[] { Mark, (byte)'r', (byte)'s' };
     internal static readonly ReadOnlyMemory<byte> Layout = new byte[] { Mark, (byte)'l' };
 
     internal static readonly ReadOnlyMemory<byte> Changes = new byte[] { Mark, (byte)'h' };

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Keva.Cli.Commands.Kubernetes;
 using Keva.Cli.Outputs;
 using Keva.Node.Base;
 using Keva.Node.Configuration;
@@ -31,6 +32,7 @@ internal static class CertCommand
     {
         var command = new Command("cert", "Makes certificates for TLS.");
         command.Subcommands.Add(CreateCreate());
+        command.Subcommands.Add(CertKubernetesCommand.Create());
         return command;
     }
 

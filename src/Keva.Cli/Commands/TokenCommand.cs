@@ -165,7 +165,7 @@ internal static class TokenCommand
         }
     }
 
-    private static bool TryReadFounder(string directory, out string? founder)
+    public static bool TryReadFounder(string directory, out string? founder)
     {
         var file = AccessFiles.SecretPathIn(directory);
         if (ClientToken.TryRead(file, out founder, out var problem))

@@ -4,6 +4,7 @@ using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
+using Keva.Node.Recovery.Unattended;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -32,21 +33,41 @@ internal static class NodeProcess
 
         NoXmlSettings.Use();
         SocketThreads.EnableInlineCompletions();
+        FatalErrors.HandleCrashes();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
-        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
-        using var quit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, OnSignal);
         if (Environment.GetEnvironmentVariable(StopWithInputVariable) is not null)
         {
             StopWithInput(stop);
         }
 
+        RecoveryStep? step = null;
+        while (await new RecoveryDirectory(settings).TryPrepareAsync(step))
+        {
+            var restart = new TaskCompletionSource<RecoveryStep>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var exitCode = await RunNodeAsync(settings, restart, stop);
+            if (exitCode != ExitCode.Ok || stop.IsCancellationRequested || !restart.Task.IsCompleted)
+            {
+                return exitCode;
+            }
+
+            step = await restart.Task;
+        }
+
+        return ExitCode.Failure;
+    }
+
+    private static async Task<int> RunNodeAsync(
+        NodeSettings settings, TaskCompletionSource<RecoveryStep> restart, CancellationTokenSource stop)
+    {
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
+        using var quit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, OnSignal);
         using var host = CreateHost(settings);
         var logger = host.Services.GetRequiredService<KevaNode>().Logger;
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnHangUp);
         host.Services.GetRequiredService<KevaNode>().CollectGarbage = HeapControl.CollectInBackground;
         host.Services.GetRequiredService<KevaNode>().CreateEtcdFront = setup => new EtcdServer(setup);
-        FatalErrors.HandleCrashes();
+        host.Services.GetRequiredService<KevaNode>().Restart = restart.SetResult;
         try
         {
             await host.StartAsync(stop.Token);
@@ -60,7 +81,7 @@ internal static class NodeProcess
             return ExitCode.Ok;
         }
 
-        return await ServeAsync(host, logger, stop);
+        return await ServeAsync(host, logger, restart.Task, stop.Token);
 
         void OnSignal(PosixSignalContext context)
         {
@@ -90,8 +111,9 @@ internal static class NodeProcess
     }
 
     // Waits until the node fails or is asked to stop, and returns the exit code.
-    private static async Task<int> ServeAsync(IHost host, ILogger logger, CancellationTokenSource stop)
+    private static async Task<int> ServeAsync(IHost host, ILogger logger, Task restart, CancellationToken cancellation)
     {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var node = host.Services.GetRequiredService<KevaNode>();
         _ = Systemd.ReportStartAsync(logger);
         _ = StartupMemory.ReleaseAsync(TimeProvider.System, stop.Token);
@@ -99,8 +121,9 @@ internal static class NodeProcess
         var catchUp = CatchUpReport.RunAsync(node.Store, logger, TimeProvider.System, stop.Token);
         var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stop.Token.Register(() => stopRequested.TrySetResult());
-        if (await Task.WhenAny(node.Ended, stopRequested.Task) != node.Ended)
+        if (await Task.WhenAny(node.Ended, stopRequested.Task, restart) != node.Ended)
         {
+            await stop.CancelAsync();
             await host.StopAsync(CancellationToken.None);
         }
 

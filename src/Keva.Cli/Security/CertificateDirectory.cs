@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -73,11 +74,16 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
         return authority.Issue([identity, .. addresses, .. LoopbackNames], clock.GetUtcNow(), validity);
     }
 
+    public static string CreateGossipKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes));
+
+    public static IssuedCertificate CreateAuthority(DateTimeOffset now) => CertificateAuthority.Create(
+        string.Create(CultureInfo.InvariantCulture, $"Keva authority of {now:yyyy-MM-dd HH:mm:ss}"), now, AuthorityValidity);
+
     public string GetOrCreateGossipKey()
     {
         if (!File.Exists(GossipKeyFile))
         {
-            WriteSecret(GossipKeyFile, Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes)) + "\n");
+            WriteSecret(GossipKeyFile, CreateGossipKey() + "\n");
         }
 
         return File.ReadAllText(GossipKeyFile).Trim();
@@ -96,11 +102,7 @@ internal sealed class CertificateDirectory(string path, TimeProvider clock)
 
         if (!hasKey)
         {
-            var now = clock.GetUtcNow();
-            var issued = CertificateAuthority.Create(
-                string.Create(System.Globalization.CultureInfo.InvariantCulture, $"Keva authority of {now:yyyy-MM-dd HH:mm:ss}"),
-                now,
-                AuthorityValidity);
+            var issued = CreateAuthority(clock.GetUtcNow());
             WritePair(AuthorityKeyFile, issued.Key, AuthorityFile, issued.Certificate);
         }
 

@@ -69,6 +69,9 @@ public sealed class ClusterViewHolder(ClusterView initial)
     /// <inheritdoc cref="ClusterView.Detours"/>
     internal Func<IReadOnlyList<Detour>> Detours { get; init; } = static () => [];
 
+    /// <summary>Whether this node has chosen a cluster, but has never heard from a leader, so that it has no data and no vote.</summary>
+    internal bool IsBlank => latest is { Statistics: not null, View: { Term.Value: 0, Health.Voters: 0 } };
+
     /// <summary>Why other nodes cannot reach this one; null if they can.</summary>
     public string? Isolation { get; private set; }
 

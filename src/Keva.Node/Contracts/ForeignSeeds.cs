@@ -1,3 +1,5 @@
+using Keva.Node.Remoting;
+
 namespace Keva.Node.Contracts;
 
 /// <summary>
@@ -10,7 +12,7 @@ internal sealed class ForeignSeeds
 
     private volatile Observation latest = new([], TimeSpan.Zero);
 
-    public void Record(string[] seeds, TimeSpan now)
+    public void Record((string Address, ClusterId Cluster)[] seeds, TimeSpan now)
     {
         if (seeds.Length > 0)
         {
@@ -18,7 +20,11 @@ internal sealed class ForeignSeeds
         }
     }
 
-    public IReadOnlyList<string> SeedsAt(TimeSpan now) => latest is var seen && now - seen.Time < Retention ? seen.Seeds : [];
+    public IReadOnlyList<string> SeedsAt(TimeSpan now) => [.. At(now).Select(seed => seed.Address)];
 
-    private sealed record Observation(string[] Seeds, TimeSpan Time);
+    public IReadOnlyList<ClusterId> ClustersAt(TimeSpan now) => [.. At(now).Select(seed => seed.Cluster).Distinct()];
+
+    private (string Address, ClusterId Cluster)[] At(TimeSpan now) => latest is var seen && now - seen.Time < Retention ? seen.Seeds : [];
+
+    private sealed record Observation((string Address, ClusterId Cluster)[] Seeds, TimeSpan Time);
 }

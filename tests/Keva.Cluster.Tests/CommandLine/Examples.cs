@@ -16,7 +16,7 @@ internal static class Examples
     public static readonly string[] Disruptive =
     [
         "keva cluster leave", "keva cluster remove", "keva cluster down", "keva cluster down-unreachable", "keva cluster transfer",
-        "keva cluster step-down",
+        "keva cluster step-down", "keva cluster await-stop",
         "keva cluster recover", "keva cluster repair", "keva force-leave",
     ];
 
@@ -45,6 +45,9 @@ internal static class Examples
     /// <summary>These act on the service of the machine on which they run, so they run only on test servers.</summary>
     public static readonly string[] UnderSystemd = ["keva restart"];
 
+    /// <summary>These work only in a pod. The chart's Jobs run them in the stage <c>kubernetes</c>.</summary>
+    public static readonly string[] InPod = ["keva cert kubernetes"];
+
     /// <summary>All examples. <c>kv set</c> comes first and <c>kv delete</c> last, because other examples read the key.</summary>
     public static IEnumerable<(Command Command, string Line)> All => ProgramCommands.All()
         .SelectMany(command => HelpText.ExamplesOf(command).Select(line => (command, line)))
@@ -58,7 +61,7 @@ internal static class Examples
             return ForChanges;
         }
 
-        string[][] byPath = [ForHeldLocks, ForVersions, InTutorial, UnderSystemd];
+        string[][] byPath = [ForHeldLocks, ForVersions, InTutorial, UnderSystemd, InPod];
         if (Array.Find(byPath, paths => paths.Contains(path, StringComparer.Ordinal)) is { } kind)
         {
             return kind;

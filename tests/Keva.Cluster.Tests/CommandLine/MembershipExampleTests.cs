@@ -21,6 +21,8 @@ public sealed class MembershipExampleTests(ITestOutputHelper output)
         await Examples.AssertPrintsJsonAsync(runner, "keva cluster transfer host1 --format json");
         await AllOfAsync("keva cluster step-down");
         await Examples.AssertPrintsJsonAsync(runner, "keva cluster step-down host2 --cancel --format json");
+        await AllOfAsync("keva cluster await-stop");
+        await Examples.AssertPrintsJsonAsync(runner, "keva cluster await-stop --format json");
 
         await AllOfAsync("keva cluster leave");
         await ComeBackAsync();

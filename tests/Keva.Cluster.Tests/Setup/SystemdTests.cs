@@ -115,6 +115,22 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [FactUnderSystemd]
+    public async Task Three_restarts_at_once_take_turns()
+    {
+        TestArchive.Write(servers.Workstation, New);
+        await InstallAsync(New, Hosts);
+        await servers.RunAsync("keva space create cache/");
+        await WaitUntilAllMayStopAsync();
+        await using var witness = StartWitness("shop/", "cache/");
+
+        var printed = await servers.RunAsync(
+            "for host in db1 db2 db3; do ssh root@$host '/opt/keva/keva restart < admin.token' & done; wait");
+
+        Assert.All(Hosts, host => Assert.Contains($"{host} serves again", printed, StringComparison.Ordinal));
+        output.WriteLine(await witness.StopAndCheckAsync());
+    }
+
+    [FactUnderSystemd]
     public async Task A_lone_node_needs_force_listens_when_systemd_reports_its_start_and_logs_with_priorities()
     {
         TestArchive.Write(servers.Workstation, New);

@@ -27,12 +27,11 @@ internal static class Story
     /// <summary>Three nodes with the default settings.</summary>
     public static void Run(Action<ScriptedCluster> script) => Run(new ClusterShape(), script);
 
-    public static void Run(ClusterShape shape, Action<ScriptedCluster> script)
-    {
-        var plan = SimulationPlan.OfScript(shape.Nodes, shape.Joiners, DefaultSettings.With(shape.Settings));
-        AssertAllPass(Seeds.AsParallel().AsOrdered()
-            .Select(seed => SeedRun.Run(new SimulatedCluster(seed, plan: plan), simulated => script(ScriptedCluster.Found(simulated)))));
-    }
+    public static void Run(ClusterShape shape, Action<ScriptedCluster> script) =>
+        RunPlan(SimulationPlan.OfScript(shape.Nodes, shape.Joiners, DefaultSettings.With(shape.Settings)), script);
+
+    public static void RunPlan(SimulationPlan plan, Action<ScriptedCluster> script) => AssertAllPass(Seeds.AsParallel().AsOrdered()
+        .Select(seed => SeedRun.Run(new SimulatedCluster(seed, plan: plan), simulated => script(ScriptedCluster.Found(simulated)))));
 
     public static void AssertAllPass(IEnumerable<SeedResult> results)
     {

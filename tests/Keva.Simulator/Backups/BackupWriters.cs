@@ -187,22 +187,4 @@ internal sealed class BackupWriters(SimulatedCluster cluster, BackupPlan plan, S
         /// <summary>The calls that wait for each of the process's threads.</summary>
         public List<Queue<Action>> Queues { get; } = [];
     }
-
-    /// <summary>Like <see cref="InlineContext"/>, but nothing continues once the process has ended.</summary>
-    private sealed class ProcessContext(SimulatedProcess process) : SynchronizationContext
-    {
-        public override void Post(SendOrPostCallback d, object? state)
-        {
-            var outer = Current;
-            SetSynchronizationContext(this);
-            try
-            {
-                (process.IsEnded ? null : d)?.Invoke(state);
-            }
-            finally
-            {
-                SetSynchronizationContext(outer);
-            }
-        }
-    }
 }

@@ -30,7 +30,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             PeerEndpoint = machine.PeerAddress,
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),
-            JoinAddresses = mustJoin ? [(cluster.JoinTarget ?? JoinTargetFor(machine)).PeerAddress] : [],
+            JoinAddresses = mustJoin ? [.. SeedsFor(machine).Select(seed => seed.PeerAddress)] : [],
             Clustering = plan.IsScripted
                 ? plan.Settings.Clustering
                 : plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
@@ -44,6 +44,10 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             },
         };
     }
+
+    // On Kubernetes, one name stands for all pods.
+    private IEnumerable<SimulatedMachine> SeedsFor(SimulatedMachine machine) =>
+        cluster.JoinsAll ? cluster.Machines : [cluster.JoinTarget ?? JoinTargetFor(machine)];
 
     // Of five seeds, two have a new cluster, one has founders that disagree, and two have a cluster that was never upgraded.
     private int VersionWantedBy(SimulatedMachine machine) => (cluster.Seed % 5) switch

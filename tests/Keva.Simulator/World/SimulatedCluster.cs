@@ -181,6 +181,9 @@ internal sealed class SimulatedCluster
     /// <summary>The machine that nodes are told to join; null for any member.</summary>
     public SimulatedMachine? JoinTarget { get; set; }
 
+    /// <summary>Whether nodes that join get the addresses of all machines.</summary>
+    public bool JoinsAll { get; set; }
+
     /// <summary>Whether the nodes run their HTTP application. That needs a captured thread pool.</summary>
     public bool ServesHttp { get; set; }
 

@@ -31,5 +31,6 @@ internal static class FuzzTargets
         .. ChangeTargets.All(),
         .. FollowerTargets.All(),
         .. VersionTargets.All(),
+        .. DesiredStateTargets.All(),
     ];
 }

@@ -19,6 +19,7 @@ internal static class ClusterCommand
         }
 
         command.Subcommands.Add(ClusterStepDownCommand.Create());
+        command.Subcommands.Add(ClusterAwaitStopCommand.Create());
         command.Subcommands.Add(ClusterUpgradeCommand.Create());
         command.Subcommands.Add(RepairCommand.Create());
         command.Subcommands.Add(ClusterRecoverCommand.Create());

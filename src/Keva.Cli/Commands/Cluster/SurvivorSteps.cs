@@ -38,7 +38,7 @@ internal static class SurvivorSteps
         return backup;
     }
 
-    private static async Task<string> BackUpAsync(StoppedNode node)
+    public static async Task<string> BackUpAsync(StoppedNode node)
     {
         var path = Path.Combine(node.DirectoryPath, $"before-recovery-{node.Survivor.Cluster}.backup");
         using var file = AtomicOutputFile.Create(path);

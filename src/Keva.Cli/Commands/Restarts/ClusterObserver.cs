@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using Keva.Api;
 using Keva.Cli.Commands.Cluster;
 using Keva.Client;
 using Keva.Node.Configuration;
+using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Security.Tls;
 
 namespace Keva.Cli.Commands.Restarts;
@@ -81,7 +83,47 @@ internal sealed class ClusterObserver(NodeAddress address) : IDisposable
         }
     }
 
+    /// <summary>Returns the obstacle; null if the node has the permit to stop, or runs a release without permits.</summary>
+    /// <param name="patience">How long to wait while no other member restarts.</param>
+    public async Task<string?> TakePermitAsync(TimeSpan patience, CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        for (string? holder = null; ; await Task.Delay(Interval, cancellation))
+        {
+            var permit = await AskForPermitAsync([.. "{}"u8], cancellation);
+            if (permit.Granted || (permit.Holder is null && waited.Elapsed >= patience))
+            {
+                return permit.Granted ? null : permit.Reason;
+            }
+
+            if (permit.Holder is not null)
+            {
+                waited.Restart();
+                if (permit.Holder != holder)
+                {
+                    holder = permit.Holder;
+                    Terminal.Line($"Waiting: {permit.Reason}");
+                }
+            }
+        }
+    }
+
+    /// <summary>If this fails, the permit expires.</summary>
+    public Task ReturnPermitAsync() => AskForPermitAsync([.. """{"cancel":true}"""u8], CancellationToken.None);
+
     public void Dispose() => connection.Dispose();
+
+    private async Task<StopPermitModel> AskForPermitAsync(byte[] request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await connection.PostAsync(StopPermitEndpoint.Path, request, ApiJson.Default.StopPermitModel, cancellation);
+        }
+        catch (KevaException failure)
+        {
+            return new StopPermitModel(Granted: failure.Code == "not_found", RequestFailure.ReasonOf(failure));
+        }
+    }
 
     private static NodeAddress AddressOf(NodeSettings settings)
     {

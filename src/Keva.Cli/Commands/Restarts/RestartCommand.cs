@@ -7,9 +7,9 @@ namespace Keva.Cli.Commands.Restarts;
 internal static class RestartCommand
 {
     private const string Description = """
-        Restarts or upgrades the node that systemd runs on this machine. Run it as root, on one host after another. The command refuses if
-        the cluster needs this node now. After the restart, it waits until the next node may stop. If the cluster asks for a token, the
-        command reads one with the right 'operate' from the standard input, and does not store it.
+        Restarts or upgrades the node that systemd runs on this machine. Run it as root, on one host after another. The command waits while
+        another node restarts, and refuses if the cluster needs this node now. After the restart, it waits until the next node may stop. If
+        the cluster asks for a token, the command reads one with the right 'operate' from the standard input, and does not store it.
 
         With a release's archive, the command first checks the archive, and then replaces the program and keva.service before the restart.
         Use the program of the newer release, also to go back. The command refuses to replace a unit that was edited.

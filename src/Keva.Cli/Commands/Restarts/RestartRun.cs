@@ -48,12 +48,7 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
 
         var settings = LoadSettings(service);
         using var cluster = await ClusterObserver.ConnectAsync(settings, cancellation);
-        var before = await RequireSafeStopAsync(cluster, settings.Identity, cancellation);
-        if (release is not null && before.Seen.CommandVersion is { } version)
-        {
-            await RequireCommandVersionAsync(release, version, cancellation);
-        }
-
+        var before = await RequireSafeStopAsync(cluster, settings.Identity, release, cancellation);
         await RestartAsync(service, release, cancellation);
         var (after, obstacle) =
             await cluster.WaitAsync(now => RestartRules.FindReasonToWait(before, now, settings.Identity), patience, cancellation);
@@ -141,12 +136,28 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
     }
 
     private static async Task<ClusterStatusReport> RequireSafeStopAsync(
-        ClusterObserver cluster, string node, CancellationToken cancellation)
+        ClusterObserver cluster, string node, StagedRelease? release, CancellationToken cancellation)
     {
-        var (report, obstacle) = await cluster.WaitAsync(now => RestartRules.FindReasonNotToStop(now, node), StopPatience, cancellation);
-        return report ?? throw new IOException(
-            $"it is not safe to stop {node}: {obstacle}. Nothing was changed. See 'keva cluster status'. "
-            + $"If {node} itself is broken, or if the cluster has only one or two nodes, add --force");
+        var refusal = await cluster.TakePermitAsync(StopPatience, cancellation);
+        try
+        {
+            // The status asks all members, so it knows more than the node, such as the others' certificates.
+            var (report, obstacle) = await cluster.WaitAsync(
+                now => RestartRules.FindReasonNotToStop(now, node) ?? refusal, refusal is null ? StopPatience : default, cancellation);
+            if (release is not null && report?.Seen.CommandVersion is { } version)
+            {
+                await RequireCommandVersionAsync(release, version, cancellation);
+            }
+
+            return report ?? throw new IOException(
+                $"it is not safe to stop {node}: {obstacle}. Nothing was changed. See 'keva cluster status'. "
+                + $"If {node} itself is broken, or if the cluster has only one or two nodes, add --force");
+        }
+        catch when (refusal is null)
+        {
+            await cluster.ReturnPermitAsync();
+            throw;
+        }
     }
 
     private async Task RestartAsync(ServiceDescription service, StagedRelease? release, CancellationToken cancellation)

@@ -264,6 +264,30 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
         return "";
     }
 
+    /// <summary>Reads items such as <c>admin=HASH</c>. The value stays hidden, like that of <see cref="Sha256"/>.</summary>
+    public ImmutableArray<(string Name, string Hash)> NamedHashes(string key, string required, params string[] optional)
+    {
+        var value = binder.TakeSecret($"{name}.{key}");
+        var items = ItemsOf(value) ?? [""];
+        var hashes = items.Select(item => item.Split('=', count: 2, StringSplitOptions.TrimEntries))
+            .Where(pair => pair is [var one, var hash] && optional.Append(required).Contains(one, StringComparer.Ordinal)
+                && Convert.TryFromBase64String(hash, new byte[32], out var length) && length == 32)
+            .Select(pair => (Name: pair[0], Hash: Convert.ToBase64String(Convert.FromBase64String(pair[1]))))
+            .DistinctBy(pair => pair.Name, StringComparer.Ordinal)
+            .DistinctBy(pair => pair.Hash, StringComparer.Ordinal)
+            .ToImmutableArray();
+        if (hashes.Length == items.Count && (hashes.IsEmpty || hashes.Any(pair => pair.Name == required)))
+        {
+            return hashes;
+        }
+
+        binder.Report(
+            value,
+            $"{value.WrittenAs} must be empty, or have {required}=HASH, and perhaps the same for {string.Join(", ", optional)}, with "
+            + "commas between them. Each HASH is a different SHA-256 in base 64");
+        return [];
+    }
+
     private SettingValue Take(string key) => binder.Take($"{name}.{key}");
 
     private static IReadOnlyList<string>? ItemsOf(SettingValue value) => value switch

@@ -60,3 +60,6 @@ public sealed class NodeRemovedException(bool wasReady) : NodeEndException(
 
     public bool WasReady => wasReady;
 }
+
+/// <summary>Why this node must form no new cluster; null if it may. The node can still join a cluster.</summary>
+internal sealed record HoldFormation(string? Reason);

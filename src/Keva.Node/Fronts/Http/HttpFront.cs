@@ -28,7 +28,10 @@ internal static class HttpFront
         var requests = new RequestsUnderWay();
         var routing = options.Settings.ForwardWrites ? WriteRouting.Forward : WriteRouting.LeaderOnly;
         var services = layer.ForNonBlockingFront(requests) with { Routing = routing };
-        var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, options.Settings.LeaderWait, access.Logger);
+        var guard = new AccessGuard(services, access.Registry, access.State, access.Anonymous, options.Settings.LeaderWait, access.Logger)
+        {
+            IsBlank = () => services.Operations.Views.IsBlank,
+        };
         HttpRoute[] routes =
         [
             .. CreateRoutes(services, access, telemetry, backups, loggers.CreateLogger("Keva")),
@@ -55,6 +58,7 @@ internal static class HttpFront
             new QueuesEndpoint(services.Keys, clock).Route,
             new ReplicasEndpoint(operations.Replicas).Route,
             new UpgradeEndpoint(operations.Upgrade, views).Route,
+            new StopPermitEndpoint(operations.Stops).Route,
             new ActorsEndpoint(operations.NodeActor).Route,
             .. new RestoreEndpoint(operations.Recovery, operations.Restore, operations.MissingKeys).Routes,
             new ClusterEventsEndpoint(operations.Events).Route,

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Consensus;
@@ -26,6 +27,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
         CheckTransport(settings.Transport);
         CheckGossip(settings.Gossip);
         CheckTags(settings);
+        CheckDesiredState(settings);
         CheckSizes(settings);
         CheckDatabase(settings.SqlJournal);
         CheckSecurity(settings.Security, settings.Gossip);
@@ -59,6 +61,18 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
     }
 
     private void Report(string path, string message) => problems.Add(new ConfigurationProblem(originOf(path), message));
+
+    private void CheckDesiredState(NodeSettings settings)
+    {
+        if (settings.Membership.DesiredStateFile.Length > 0 && (settings.JoinAddresses.IsEmpty
+            || NumberedNames.Of(settings.Membership.Founders) is null || settings.Journal.Plugin != JournalKind.Keva))
+        {
+            Report(
+                "membership.desired-state",
+                "membership.desired-state needs --join, the default journal, and membership.founders with names that end in consecutive "
+                + "numbers, such as db1,db2,db3");
+        }
+    }
 
     private void CheckDatabase(SqlJournalSettings database)
     {

@@ -1,5 +1,8 @@
+using Keva.Node.Contracts;
 using Keva.Node.Gossip;
+using Keva.Node.Placement.Replicas;
 using Keva.Node.Remoting;
+using Keva.Store.Rounds;
 using GossipStatus = Keva.Serf.MemberStatus;
 
 namespace Keva.Node.Membership;
@@ -26,6 +29,9 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
 
     /// <summary>If there are any, only these nodes form a cluster, however many nodes are expected.</summary>
     internal IReadOnlyList<string> NamedFounders { get; init; } = [];
+
+    /// <inheritdoc cref="HoldFormation"/>
+    internal string? Hold { get; set; }
 
     /// <summary>The cluster to join; none until it is found.</summary>
     public ClusterId Found { get; private set; }
@@ -75,6 +81,12 @@ public sealed class ClusterSearch(string clusterName, string self, int expected,
             Obstacle =
                 $"the seeds belong to {clusters.Length} different clusters with the name '{clusterName}' ({string.Join(", ", clusters)}); "
                     + "name only seeds of one cluster";
+            return;
+        }
+
+        if (Hold is not null)
+        {
+            (Founders, Obstacle) = ([], Hold);
             return;
         }
 

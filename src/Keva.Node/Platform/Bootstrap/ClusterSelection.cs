@@ -39,6 +39,10 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// <summary>What the node is waiting for, as a text for operators.</summary>
     public string Obstacle => formation is null ? search?.Obstacle ?? "" : formation.Obstacle ?? DescribeMissing(formation);
 
+    /// <inheritdoc cref="HoldFormation"/>
+    public string? Hold { get; set; } =
+        options.Rules.DesiredStateFile.Length > 0 ? "this node reads its desired state, and looks for backups" : null;
+
     /// <summary>See <see cref="ClusterSearch.AdoptedName"/>.</summary>
     public string? AdoptedName => search?.AdoptedName;
 
@@ -75,6 +79,7 @@ internal sealed class ClusterSelection(MembershipOptions options)
             return;
         }
 
+        search.Hold = Hold;
         search.OnPeers(peers, otherClusters);
         if (!search.Found.IsNone)
         {

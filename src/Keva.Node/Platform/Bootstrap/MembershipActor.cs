@@ -70,6 +70,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private void ReceiveMessages()
     {
         Receive<ReportDue>(_ => bootstrap.Report());
+        Receive<HoldFormation>(bootstrap.OnHold);
         Receive<IdentitySaved>(OnIdentitySaved);
         Receive<ElectionTimeoutSaved>(start.OnSaved);
         Receive<FormerLeaseExpired>(_ => start.OnFormerLeaseExpired());

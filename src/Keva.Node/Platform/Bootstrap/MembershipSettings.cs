@@ -39,6 +39,9 @@ public sealed record MembershipSettings
     /// <summary>The only nodes that may form a new cluster. If it is empty, <see cref="BootstrapExpect"/> decides.</summary>
     internal ImmutableArray<string> Founders { get; init; } = [];
 
+    /// <summary>The file with the desired state; empty for none.</summary>
+    internal string DesiredStateFile { get; init; } = "";
+
     internal bool IsInOtherZone => !LeaderZones.IsEmpty && !LeaderZones.Contains(Zone, StringComparer.Ordinal);
 
     internal static MembershipSettings Bind(SettingsSection section) => new()
@@ -46,6 +49,7 @@ public sealed record MembershipSettings
         Voters = (int)section.Count("voters", 1, 9),
         BootstrapExpect = (int)section.Count("bootstrap-expect", 0, 9),
         Founders = section.Names("founders", max: 9),
+        DesiredStateFile = section.Text("desired-state"),
         DeadServerCleanup = section.Duration("dead-server-cleanup", "0s", "365d"),
         FixedAddresses = section.Switch("fixed-addresses"),
         Zone = section.OptionalName("zone"),

@@ -29,6 +29,7 @@ internal sealed class NodeBootstrap(
 
     private MembershipOptions options = setup.Options;
     private ClusterSelection selection = new(setup.Options);
+    private GossipPeersChanged gossip = new([]);
     private bool isSaving;
 
     /// <summary>The identity of this node. The node belongs to a cluster only once its choice of that cluster is on disk.</summary>
@@ -73,6 +74,7 @@ internal sealed class NodeBootstrap(
     /// <summary>The set of nodes known through gossip has changed.</summary>
     public void OnGossip(GossipPeersChanged message)
     {
+        gossip = message;
         selection.OnGossip(message.Peers, connections.Connected, message.OtherClusters);
         if (selection.AdoptedName is { } name)
         {
@@ -80,6 +82,16 @@ internal sealed class NodeBootstrap(
         }
 
         Continue();
+    }
+
+    public void OnHold(HoldFormation message)
+    {
+        if (!Identity.IsFormed && selection.Hold != message.Reason)
+        {
+            selection.Hold = message.Reason;
+            OnGossip(gossip);
+            PublishNotReadyReason();
+        }
     }
 
     /// <summary>Another node has sent its greeting.</summary>

@@ -59,3 +59,12 @@ internal sealed record GossipDone
 
 /// <summary>The DNS lookup has finished for one of the addresses that this node is trying to join.</summary>
 internal sealed record AddressResolved(JoinAttempt Attempt, string Address, IReadOnlyList<IPEndPoint> EndPoints, string? Problem);
+
+/// <summary>From now on, the node gives this answer to each query with this name. With null, it gives none. There is no reply.</summary>
+internal sealed record SetQueryAnswer(string Name, byte[]? Answer);
+
+/// <summary>Contacts the seeds now, including those at which a known node has failed. There is no reply.</summary>
+internal sealed record ProbeSeeds
+{
+    public static readonly ProbeSeeds Instance = new();
+}

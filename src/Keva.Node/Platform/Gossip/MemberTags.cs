@@ -105,6 +105,9 @@ internal static class MemberTags
     public static string? ClusterNameOf(IReadOnlyDictionary<string, string> tags) =>
         IsNode(tags) && TryReadCluster(Tag(tags, Cluster), out var name, out _) ? name : null;
 
+    public static ClusterId ClusterIdOf(IReadOnlyDictionary<string, string> tags) =>
+        TryReadCluster(Tag(tags, Cluster), out _, out var id) ? id : ClusterId.None;
+
     /// <summary>Where the live node gossips that announces this peer address; null if there is no such node.</summary>
     public static IPAddress? FindAddress(IEnumerable<Serf.Member> members, string host, int port)
     {

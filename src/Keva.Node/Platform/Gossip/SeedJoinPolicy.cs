@@ -19,6 +19,8 @@ internal sealed class SeedJoinPolicy(string ownAddress, Random random)
     private IReadOnlyList<string> seeds = [];
     private int attempts;
 
+    public IReadOnlyList<string> All => seeds;
+
     public void SetSeeds(IReadOnlyList<string> addresses)
     {
         seeds = [.. addresses

@@ -29,6 +29,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private readonly Dictionary<long, JoinAttempt> joins = [];
     private readonly SortedDictionary<long, StreamLink> streams = [];
     private readonly List<IActorRef> leaveRequesters = [];
+    private readonly Dictionary<string, byte[]?> queryAnswers = new(StringComparer.Ordinal);
     private SerfActorSetup setup;
     private ClusterId cluster;
     private ImmutableArray<GossipPeer> peers = [];
@@ -37,6 +38,7 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     private int malformedPeers;
     private int openSeedAttempts;
     private bool isJoining;
+    private bool isProbingSeeds;
     private bool isSeedWaitOver;
     private long seenRevision;
     private TimeSpan? armedFor;
@@ -88,6 +90,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             JoinSeeds();
         });
         Receive<JoinSeedsDue>(_ => JoinSeeds());
+        Receive<ProbeSeeds>(_ => OnProbeSeeds());
+        Receive<SetQueryAnswer>(message => queryAnswers[message.Name] = message.Answer);
+        Receive<AnswerDue>(message => Step(() => serf.Respond(Now(), message.Query, message.Answer)));
         Receive<SeedWaitOver>(_ =>
         {
             isSeedWaitOver = true;
@@ -274,6 +279,15 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
         }
     }
 
+    private void OnProbeSeeds()
+    {
+        if (!serf.IsStopped && leaveRequesters.Count == 0 && seeds.All.Count > 0 && !isProbingSeeds)
+        {
+            isProbingSeeds = true;
+            Join(new JoinAttempt(seeds.All, ignoreOldEvents: false, _ => isProbingSeeds = false));
+        }
+    }
+
     private void Join(JoinAttempt attempt)
     {
         Require(attempt.Addresses.Count > 0, "there is no address to join");
@@ -365,6 +379,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             case MemberPinged pinged:
                 setup.Statistics.RoundTripMeasured?.Invoke(pinged.Name, pinged.RoundTrip);
                 break;
+            case QueryReceived { Query: var query } when queryAnswers.GetValueOrDefault(query.Name) is { } answer:
+                Self.Tell(new AnswerDue(query, answer));
+                break;
             case QueryAcknowledged acknowledged:
                 queries.Report(acknowledged.Query, new QueryAcknowledgement(acknowledged.From));
                 break;
@@ -417,7 +434,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
 
     // A seed that has the right name refuses this node only if the ids of the clusters differ.
     private void RecordForeignSeeds(IEnumerable<JoinFailure> failures) => setup.Statistics.ForeignSeeds.Record(
-        [.. failures.Where(failure => OtherClusterOf(failure) == setup.ClusterName).Select(failure => failure.Address.ToString())], Now());
+        [.. failures.Where(failure => OtherClusterOf(failure) == setup.ClusterName)
+            .Select(failure => (failure.Address.ToString(), MemberTags.ClusterIdOf(failure.StrangerTags!)))],
+        Now());
 
     private JoinFailure Explain(JoinFailure failure) => OtherClusterOf(failure) is { } other && other != setup.ClusterName
         ? failure with { Reason = $"it is in the cluster '{other}', but this node is configured for '{setup.ClusterName}'" }
@@ -477,6 +496,8 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
     {
         public static readonly SeedWaitOver Instance = new();
     }
+
+    private sealed record AnswerDue(ReceivedQuery Query, byte[] Answer);
 
     private sealed record KeyringSaved(ReceivedQuery Query, string? Problem);
 }

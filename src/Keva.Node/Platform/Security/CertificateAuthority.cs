@@ -61,6 +61,9 @@ internal sealed class CertificateAuthority : IDisposable
             : throw certificate.Problem("it is no authority: it may not issue certificates (basic constraints)");
     }
 
+    /// <summary>Opens a result of <see cref="Create"/>.</summary>
+    public static CertificateAuthority Open(IssuedCertificate pair) => new(X509Certificate2.CreateFromPem(pair.Certificate, pair.Key));
+
     /// <summary>Issues a certificate for a node.</summary>
     /// <param name="names">
     /// The names for which the certificate is valid: first the node's name, then the host names and addresses at which users reach the

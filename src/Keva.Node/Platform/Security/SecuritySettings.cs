@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Keva.Node.Configuration.Layers;
+using Keva.Node.Service.Access;
 
 namespace Keva.Node.Security.Tls;
 
@@ -36,6 +38,11 @@ public sealed record SecuritySettings
     /// <summary>The hash of the operator's secret, which creates the first token; empty for none. Implies <see cref="Tokens"/>.</summary>
     public string BootstrapHash { get; init; } = "";
 
+    /// <summary>The tokens that a new or restored cluster gets. Each token is named after its right.</summary>
+    internal ImmutableArray<(string Right, string Hash)> FirstTokens { get; init; } = [];
+
+    internal bool RequiresTokens => Tokens || BootstrapHash.Length > 0 || !FirstTokens.IsEmpty;
+
     /// <summary>Whether the node accepts and opens plain connections, TLS connections, or both.</summary>
     internal TlsMode Mode => Certificate.Length == 0 ? TlsMode.Off : Transition;
 
@@ -46,6 +53,7 @@ public sealed record SecuritySettings
         Ca = section.Text("ca"),
         Tokens = section.Switch("tokens"),
         BootstrapHash = section.Sha256("bootstrap-hash"),
+        FirstTokens = section.NamedHashes("first-tokens", required: "admin", "backup", "metrics", "operate"),
         Transition = section.Choice("transition", ("none", TlsMode.Required), ("accept", TlsMode.Accept), ("send", TlsMode.Send)),
     };
 

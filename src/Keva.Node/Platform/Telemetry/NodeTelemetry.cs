@@ -65,6 +65,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     private volatile Func<IReadOnlyList<SpaceMeasurements>> spaces = static () => [];
     private volatile Func<Layout?> layout = static () => null;
     private volatile Func<BackupStatusModel>? backup;
+    private volatile Func<Finding?>? desiredState;
+    private volatile Func<string?>? formerCluster;
     private volatile Func<QueueMeasurements> queues = static () => QueueMeasurements.None;
     private volatile Func<IReadOnlyList<LimitUse>> limits = static () => [];
     private volatile Func<IReadOnlyList<AccessToken>> usedTokens = static () => [];
@@ -198,6 +200,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>Adds a warning and metrics about scheduled backups.</summary>
     public void Observe(Func<BackupStatusModel> source) => backup = source;
 
+    /// <summary>Adds the warnings about the desired state, and about the backups of a former cluster.</summary>
+    public void Observe(Func<Finding?> difference, Func<string?> former) => (desiredState, formerCluster) = (difference, former);
+
     /// <summary>Adds metrics about job queues.</summary>
     public void Observe(Func<QueueMeasurements> source) => queues = source;
 
@@ -302,6 +307,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new IsolationRule(),
         new BrokenLinkRule(traffic),
         new OtherClusterRule(),
+        new DesiredStateRule(),
+        new FormerBackupsRule(),
         new OpenNodeRule(),
         new AnonymousRightsRule(),
         new CertificateExpiryRule(),
@@ -353,6 +360,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
             PollLargestFolder = largestFolder,
             LargestWrite = largestWrite,
             Backup = Backup,
+            DesiredState = desiredState?.Invoke(),
+            FormerCluster = formerCluster?.Invoke(),
         };
     }
 }

@@ -47,7 +47,7 @@ internal static class ClusterChoice
         };
     }
 
-    private static bool MayHaveKeys(IBackupDisk disk, ClusterFiles cluster) =>
+    public static bool MayHaveKeys(IBackupDisk disk, ClusterFiles cluster) =>
         cluster.Backups.Count == 0
         || cluster.Backups.Any(backup => backup.HasKeys || !backup.IsComplete)
         || cluster.Backups.DistinctBy(backup => backup.Description.Chain?.Id, StringComparer.Ordinal)

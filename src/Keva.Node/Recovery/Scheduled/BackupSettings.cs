@@ -15,10 +15,14 @@ internal sealed record BackupSettings(string Directory, TimeSpan Interval, int K
     /// <summary>The prefixes that change files leave out.</summary>
     public ImmutableArray<string> ChangesWithout { get; init; } = [];
 
+    /// <summary>A further directory that a recovery reads; empty for none.</summary>
+    public string CopyDirectory { get; init; } = "";
+
     /// <param name="evictable">The setting <c>store.evict-prefixes</c>.</param>
     public static BackupSettings Bind(SettingsSection section, ImmutableArray<string> evictable) =>
         new(section.Text("directory"), section.Duration("interval", "1s", "720h"), (int)section.Count("keep", 1, 10_000))
         {
+            CopyDirectory = section.Text("copy-directory"),
             Changes = section.Switch("changes"),
             ChangesMaxBytes = section.ByteSize("changes-max-bytes", "1MiB", "65536GiB"),
             ChangesWithout = section.Prefixes("changes-without") switch

@@ -18,7 +18,7 @@ internal sealed class AccessControl : IAsyncDisposable
     {
         Logger = logger;
         State = new AccessFiles(directory, logger);
-        Registry = new TokenRegistry(store, State, TimeProvider.System, isClosed: settings.Tokens || settings.BootstrapHash.Length > 0)
+        Registry = new TokenRegistry(store, State, TimeProvider.System, isClosed: settings.RequiresTokens)
         {
             BootstrapHash = settings.BootstrapHash,
         };

@@ -4,6 +4,7 @@ using Keva.Node.Group.Events;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Placement.Moves;
 using Keva.Node.Placement.Replicas;
+using Keva.Node.Placement.Stops;
 using Keva.Node.Platform.Gossip;
 using Keva.Node.Recovery.Backups;
 using Keva.Node.Recovery.Changes;
@@ -62,6 +63,7 @@ internal sealed class OperatorServices
         };
         Changes = new ChangeSource(setup.Feeds, groups, Directory, Views, actors, clock);
         Followers = new FollowerRegistry(groups.Main, clock);
+        Stops = new StopPermits(groups.Main, Views, setup.Readiness, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
         Versions = new VersionRuleService(groups.Main, Directory, () => barrier.WaitAsync());
@@ -77,6 +79,11 @@ internal sealed class OperatorServices
     public ChangeSource Changes { get; }
 
     public FollowerRegistry Followers { get; }
+
+    public StopPermits Stops { get; }
+
+    /// <summary>Group 0, past the rules and the router.</summary>
+    public IKeyValueStore Main => groups.Main;
 
     public ClusterUpgrade Upgrade { get; }
 

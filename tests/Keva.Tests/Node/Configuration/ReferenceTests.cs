@@ -50,6 +50,8 @@ public sealed class ReferenceTests
                 $"{section.Key}.{KebabCase(property.Name)}")
             .Append("cluster.name")
             .Append("membership.founders")
+            .Append("membership.desired-state")
+            .Append("security.first-tokens")
             .Append("store.quotas");
         Assert.Equal(properties.Order(StringComparer.Ordinal), Defaults().Keys.Order(StringComparer.Ordinal));
     }
@@ -145,8 +147,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 27 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 4 paths, 5 lists.
-        Assert.Equal(Defaults().Count - 27, checkedRanges);
+        // The 30 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 6 paths, 6 lists.
+        Assert.Equal(Defaults().Count - 30, checkedRanges);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Keva.Api;
 using Keva.Node.Access;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -56,11 +57,21 @@ internal sealed class AccessGuard(
 
     private readonly Services noRights = services.For(Nobody);
 
+    /// <inheritdoc cref="ClusterViewHolder.IsBlank"/>
+    public Func<bool> IsBlank { get; init; } = static () => false;
+
+    private KevaFailure NoData => new(KevaError.NotReady, $"This node has no data, so it knows no token: {services.View.NotReadyReason}")
+    {
+        Reason = ErrorReasons.NoData,
+    };
+
     /// <summary>
     /// Whether the node knows enough to decide about the request at once. If not, the caller must first call <see cref="WaitAsync"/>.
     /// </summary>
     public bool CanDecide(HttpExchange exchange, RouteAccess access) =>
-        registry.IsKnown || (IsLocalRequest(exchange, access) && !DependsOnAnonymousRights(exchange, access));
+        registry.IsKnown
+        || IsSupervisor(exchange, access)
+        || (IsLocalRequest(exchange, access) && !DependsOnAnonymousRights(exchange, access));
 
     /// <summary>
     /// Waits until a node that has just started knows the cluster's tokens. Returns null if the request may proceed, and an error
@@ -100,7 +111,7 @@ internal sealed class AccessGuard(
     public KevaFailure? Admit(HttpExchange exchange, RouteAccess access)
     {
         var tokens = registry.Current;
-        if (access == RouteAccess.Anyone || (!tokens.AreRequired && access != RouteAccess.Founders))
+        if (access == RouteAccess.Anyone || IsSupervisor(exchange, access) || (!tokens.AreRequired && access != RouteAccess.Founders))
         {
             exchange.SetCaller(tokens.AreRequired ? null : tokens.Anonymous, tokens.AreRequired ? noRights : services);
             return null;
@@ -139,7 +150,7 @@ internal sealed class AccessGuard(
                 // confirmed this node's list of tokens.
                 if (!tokens.AreConfirmed)
                 {
-                    return TokensUnknown;
+                    return services.View.ClusterId is null || IsBlank() ? NoData : TokensUnknown;
                 }
 
                 var refusal = tokens.AwaitFirstToken ? NoTokenYet : WrongToken;
@@ -154,6 +165,9 @@ internal sealed class AccessGuard(
         exchange.SetCaller(token, services.For(token), secret);
         return Authorize(exchange, token, access);
     }
+
+    private bool IsSupervisor(HttpExchange exchange, RouteAccess access) => access == RouteAccess.Supervisors
+        && TokenSecret.TryRead(exchange.RequestHeaders.Authorization.ToString(), out var secret) && memory.IsBootstrapSecret(secret);
 
     private KevaFailure? AdmitAnonymous(HttpExchange exchange, RouteAccess access, Tokens tokens)
     {
@@ -236,7 +250,7 @@ internal sealed class AccessGuard(
             RouteAccess.Backups => rights.MayBackUp ? null : MissingRight.Named(token, "backup"),
             RouteAccess.Tokens => null,
             RouteAccess.Observers => rights.MayObserve ? null : MissingRight.ToObserve(token, services.View),
-            RouteAccess.Operators => rights.MayOperate ? null : MissingRight.Named(token, "operate"),
+            RouteAccess.Operators or RouteAccess.Supervisors => rights.MayOperate ? null : MissingRight.Named(token, "operate"),
             _ => rights.IsAdmin ? null : MissingRight.Named(token, "admin"),
         };
     }

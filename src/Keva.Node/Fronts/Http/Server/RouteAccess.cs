@@ -40,4 +40,7 @@ public enum RouteAccess
 
     /// <summary>Every valid token, whatever its rights.</summary>
     Tokens,
+
+    /// <summary>The same tokens as <see cref="Operators"/>, and the bootstrap secret, which the node's supervisor can read.</summary>
+    Supervisors,
 }

@@ -8,6 +8,7 @@ using Keva.Node.Platform.Memory;
 using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Telemetry.Measuring;
 using Keva.Node.Platform.Usage;
+using Keva.Node.Telemetry.Warnings;
 using Keva.Raft.Messages;
 using Keva.Store.Layouts;
 
@@ -45,6 +46,12 @@ internal sealed record NodeMeasurements(
 
     /// <summary>The seeds that are in another cluster with this cluster's name.</summary>
     public IReadOnlyList<string> ForeignSeeds { get; init; } = [];
+
+    /// <summary>Why the desired state is not reached; null if it is.</summary>
+    public Finding? DesiredState { get; init; }
+
+    /// <summary>If this process has founded its cluster: another cluster with keys in the backup directory.</summary>
+    public string? FormerCluster { get; init; }
 
     /// <summary>The leader's current time, which decides when keys expire; null if the node does not know it.</summary>
     public DateTimeOffset? LogTime { get; init; }

@@ -34,6 +34,7 @@ public sealed class RouteAccessTests(GuardedNode node) : IClassFixture<GuardedNo
         ["/v1/cluster/remove"] = Operators,
         ["/v1/cluster/transfer"] = Operators,
         ["/v1/cluster/step-down"] = Operators,
+        ["/v1/cluster/stop-permit"] = Operators,
         ["/v1/cluster/upgrade"] = Operators,
         ["/v1/replicas"] = Admins,
         ["/v1/dashboard"] = Observers,

@@ -1,0 +1,141 @@
+using System.Globalization;
+using System.Text.Json;
+using Keva.Cli.Commands.Backups;
+using Keva.Cli.Commands.Cluster;
+using Keva.Journal.Storage;
+using Keva.Node.Configuration;
+using Keva.Node.Copies;
+using Keva.Node.Hosting;
+using Keva.Node.Offline;
+using Keva.Node.Recovery.Moments;
+using Keva.Node.Recovery.Repairs.Offline;
+using Keva.Node.Recovery.Unattended;
+
+namespace Keva.Cli.Hosting;
+
+/// <summary>
+/// Takes the recovery step of a real node. The step is a file in the working directory until it is done. So if the process ends meanwhile,
+/// the next start repeats the step, and no node runs on a half-changed directory.
+/// </summary>
+internal sealed class RecoveryDirectory(NodeSettings settings) : IRecoveryDirectory
+{
+    private const string StepName = "recovery-step";
+
+    private readonly string path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings.WorkingDirectory));
+
+    private string StepFile => Path.Combine(path, StepName);
+
+    private string ScratchFile => Path.Combine(path, "recovery-scratch");
+
+    /// <summary>Returns false if the node must not start.</summary>
+    /// <param name="step">Null to look for an unfinished step.</param>
+    public async Task<bool> TryPrepareAsync(RecoveryStep? step)
+    {
+        try
+        {
+            if (step is not null)
+            {
+                AtomicFile.Write(StepFile, JsonSerializer.SerializeToUtf8Bytes(step, RecoveryJson.Default.RecoveryStep));
+            }
+
+            if (File.Exists(StepFile))
+            {
+                await TakeAsync(JsonSerializer.Deserialize(await File.ReadAllBytesAsync(StepFile), RecoveryJson.Default.RecoveryStep)
+                    ?? throw new JsonException("the file has no step"));
+            }
+
+            return true;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or JsonException)
+        {
+            Terminal.Error($"the recovery in {path} has failed, and the next start tries again: {exception.Message}");
+            return false;
+        }
+    }
+
+    public IStoppedDirectory Open() => StoppedDirectory.Open(path);
+
+    public Stream CreateScratchFile() => new FileStream(
+        ScratchFile, FileMode.Create, FileAccess.ReadWrite, FileShare.Delete, 4096, FileOptions.DeleteOnClose);
+
+    public Task KeepBackupAsync(StoppedNode node) => SurvivorSteps.BackUpAsync(node);
+
+    public async Task ReplaceAsync(ClusterRestore? restore)
+    {
+        var restored = path + ".restoring";
+        if (Directory.Exists(restored))
+        {
+            Directory.Delete(restored, recursive: true);
+        }
+
+        await (restore?.RunAsync(restored, progress: null, CancellationToken.None) ?? Task.CompletedTask);
+        File.Delete(ScratchFile);
+        bool hasData;
+        using (var held = Open())
+        {
+            hasData = held.Identity.IsFormed;
+        }
+
+        var aside = string.Create(CultureInfo.InvariantCulture, $"{path}.before-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss'Z'}");
+        Directory.Move(path, aside);
+        if (restore is not null)
+        {
+            Directory.Move(restored, path);
+        }
+
+        DirectorySync.Flush(Path.GetDirectoryName(path)!);
+        if (hasData)
+        {
+            File.Delete(Path.Combine(aside, StepName));
+            Terminal.Error($"the node's former directory is now {aside}");
+        }
+        else
+        {
+            Directory.Delete(aside, recursive: true);
+        }
+    }
+
+    private async Task TakeAsync(RecoveryStep step)
+    {
+        var backups = ReconcilerHost.OpenBackups(settings, long.MaxValue);
+        var run = new RecoveryRun(this, backups, settings.Identity, settings.Clustering.CommandVersion, RandomId.Next, TimeProvider.System);
+        try
+        {
+            if (await run.TakeAsync(step) is { } restored)
+            {
+                Report(restored);
+            }
+        }
+        catch (IOException) when (step.Action == RecoveryAction.Restore)
+        {
+            // The directory is unchanged. The nodes decide anew, so that the operator can choose another source.
+            ForgetStep();
+            throw;
+        }
+
+        ForgetStep();
+    }
+
+    private static void Report(BackupDescription restored)
+    {
+        Terminal.Error($"restored {new Moment(restored.Revision, restored.TakenAt)} of the cluster {restored.ClusterId}");
+        foreach (var prefix in restored.Without ?? [])
+        {
+            Terminal.Error($"warning: the backups lack {BackupGaps.DescribeLeftOut(prefix)}");
+        }
+
+        foreach (var command in SpreadAdvice.CommandsFor(restored))
+        {
+            Terminal.Error($"warning: the keys are no longer spread. When all nodes have joined, run: {command}");
+        }
+    }
+
+    private void ForgetStep()
+    {
+        if (File.Exists(StepFile))
+        {
+            File.Delete(StepFile);
+            DirectorySync.Flush(path);
+        }
+    }
+}

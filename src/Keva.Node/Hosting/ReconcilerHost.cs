@@ -1,0 +1,70 @@
+using Akka.Hosting;
+using Keva.Journal.Directories;
+using Keva.Node.Configuration;
+using Keva.Node.Configuration.Layers;
+using Keva.Node.Recovery.Backups;
+using Keva.Node.Recovery.Unattended;
+using Keva.Node.Remoting;
+using Keva.Node.Service.Operations;
+using Keva.Node.Service.Reconciling;
+
+namespace Keva.Node.Hosting;
+
+/// <summary>Runs the <see cref="Reconciler"/> on a node's real files.</summary>
+internal sealed class ReconcilerHost(NodeSettings settings, long maxDataBytes) : IDisposable
+{
+    private readonly BackupSurvey backups = OpenBackups(settings, maxDataBytes);
+    private readonly CancellationTokenSource stopping = new();
+
+    /// <summary>Whether the node belonged to no cluster at its start.</summary>
+    public required bool IsNew { get; init; }
+
+    /// <inheritdoc cref="ReconcilerSetup.Restart"/>
+    public required Action<RecoveryStep>? Restart { get; init; }
+
+    public static BackupSurvey OpenBackups(NodeSettings settings, long maxDataBytes)
+    {
+        string[] paths = settings.Backup is { } backup ? [backup.Directory, backup.CopyDirectory] : [];
+        return new BackupSurvey([.. paths.Where(path => path.Length > 0).Select(path => new BackupDisk(path))], maxDataBytes);
+    }
+
+    public void Start(OperatorServices operations, IReadOnlyActorRegistry actors, NodeResources opened, Action<Exception> onFailure)
+    {
+        var (ports, stop) = (opened.Ports, stopping.Token);
+        var foreign = opened.Telemetry.Statistics.Gossip.ForeignSeeds;
+        var reconciler = new Reconciler(new ReconcilerSetup(operations, actors, ports.Identities, foreign, ports.Clock, ports.Logger)
+        {
+            Membership = settings.Membership,
+            Security = settings.Security,
+            ReadDesiredState = () => ConfigurationFile.Read(settings.Membership.DesiredStateFile),
+            SurveyBackups = lost => SurveyAsync(lost, stop),
+            Restart = settings.Journal.Plugin == JournalKind.Keva ? Restart : null,
+        });
+        var former = IsNew && settings.Membership.DesiredStateFile is "" ? SurveyAsync(lost: null, stop) : null;
+        opened.Telemetry.Observe(() => reconciler.Finding, FindFormerCluster);
+        _ = Task.Run(RunAsync, CancellationToken.None);
+
+        string? FindFormerCluster() =>
+            former is { IsCompletedSuccessfully: true } && ports.Identities.Current is { FirstConfiguration.IsEmpty: false } founder
+                ? former.Result.Saved.FirstOrDefault(saved => saved.Id != new ClusterId(founder.Cluster).ToString())?.Id
+                : null;
+
+        async Task RunAsync()
+        {
+            try
+            {
+                await reconciler.RunAsync(stop);
+            }
+            catch (Exception exception) when (!stop.IsCancellationRequested)
+            {
+                onFailure(exception);
+            }
+        }
+    }
+
+    /// <summary>Does not wait, because a directory may hang. May be called several times.</summary>
+    public void Dispose() => stopping.Cancel();
+
+    private Task<BackupFindings> SurveyAsync(string? lost, CancellationToken stop) =>
+        Task.Factory.StartNew(() => backups.RunAsync(lost, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+}

@@ -1,0 +1,38 @@
+using Keva.Api;
+using Keva.Node.Gateway;
+using Keva.Node.Health;
+using Keva.Raft.Messages;
+using Keva.Store.Commands;
+
+namespace Keva.Node.Placement.Stops;
+
+/// <summary>The records about stops in group 0.</summary>
+/// <param name="Holder">The member that has the permit; null if none has.</param>
+/// <param name="Revision">The revision of the permit; 0 if there is none.</param>
+/// <param name="Terminating">The members whose supervisors wait to stop them.</param>
+internal sealed record StopRecords(string? Holder, long Revision, IReadOnlyList<string> Terminating);
+
+/// <summary>Decides whether a node may stop.</summary>
+internal static class StopRules
+{
+    /// <summary>Returns null if the node may take the permit.</summary>
+    public static StopPermitModel? FindObstacle(ClusterView view, StopRecords records)
+    {
+        // A member that has gone back to release 1.1 does not return its permit.
+        if (view.Members.FirstOrDefault(member => member.Name == records.Holder && member.Id != view.Self) is { } holder
+            && holder is not { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors })
+        {
+            return new StopPermitModel(Granted: false, $"{holder.Name} is restarting", holder.Name);
+        }
+
+        var health = view.EvaluateAll();
+        var advice = new HealthAdvice(health);
+        return health.MayStop.Any(member => member.Id == view.Self)
+            ? null
+            : new StopPermitModel(Granted: false, $"the cluster needs {view.SelfName}: {advice.Problems.FirstOrDefault(advice.Summary)}");
+    }
+
+    /// <summary>Whether every running member waits to stop. Nobody would then make room for the others.</summary>
+    public static bool IsShutdown(ClusterView view, StopRecords records) => !view.Leader.IsNone && view.Health.Members.All(member =>
+        member.Standing == MemberStanding.Silent || records.Terminating.Contains(member.Name, StringComparer.Ordinal));
+}

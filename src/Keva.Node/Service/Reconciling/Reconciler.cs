@@ -1,0 +1,172 @@
+using Akka.Actor;
+using Keva.Node.Configuration;
+using Keva.Node.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Gossip;
+using Keva.Node.Membership;
+using Keva.Node.Placement.Removals;
+using Keva.Node.Placement.Stops;
+using Keva.Node.Recovery.Unattended;
+using Keva.Node.Telemetry.Warnings;
+using Keva.Store.Rounds;
+
+namespace Keva.Node.Service.Reconciling;
+
+/// <summary>
+/// Does what an operator would otherwise do by hand: it removes surplus members, recovers a lost cluster, registers the first tokens, and
+/// returns the stop permit after a restart. Each pass looks only at the present state, so any node can continue another node's work.
+/// </summary>
+internal sealed class Reconciler(ReconcilerSetup setup)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    // Longer than an election.
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(5);
+
+    // A restart, or a desired state that arrives late, needs no warning.
+    private static readonly TimeSpan ScalingPatience = TimeSpan.FromMinutes(2);
+
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly ClusterViewHolder views = setup.Operations.Views;
+    private readonly StopPermits stops = setup.Operations.Stops;
+    private readonly ClusterCompletion completion = new(setup);
+    private readonly LossWatch losses = new(setup.Operations.Views, setup.Actors, setup.ForeignSeeds, setup.SurveyBackups, setup.Clock);
+
+    // Null if the node has no desired state.
+    private readonly NumberedNames? names = setup.Membership.DesiredStateFile is "" ? null : NumberedNames.Of(setup.Membership.Founders);
+
+    private long ledAt = setup.Clock.GetTimestamp();
+    private long scaledAt = setup.Clock.GetTimestamp();
+    private bool hasReturnedPermit;
+
+    /// <summary>Why the desired state is not reached; null if it is.</summary>
+    public Finding? Finding { get; private set; }
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            var isLoaded = setup.Actors.TryGet<SerfActor>(out _) && (views.Statistics is not null || !setup.Identities.Current.IsFormed);
+            if (isLoaded && await ReconcileAsync() is { } step && !stop.IsCancellationRequested)
+            {
+                ReconcilerLog.StepChosen(setup.Logger, step);
+                setup.Restart!(step);
+                return;
+            }
+
+            await Task.Delay(Interval, setup.Clock, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+    }
+
+    private async Task<RecoveryStep?> ReconcileAsync()
+    {
+        hasReturnedPermit = hasReturnedPermit || await stops.ReturnFormerAsync();
+        var (desired, mistake) = ReadDesiredState();
+        var view = views.Current;
+        stops.IsSurplus = names?.IsSurplus(view.SelfName, desired.Members) == true;
+        var expected = names?.Take(Math.Max(desired.Members, setup.Membership.Founders.Length)) ?? [];
+        if (!view.Leader.IsNone)
+        {
+            ledAt = setup.Clock.GetTimestamp();
+            losses.Withdraw();
+            var leads = view.Leader == view.Self && view.IsReady;
+            scaledAt = leads ? scaledAt : ledAt;
+            var finding = leads ? await LeadAsync(desired, expected) : null;
+            Finding = mistake ?? finding;
+            return null;
+        }
+
+        if (mistake is not null)
+        {
+            losses.Withdraw();
+            Hold(mistake, mistake.Text);
+            return null;
+        }
+
+        var isOverdue = !setup.Identities.Current.IsFormed || setup.Clock.GetElapsedTime(ledAt) >= LeaderTimeout;
+        return isOverdue && setup.Restart is not null && (names is not null || views.IsBlank)
+            ? await losses.FollowSuccessorAsync(desired.Lost) ?? await ConferAsync(desired, expected)
+            : null;
+    }
+
+    private (DesiredState State, Finding? Mistake) ReadDesiredState()
+    {
+        var file = setup.Membership.DesiredStateFile;
+        try
+        {
+            return (names is null ? DesiredState.None : DesiredState.Parse(file, setup.ReadDesiredState()), null);
+        }
+        catch (Exception exception) when (exception is IOException or FormatException)
+        {
+            return (DesiredState.None, new Finding($"The desired state cannot be read: {exception.Message}.", $"Correct {file}."));
+        }
+    }
+
+    private async Task<RecoveryStep?> ConferAsync(DesiredState desired, string[] expected)
+    {
+        if (names is null)
+        {
+            return null;
+        }
+
+        // The order that has made this cluster stays in the file, and says nothing about a later loss.
+        var isFulfilled = desired.Lost is { } lost && SuccessorId.Follows(views.Current.ClusterId, lost);
+        var step = await losses.ConferAsync(isFulfilled ? new DesiredState { Members = desired.Members } : desired, expected);
+        Hold(losses.Reason is { } reason ? new Finding($"This node waits: {reason}.", "Keep all data and backups.") : null, losses.Reason);
+        return step;
+    }
+
+    private void Hold(Finding? finding, string? reason)
+    {
+        // The node logs only the first text of a warning by itself.
+        if (Finding is not null && finding is not null && finding.Text != Finding.Text)
+        {
+            ReconcilerLog.Waiting(setup.Logger, finding.Text);
+        }
+
+        Finding = finding;
+        if (setup.Actors.TryGet<MembershipActor>(out var membership))
+        {
+            membership.Tell(new HoldFormation(reason), ActorRefs.NoSender);
+        }
+    }
+
+    private async Task<Finding?> LeadAsync(DesiredState desired, string[] expected)
+    {
+        if (await completion.ContinueAsync(desired.Lost, expected) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        var difference = names is null ? null : await ScaleAsync(new Scaling(views.Current, names, desired.Members), desired.Members);
+        return desired.Lost != views.Current.ClusterId ? difference : new Finding(
+            "The desired state calls this cluster lost, but the cluster has a majority. Nothing was done.",
+            "Remove recover or abandon from the desired state. Otherwise the nodes act on it after the next loss.");
+    }
+
+    private async Task<Finding?> ScaleAsync(Scaling scaling, int wanted)
+    {
+        KevaFailure? refusal = null;
+        var records = scaling.HasSurplus ? await stops.ReadAsync(ReadConsistency.Stale) : null;
+        foreach (var removal in records is null ? [] : scaling.FindRemovals(records.Terminating))
+        {
+            var ended = await setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(removal, RemovalTimeout, setup.Clock);
+            if (ended is { Failure: null })
+            {
+                ReconcilerLog.Removed(setup.Logger, removal.Name, wanted);
+            }
+
+            // Only a member that cannot go lets the next one have its turn.
+            if ((refusal = ended?.Failure) is not { Error: KevaError.QuorumAtRisk })
+            {
+                break;
+            }
+        }
+
+        var difference = scaling.FindDifference(refusal);
+        scaledAt = difference is null ? setup.Clock.GetTimestamp() : scaledAt;
+        return setup.Clock.GetElapsedTime(scaledAt) >= ScalingPatience ? difference : null;
+    }
+}

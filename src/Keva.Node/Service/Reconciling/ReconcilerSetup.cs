@@ -1,0 +1,33 @@
+using Akka.Hosting;
+using Keva.Node.Contracts;
+using Keva.Node.Hosting;
+using Keva.Node.Membership;
+using Keva.Node.Recovery.Unattended;
+using Keva.Node.Security.Tls;
+using Keva.Node.Service.Operations;
+using Microsoft.Extensions.Logging;
+
+namespace Keva.Node.Service.Reconciling;
+
+/// <summary>What the <see cref="Reconciler"/> needs from a running node.</summary>
+internal sealed record ReconcilerSetup(
+    OperatorServices Operations,
+    IReadOnlyActorRegistry Actors,
+    IIdentityStore Identities,
+    ForeignSeeds ForeignSeeds,
+    TimeProvider Clock,
+    ILogger Logger)
+{
+    public required MembershipSettings Membership { get; init; }
+
+    public required SecuritySettings Security { get; init; }
+
+    /// <summary>Reads the file with the desired state.</summary>
+    public required Func<byte[]> ReadDesiredState { get; init; }
+
+    /// <inheritdoc cref="BackupSurvey.RunAsync"/>
+    public required Func<string?, Task<BackupFindings>> SurveyBackups { get; init; }
+
+    /// <summary>Stops the node, takes the step, and starts the node again. Null if the node's host cannot do that.</summary>
+    public Action<RecoveryStep>? Restart { get; init; }
+}

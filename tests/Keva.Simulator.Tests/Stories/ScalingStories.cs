@@ -1,0 +1,79 @@
+using Keva.Simulator.Tests.Scripting;
+
+namespace Keva.Simulator.Tests.Stories;
+
+public sealed class ScalingStories
+{
+    [Theory]
+    [InlineData(0)]
+    [InlineData(90)]
+    public void Spread_keys_are_served_from_three_pods_to_five_and_back(int secondsLate) => StatefulSet.Run(3, set =>
+    {
+        ScaleWhileWriting(set, 5, secondsLate);
+        set.First.Spread("k/", parts: 4);
+        set.First.WaitForWholeSpaces();
+
+        ScaleWhileWriting(set, 3, secondsLate);
+
+        set.First.WaitForWholeSpaces();
+    });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(90)]
+    public void Three_pods_shrink_to_one_and_grow_again_with_their_old_volumes(int secondsLate) => StatefulSet.Run(3, set =>
+    {
+        ScaleWhileWriting(set, 1, secondsLate);
+        ScaleWhileWriting(set, 3, secondsLate);
+    });
+
+    [Fact]
+    public void A_desired_state_alone_removes_no_running_member() => StatefulSet.Run(5, set =>
+    {
+        set.Desire(3);
+
+        set.WaitForWarning("also has n4 and n5");
+
+        Assert.Equal(5, set.First.View.Health.Serving);
+    });
+
+    [Fact]
+    public void Scaling_past_the_desired_state_names_the_remedy() => StatefulSet.Run(5, set =>
+    {
+        set.Scale(3);
+        set.Cluster.WaitUntil("two pods have stopped", () => set.Cluster.Running.Length == 3);
+
+        set.WaitForWarning("replicaCount");
+
+        Assert.Equal(5, set.First.View.Members.Count);
+        set.Desire(3);
+        set.WaitUntilWhole();
+    });
+
+    [Fact]
+    public void A_desired_state_with_a_mistake_changes_nothing() => StatefulSet.Run(5, set =>
+    {
+        set.Desire(3, "member = 3");
+        set.Scale(4);
+
+        set.WaitForWarning("desired.toml:2");
+        set.Cluster.Wait(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(5, set.First.View.Members.Count);
+    });
+
+    private static void ScaleWhileWriting(StatefulSet set, int replicas, int secondsLate)
+    {
+        set.Scale(replicas);
+        set.Cluster.Simulated.After(TimeSpan.FromSeconds(secondsLate), () => set.Desire(replicas));
+        for (var second = 0; second < secondsLate + 20; second++)
+        {
+            var began = set.Cluster.Now;
+            set.First.SetWhenServed($"k/{second}", "1");
+            Assert.InRange((set.Cluster.Now - began).TotalSeconds, 0, 3);
+            set.Cluster.Wait(TimeSpan.FromSeconds(1));
+        }
+
+        set.WaitUntilWhole();
+    }
+}

@@ -1,0 +1,111 @@
+using Keva.Api;
+using Keva.Node.Placement.Stops;
+using Keva.Simulator.Tests.Scripting;
+
+namespace Keva.Simulator.Tests.Stories;
+
+public sealed class StopStories
+{
+    [Theory]
+    [InlineData("cluster.command-version=latest")]
+    [InlineData(Story.NotUpgraded)]
+    public void Of_three_restarts_at_once_only_one_gets_the_permit(string version) => Story.Run(new() { Settings = [version] }, cluster =>
+    {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
+        var before = cluster.Leader.View.CommandVersion;
+        List<StopPermitModel> permits = [];
+
+        cluster.Do(() => Array.ForEach(
+            cluster.Nodes, node => node.Process.TryOperate(operations => operations.Stops.AskAsync(isTerminating: false), permits.Add)));
+
+        cluster.WaitUntil("all have answered", () => permits.Count == 3);
+        Assert.Single(permits, permit => permit.Granted);
+        Assert.Equal(before, cluster.Leader.View.CommandVersion);
+    });
+
+    [Fact]
+    public void A_permit_survives_an_election_and_expires() => Story.Run(new ClusterShape(Nodes: 5), cluster =>
+    {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 2));
+        var holder = cluster.Follower;
+        Assert.True(Ask(holder).Granted);
+
+        cluster.CrashAndDetect(cluster.Leader);
+        var other = cluster.AllBut(holder)[0];
+        Assert.Equal(holder.Name, Ask(other).Holder);
+
+        cluster.Wait(StopPermits.Lifetime);
+        Assert.True(Ask(other).Granted);
+    });
+
+    [Fact]
+    public void A_restart_gets_none_of_the_exceptions_of_a_termination() => Story.Run(new ClusterShape(Nodes: 2), cluster =>
+    {
+        Assert.False(Ask(cluster.Follower).Granted);
+        Assert.True(Ask(cluster.Follower, isTerminating: true).Granted);
+    });
+
+    [Fact]
+    public void A_node_that_a_space_needs_gets_no_permit() => Story.Run(new ClusterShape(Nodes: 5), cluster =>
+    {
+        cluster.Leader.CreateSpace("s/");
+        cluster.Leader.WaitForWholeSpaces();
+        var replicas = cluster.ReplicasOf("s/");
+
+        cluster.CrashAndDetect(replicas[0]);
+
+        Assert.False(Ask(replicas[1]).Granted);
+    });
+
+    [Fact]
+    public void Pods_that_are_deleted_together_stop_in_turn() => StatefulSet.Run(3, set =>
+    {
+        var began = set.Cluster.Now;
+
+        Array.ForEach(set.Pods[..2], pod => pod.Terminate());
+
+        set.Cluster.WaitUntil("both have stopped", () =>
+        {
+            Assert.InRange(set.Cluster.Running.Count(node => node.Process is { Views.WasReady: true, IsStopping: false }), 2, 3);
+            return !set.Pods.Any(pod => pod.IsTerminating);
+        });
+        Assert.True(set.Cluster.Now - began < StopPermits.Lifetime / 2, "the first pod has not returned its permit");
+    });
+
+    [Fact]
+    public void A_pod_waits_while_another_one_is_down() => StatefulSet.Run(3, set =>
+    {
+        set.Pods[0].IsWanted = false;
+        set.Cluster.CrashAndDetect(set.First);
+
+        set.Pods[2].Terminate();
+        set.Cluster.Wait(TimeSpan.FromSeconds(90));
+        Assert.True(set.Pods[2].IsTerminating);
+        set.Pods[1].Node.Set("a", "1");
+
+        set.Pods[0].IsWanted = true;
+        set.WaitUntilWhole();
+    });
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void All_pods_stop_soon_if_all_are_deleted_and_none_is_removed(int replicas) => StatefulSet.Run(replicas, set =>
+    {
+        set.First.SetWhenServed("a", "1");
+        var began = set.Cluster.Now;
+
+        set.Desire(0);
+        set.Scale(0);
+        set.WaitUntilWhole();
+
+        Assert.InRange((set.Cluster.Now - began).TotalSeconds, 0, 40);
+        Assert.Equal(replicas, set.Cluster.Simulated.Rules.Raft.Configurations.Committed!.Members.Length);
+        set.Scale(6);
+        set.WaitUntilWhole();
+        Assert.All(set.Pods, pod => Assert.Equal("1", pod.Node.GetWhenServed("a")));
+    });
+
+    private static StopPermitModel Ask(ScriptedNode node, bool isTerminating = false) =>
+        node.Call("a permit", services => services.Operations.Stops.AskAsync(isTerminating));
+}

@@ -1,0 +1,63 @@
+using Keva.Node.Configuration;
+using Keva.Node.Recovery.Unattended;
+
+namespace Keva.Tests.Node.Recovery;
+
+public sealed class LossJudgeTests
+{
+    private const string Lost = "00000000000000aa";
+    private const string Other = "00000000000000bb";
+
+    private static readonly DesiredState Order = new() { Members = 3, Lost = Lost };
+    private static readonly LossReport Empty = new("1", Order, []);
+    private static readonly LossReport Saver = Empty with { Saved = [new(Lost, At: 100)], Offer = new(7, new(2, 10), Fits: true) };
+
+    internal static LossReport LargestReport { get; } = new(
+        Lost, Order with { Source = new string('n', 64) }, [.. Enumerable.Repeat(new SavedCluster(Lost, uint.MaxValue), 4)])
+    {
+        Log = new(Lost, new(long.MaxValue, long.MaxValue), HasMajority: false),
+        Offer = new(long.MaxValue, new(long.MaxValue, long.MaxValue), Fits: false),
+        Vote = new string('n', 64),
+    };
+
+    [Fact]
+    public void The_largest_report_fits_into_an_answer() => Assert.InRange(LargestReport.Encode().Length, 0, LossReport.MaxBytes);
+
+    [Theory]
+    [InlineData(2, 9, "n1")]
+    [InlineData(1, 99, "n1")]
+    [InlineData(2, 10, "n2")]
+    [InlineData(3, 1, "n2")]
+    public void A_backup_wins_only_if_it_is_newer_than_the_survivor(long term, long index, string winner) =>
+        Assert.Equal(winner, Judge(Saver, Empty with { Log = new(Lost, new(term, index), HasMajority: false) }, Empty).Node);
+
+    [Fact]
+    public void The_backups_of_an_earlier_cluster_are_no_obstacle() =>
+        Assert.Equal("n1", Judge(Saver, Empty with { Saved = [new(Other, At: 99)] }, Empty).Node);
+
+    [Fact]
+    public void Nobody_acts_while_any_report_speaks_against_it()
+    {
+        LossReport[] obstacles =
+        [
+            Empty with { Desired = Order with { Members = 5 } },
+            Empty with { Desired = Order with { StartsEmpty = true } },
+            Empty with { Log = new(Lost, new(1, 1), HasMajority: true) },
+            Empty with { Log = new(Other, new(1, 1), HasMajority: false) },
+            Empty with { Saved = [new(Other, At: 100)] },
+            Empty with { Saved = [new(SuccessorId.Create(Lost, isRepaired: false, random: 1).ToString(), At: 0)] },
+            Empty with { Offer = new(8, new(2, 11), Fits: false) },
+            Empty with { HasProblem = true },
+        ];
+
+        Assert.All(obstacles, obstacle => Assert.Null(Judge(Saver, obstacle, Empty).Step));
+        Assert.Null(Judge(Saver, Empty).Step);
+        Assert.Null(Judge(Saver, Empty, Empty, Saver).Step);
+        Assert.Null(Judge(Empty, Empty, Empty).Step);
+    }
+
+    private static LossVerdict Judge(params LossReport[] reports) => new LossJudge(
+        Order,
+        ["n1", "n2", "n3"],
+        new(reports.Index().ToDictionary(one => $"n{one.Index + 1}", one => one.Item), StringComparer.Ordinal)).Judge();
+}

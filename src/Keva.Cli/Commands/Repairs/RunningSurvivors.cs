@@ -83,6 +83,11 @@ internal sealed class RunningSurvivors(NodeAddress given)
         {
             return new SurvivingNode(await ReadWhenLoadedAsync(address, cancellation), null);
         }
+        catch (KevaException exception) when (exception.Reason == ErrorReasons.NoData)
+        {
+            // This is an empty replacement of a lost node.
+            return null;
+        }
         catch (KevaException exception) when (exception.Code == "not_found")
         {
             throw new IOException(
@@ -97,15 +102,20 @@ internal sealed class RunningSurvivors(NodeAddress given)
     {
         using var connection = new NodeConnection(address, ReadTimeout);
         var waited = Stopwatch.StartNew();
-        while (true)
+        for (var isReported = false; ; await Task.Delay(RetryInterval, cancellation))
         {
             try
             {
                 return await connection.GetAsync("/v1/replicas", ApiJson.Default.ReplicasModel, cancellation);
             }
-            catch (KevaException exception) when (exception.Code == "not_ready" && waited.Elapsed < ReadTimeout)
+            catch (KevaException exception)
+                when (exception is { Code: "not_ready", Reason: not ErrorReasons.NoData } && waited.Elapsed < ReadTimeout)
             {
-                await Task.Delay(RetryInterval, cancellation);
+                if (!isReported && waited.Elapsed >= ContactTimeout)
+                {
+                    isReported = true;
+                    Terminal.Error($"waiting for the node at {address.Url}: {RequestFailure.ReasonOf(exception)}");
+                }
             }
         }
     }

@@ -92,7 +92,10 @@ internal sealed class OtherClusterRule : IWarningRule
     public Finding? Evaluate(NodeMeasurements measurements) => measurements.ForeignSeeds.Count > 0
         ? new Finding(
             $"Another cluster of the same name runs at {string.Join(", ", measurements.ForeignSeeds)}, which this node was told to join.",
-            "Send clients to only one cluster. Export the keys of the other cluster, and let its nodes join with empty directories.")
+            measurements.View.Leader.IsNone
+                ? "This node has no leader, so the other cluster may have the current keys. Keep its data. If it was repaired or restored, "
+                    + "move this node's directory away, and start this node again."
+                : "Send clients to only one cluster. Export the keys of the other cluster, and let its nodes join with empty directories.")
         : null;
 }
 

@@ -1,7 +1,7 @@
 # A cluster of three nodes: kubectl apply -f deploy/kubernetes.yaml
 #
-# Build the image with deploy/Containerfile, and replace its name below by the name in your registry. docs/DEPLOYMENT.md describes TLS,
-# tokens, and how to change the number of nodes.
+# Build the image with deploy/Containerfile, and replace its name below by the name in your registry. docs/KUBERNETES.md describes TLS,
+# tokens, and how to change the number of nodes. The Helm chart does all that by itself, and also makes backups.
 
 # By this service, nodes find each other. They must do so before they are ready, because they become ready only as a cluster.
 apiVersion: v1
@@ -89,9 +89,13 @@ spec:
             - $(POD_NAME).keva-nodes.$(POD_NAMESPACE).svc.cluster.local:3700
             - --user-address
             - $(POD_NAME).keva-nodes.$(POD_NAMESPACE).svc.cluster.local:3800
-            # This name stands for all nodes. A node that has data already knows its cluster.
+            # Only the first three pods are seeds. Further pods cannot find each other without them, and so form no second cluster.
             - --join
-            - keva-nodes.$(POD_NAMESPACE).svc.cluster.local:3700
+            - keva-0.keva-nodes.$(POD_NAMESPACE).svc.cluster.local:3700
+            - --join
+            - keva-1.keva-nodes.$(POD_NAMESPACE).svc.cluster.local:3700
+            - --join
+            - keva-2.keva-nodes.$(POD_NAMESPACE).svc.cluster.local:3700
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

@@ -26,4 +26,5 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 10.0.x
+      - uses: azure/setup-helm@v4
       - run: bash .ci/run

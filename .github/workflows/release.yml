@@ -24,6 +24,7 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 10.0.x
+      - uses: azure/setup-helm@v4
       - run: >-
           scripts/release --tag "$GITHUB_REF_NAME" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
           --latest-runtime artifacts/release

@@ -25,6 +25,12 @@ if (args is ["work", var queue, var addresses])
     return;
 }
 
+if (args is ["count"])
+{
+    await CounterMode.RunAsync();
+    return;
+}
+
 if (args is ["serve", var cluster, var sessionTime])
 {
     await ServiceMode.RunAsync(cluster, TimeSpan.Parse(sessionTime, CultureInfo.InvariantCulture));

@@ -57,6 +57,7 @@ public sealed class ReleaseScriptTests : IDisposable
                 "keva-1.2.0-linux-x64.tar.gz: OK",
                 "keva-1.2.0-osx-arm64.tar.gz: OK",
                 "keva-1.2.0-win-x64.zip: OK",
+                "keva-1.2.0.tgz: OK",
                 "keva.nupkg: OK",
             ],
             (await repository.LinesOfAsync("cd ../files; LC_ALL=C sha256sum -c SHA256SUMS")).Order(StringComparer.Ordinal));

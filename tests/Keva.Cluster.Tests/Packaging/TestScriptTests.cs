@@ -22,7 +22,8 @@ public sealed class TestScriptTests : IAsyncLifetime
     private const string Preparation = """
         git init -q && echo artifacts >.gitignore && chmod +x dotnet && mkdir -p scripts docs/development
         (cd "$SOURCES" && cp -r --parents scripts/{test,search,lib} {src,tests}/*/*.csproj tests/*/Released/Releases.cs "$OLDPWD")
-        cp dotnet scripts/publish && cp dotnet scripts/simulate && cp dotnet scripts/lib/systemd-image && cd tests/Keva.Cluster.Tests
+        cp dotnet scripts/publish && cp dotnet scripts/simulate && cp dotnet scripts/lib/systemd-image
+        cp dotnet scripts/lib/kubernetes-stage && cd tests/Keva.Cluster.Tests
         echo '[Fact]' >PlainTests.cs
         echo '[Trait(Tier.Name, Tier.Release)]' >LongTests.cs
         echo '[Trait(Tier.Name, Tier.Search)]' >HugeTests.cs
@@ -33,7 +34,10 @@ public sealed class TestScriptTests : IAsyncLifetime
     private const string Release = "scripts/test --release";
 
     private static readonly string[] Stages =
-        ["conventions", "classes", "aspire", "orleans", "simulator", "nodes", "long", "ordinary", "timed", "systemd", "planted", "seeds"];
+    [
+        "conventions", "classes", "aspire", "orleans", "simulator", "nodes", "long", "ordinary", "timed", "systemd", "kubernetes",
+        "planted", "seeds",
+    ];
 
     private readonly TemporaryDirectory directory = new();
 
@@ -64,7 +68,7 @@ public sealed class TestScriptTests : IAsyncLifetime
             ("tests/Keva.Cluster.Tests/BootedTests.cs", "conventions systemd"),
             ("tests/Keva.Cluster.Tests/Harness.cs", "conventions nodes long ordinary timed systemd"),
             ("tests/Keva.Simulator.Tests/Story.cs", "conventions simulator"),
-            ("src/Keva.Raft/Raft.cs", "conventions classes orleans simulator nodes long ordinary timed systemd planted seeds"),
+            ("src/Keva.Raft/Raft.cs", "conventions classes orleans simulator nodes long ordinary timed systemd kubernetes planted seeds"),
         })
         {
             var output = await RunAsync($"echo // >>{file} && {Release}");

@@ -1,0 +1,17 @@
+{{- $name := include "keva.name" . }}
+{{- if and .Values.recovery.recover .Values.recovery.abandon }}
+{{- fail "set either recovery.recover or recovery.abandon, and set the other one to an empty text" }}
+{{- end }}
+# A change here restarts no pod. A rollout could not bring a recovery, because a rollout waits for a ready pod.
+apiVersion: v1
+kind: ConfigMap
+{{ include "keva.metadata" (list . "") }}
+data:
+  founders: {{ $name }}-0{{ if ne (int .Values.replicaCount) 1 }},{{ $name }}-1,{{ $name }}-2{{ end }}
+  desired.toml: |
+    members = {{ int .Values.replicaCount }}
+    {{- range $key, $value := pick .Values.recovery "recover" "abandon" "source" }}
+    {{- if $value }}
+    {{ $key }} = {{ quote $value }}
+    {{- end }}
+    {{- end }}

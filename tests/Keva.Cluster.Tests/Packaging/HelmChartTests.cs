@@ -1,0 +1,106 @@
+using Keva.Cluster.Tests.Harness;
+using YamlDotNet.RepresentationModel;
+
+namespace Keva.Cluster.Tests.Packaging;
+
+/// <summary>Lints and renders the chart. The stage <c>kubernetes</c> runs it.</summary>
+public sealed class HelmChartTests : IDisposable
+{
+    private const string Chart = "\"$CHART\" --set image.repository=keva";
+    private const string Render = $"helm template keva {Chart}";
+    private const string AllOptions = "--set follower.enabled=true,serviceMonitor.enabled=true,tls.issuerRef.name=own "
+        + "--set recovery.copyClaim=copy,recovery.source=keva-1 --set-string recovery.recover=0123456789012345";
+
+    private readonly TemporaryDirectory directory = new();
+
+    public void Dispose() => directory.Dispose();
+
+    [FactIfProgram("helm")]
+    public async Task The_chart_passes_the_linter_and_renders_the_same_text_twice()
+    {
+        foreach (var options in new[] { "", AllOptions, "--set tls.existingSecret=own,replicaCount=1" })
+        {
+            await OutputOfAsync($"helm lint --strict {Chart} {options}");
+            Assert.Equal(await OutputOfAsync($"{Render} {options}"), await OutputOfAsync($"{Render} {options}"));
+        }
+    }
+
+    [FactIfProgram("helm")]
+    public async Task A_wrong_value_is_refused_by_its_name()
+    {
+        foreach (var (values, name) in new[]
+        {
+            ("replicas=5", "replicas"),
+            ("replicaCount=2", "replicaCount"),
+            ("image.repository=", "image.repository"),
+            ("recovery.recover=latest", "recover"),
+            ("recovery.recover=a123456789012345,recovery.abandon=a123456789012345", "abandon"),
+            ("tls.existingSecret=a,tls.issuerRef.name=b", "issuerRef"),
+        })
+        {
+            var result = await RunAsync($"{Render} --set {values}");
+
+            Assert.NotEqual(0, result.ExitCode);
+            Assert.Contains(name, result.Errors, StringComparison.Ordinal);
+        }
+    }
+
+    [FactIfProgram("helm")]
+    public async Task Scaling_and_recovering_change_the_desired_state_and_restart_no_pod()
+    {
+        const string Options = "--set replicaCount=1,recovery.source=keva-0 --set-string recovery.recover=0123456789012345";
+
+        var file = (await RenderAsync("ConfigMap", Options))["data"]["desired.toml"].ToString();
+
+        Assert.Equal("members = 1\nrecover = \"0123456789012345\"\nsource = \"keva-0\"", file.Trim());
+        Assert.Equal(
+            (await RenderAsync("StatefulSet", ""))["spec"]["template"], (await RenderAsync("StatefulSet", Options))["spec"]["template"]);
+    }
+
+    [FactIfProgram("helm")]
+    public async Task Settings_reach_the_node_as_they_were_written()
+    {
+        await File.WriteAllTextAsync(directory.Sub("values.yaml"), "settings: { a.b: 20000000, c: { d: [x/, y/], e: '$(HOME): \"' } }");
+
+        var arguments = (await RenderAsync("StatefulSet", "--values values.yaml"))["spec"]["template"]["spec"]["containers"][0]["args"];
+
+        Assert.Equal(
+            ["--set", "a.b=20000000", "--set", "c.d=x/,y/", "--set", "c.e=$$(HOME): \""],
+            ((YamlSequenceNode)arguments).Select(argument => argument.ToString()).SkipWhile(argument => argument != "--set"));
+    }
+
+    [FactIfProgram("helm")]
+    public async Task The_alerts_are_those_of_the_manual_and_look_only_at_the_release()
+    {
+        var rules = (await RenderAsync("PrometheusRule", AllOptions))["spec"];
+        await using (var file = File.CreateText(directory.Sub("rules.yml")))
+        {
+            new YamlStream(new YamlDocument(rules)).Save(file, assignAnchors: false);
+        }
+
+        await OutputOfAsync("promtool check rules rules.yml");
+        Assert.All(
+            (YamlSequenceNode)rules["groups"][0]["rules"],
+            rule => Assert.DoesNotMatch(@"\b(up|keva_\w+)\b(?!\{namespace=)", rule["expr"].ToString()));
+        Assert.Equal(
+            await File.ReadAllTextAsync(Repository.PathOf("docs", "prometheus", "alerts.yml")),
+            await File.ReadAllTextAsync(DeploymentFiles.PathOf("helm/keva/alerts.yml")));
+    }
+
+    private async Task<YamlNode> RenderAsync(string kind, string options)
+    {
+        var stream = new YamlStream();
+        stream.Load(new StringReader(await OutputOfAsync($"{Render} {options}")));
+        return stream.Documents.Select(document => document.RootNode).Single(root => root["kind"].ToString() == kind);
+    }
+
+    private async Task<string> OutputOfAsync(string command)
+    {
+        var result = await RunAsync(command);
+        Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+        return result.Output;
+    }
+
+    private Task<ProgramResult> RunAsync(string command) =>
+        BashCommand.RunAsync(command, directory.Path, new Dictionary<string, string> { ["CHART"] = DeploymentFiles.PathOf("helm/keva") });
+}

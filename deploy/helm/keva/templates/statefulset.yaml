@@ -97,8 +97,9 @@ spec:
             terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet: { path: /health/ready, port: https, scheme: HTTPS }
-            periodSeconds: 2
+            periodSeconds: 1
             timeoutSeconds: 2
+            failureThreshold: 5
           lifecycle:
             preStop:
               exec:

@@ -5,11 +5,14 @@ namespace Keva.Node.Platform.Remoting.Tcp;
 
 /// <summary>
 /// Tries the addresses of a host until one answers. If an address refuses the connection, the next one is tried at once. If an address is
-/// silent, the next one is tried once the silent address has used its share of the total time. Both attempts then continue, because the
-/// silent address may just be slow, and may be the only address that works.
+/// silent, the next one is tried after a moment. Both attempts then continue, because the silent address
+/// may just be slow, and may be the only address that works.
 /// </summary>
 internal sealed class AddressAttempts : IDisposable
 {
+    // As RFC 8305 recommends.
+    private static readonly TimeSpan MaxHeadStart = TimeSpan.FromMilliseconds(250);
+
     private readonly TimeSpan timeout;
     private readonly Func<IPAddress, CancellationToken, Task<Socket>> connect;
     private readonly CancellationToken closing;
@@ -30,6 +33,9 @@ internal sealed class AddressAttempts : IDisposable
         finished.CancelAfter(timeout);
     }
 
+    /// <summary>Asked while the addresses are silent, because the host may have moved meanwhile.</summary>
+    public Func<IPAddress?> FindNewAddress { get; init; } = static () => null;
+
     /// <summary>Returns a connection to the first address that answers. Call this only once.</summary>
     /// <exception cref="IOException">No address answered in time. The message gives the error of each address.</exception>
     public async Task<Socket> ConnectAsync(IReadOnlyList<IPAddress> addresses)
@@ -39,9 +45,21 @@ internal sealed class AddressAttempts : IDisposable
         {
             if (Volatile.Read(ref answered) is null)
             {
+                var share = timeout / addresses.Count;
                 attempts.Add(TryAsync(address));
-                await Task.WhenAny(attempts[^1], Task.Delay(timeout / addresses.Count, finished.Token));
+                await Task.WhenAny(attempts[^1], Task.Delay(share < MaxHeadStart ? share : MaxHeadStart, finished.Token));
             }
+        }
+
+        for (var known = Task.WhenAll(attempts); !known.IsCompleted && !finished.IsCancellationRequested;)
+        {
+            if (FindNewAddress() is { } moved && !addresses.Contains(moved))
+            {
+                attempts.Add(TryAsync(moved));
+                break;
+            }
+
+            await Task.WhenAny(known, Task.Delay(MaxHeadStart, finished.Token));
         }
 
         await Task.WhenAll(attempts);

@@ -18,7 +18,10 @@ internal static class PeerDialer
         using var attempts = new AddressAttempts(
             left > TimeSpan.Zero ? left : TimeSpan.Zero,
             (address, cancellation) => ConnectAsync(new IPEndPoint(address, port), options, cancellation),
-            closing);
+            closing)
+        {
+            FindNewAddress = () => IPAddress.TryParse(host, out _) ? null : options.Resolver.FindByGossip(host, port),
+        };
         return await attempts.ConnectAsync(addresses);
     }
 

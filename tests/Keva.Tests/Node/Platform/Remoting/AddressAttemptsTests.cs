@@ -54,6 +54,20 @@ public sealed class AddressAttemptsTests
     }
 
     [Fact]
+    public async Task An_address_that_becomes_known_meanwhile_is_tried_beside_a_silent_one()
+    {
+        using var socket = NewSocket();
+        var questions = 0;
+        using var attempts = new AddressAttempts(
+            Long, (address, cancellation) => address.Equals(Second) ? Task.FromResult(socket) : Silence(cancellation), default)
+        {
+            FindNewAddress = () => ++questions < 2 ? First : Second,
+        };
+
+        Assert.Same(socket, await attempts.ConnectAsync([First]).WaitAsync(RecordingPeers.Deadline));
+    }
+
+    [Fact]
     public async Task A_refused_connection_starts_the_next_attempt_at_once()
     {
         using var socket = NewSocket();

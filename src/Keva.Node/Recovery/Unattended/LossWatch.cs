@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Hosting;
 using Keva.Api;
+using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
@@ -114,7 +115,7 @@ internal sealed class LossWatch(
         Gossip.Tell(new SetQueryAnswer(QueryName, own.Encode() is { Length: <= LossReport.MaxBytes } bytes ? bytes : null));
         var query = new StartQuery(QueryName, Payload: default, new QueryParameters { Timeout = QueryTime }, progress.Writer);
         await Gossip.AskWithinAsync<GossipDone>(query, ActorTimeout, clock);
-        await Task.Delay(QueryTime, clock);
+        await Polling.UntilAsync(() => !views.Current.Leader.IsNone, QueryTime, clock);
         progress.Writer.TryComplete();
         var answers = new SortedDictionary<string, LossReport>(StringComparer.Ordinal);
         while (progress.Reader.TryRead(out var item))

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Keva.Node.Base;
 using Keva.Node.Configuration;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
@@ -47,6 +48,7 @@ internal sealed class Reconciler(ReconcilerSetup setup)
     {
         while (!stop.IsCancellationRequested)
         {
+            var wasReady = views.WasReady;
             var isLoaded = setup.Actors.TryGet<SerfActor>(out _) && (views.Statistics is not null || !setup.Identities.Current.IsFormed);
             if (isLoaded && await ReconcileAsync() is { } step && !stop.IsCancellationRequested)
             {
@@ -55,8 +57,10 @@ internal sealed class Reconciler(ReconcilerSetup setup)
                 return;
             }
 
-            await Task.Delay(Interval, setup.Clock, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            // Clients come as soon as a new cluster is ready, and need its first tokens.
+            await (wasReady
+                ? Task.Delay(Interval, setup.Clock, CancellationToken.None)
+                : Polling.UntilAsync(() => views.WasReady, Interval, setup.Clock));
         }
     }
 

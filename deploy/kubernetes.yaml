@@ -1,7 +1,7 @@
 # A cluster of three nodes: kubectl apply -f deploy/kubernetes.yaml
 #
-# Build the image with deploy/Containerfile, and replace its name below by the name in your registry. docs/KUBERNETES.md describes TLS,
-# tokens, and how to change the number of nodes. The Helm chart does all that by itself, and also makes backups.
+# Build the image with deploy/Containerfile, and replace its name below by the name in your registry. docs/operations/KUBERNETES.md
+# describes TLS, tokens, and how to change the number of nodes. The Helm chart does all that by itself, and also makes backups.
 
 # By this service, nodes find each other. They must do so before they are ready, because they become ready only as a cluster.
 apiVersion: v1

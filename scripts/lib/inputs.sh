@@ -57,7 +57,7 @@ paths_of() {
     aspire) compiled_with tests/Keva.Aspire.Tests ;;
     orleans) compiled_with tests/Keva.Orleans.Tests ;;
     simulator) compiled_with tests/Keva.Simulator.Tests && echo src/ ;;
-    kubernetes) paths_of native-build && compiled_with tests/Keva.Application && printf '%s\n' deploy/ docs/KUBERNETES.md ;;
+    kubernetes) paths_of native-build && compiled_with tests/Keva.Application && printf '%s\n' deploy/ docs/operations/KUBERNETES.md ;;
     planted) compiled_with tests/Keva.Simulator && printf '%s\n' src/ scripts/simulate ;;
     seeds) compiled_with tests/Keva.Simulator && printf '%s\n' scripts/simulate -tests/Keva.Simulator/Planted/ ;;
     *)

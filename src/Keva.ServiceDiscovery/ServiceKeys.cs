@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Keva.ServiceDiscovery;
 
-/// <summary>The keys of services, and their values. docs/HTTP.md promises this layout to other programs.</summary>
+/// <summary>The keys of services, and their values. docs/reference/HTTP.md promises this layout to other programs.</summary>
 internal static class ServiceKeys
 {
     public const string NameRule = "a service's name has 1 to 63 lowercase ASCII letters, digits and dashes, and is not 'localhost'";

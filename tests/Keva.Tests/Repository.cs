@@ -8,6 +8,11 @@ internal static class Repository
 
     public static string Root { get; } = FindRoot();
 
+    /// <summary>The pages of the manual, as paths below <c>docs</c>.</summary>
+    public static IEnumerable<string> ManualPages => Directory.GetFiles(PathOf("docs"), "*.md", SearchOption.AllDirectories)
+        .Select(path => Path.GetRelativePath(PathOf("docs"), path))
+        .Where(page => Path.GetDirectoryName(page) != "development");
+
     /// <summary>Throws if the running stage does not name the file as an input. Its result would outlive a change of that file.</summary>
     public static string PathOf(params string[] parts)
     {

@@ -5,7 +5,7 @@ using Keva.Api;
 
 namespace Keva.Client.Queues;
 
-/// <summary>The keys of one queue. docs/HTTP.md promises this layout to other programs.</summary>
+/// <summary>The keys of one queue. docs/reference/HTTP.md promises this layout to other programs.</summary>
 internal sealed class QueueKeys
 {
     public const string Root = QueueCounter.Root;

@@ -6,7 +6,7 @@ namespace Keva.Cluster.Tests.Application;
 /// <summary>Applications that have a node in their own actor system: <c>tests/Keva.Application</c>, three times.</summary>
 public sealed class ApplicationTests(ITestOutputHelper output)
 {
-    // The exit code of an application that has lost contact with the majority: see docs/EMBEDDING.md.
+    // The exit code of an application that has lost contact with the majority: see docs/applications/EMBEDDING.md.
     private const int DownedExitCode = 75;
 
     // The smallest allowed value, to keep the tests short.

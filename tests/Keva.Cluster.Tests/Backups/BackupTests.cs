@@ -132,7 +132,7 @@ public sealed class BackupTests(ITestOutputHelper output) : IDisposable
         Assert.Contains("the standard input is not whole", Assert.Single(check.ErrorLines), StringComparison.Ordinal);
     }
 
-    /// <summary>As docs/OPERATIONS.md says: the first node from the backup, the others empty.</summary>
+    /// <summary>As docs/operations/OPERATIONS.md says: the first node from the backup, the others empty.</summary>
     private async Task<ClusterUnderTest> RestoreAsync()
     {
         var cluster = new ClusterUnderTest(output);

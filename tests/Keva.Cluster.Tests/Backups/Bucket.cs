@@ -11,7 +11,7 @@ internal sealed class Bucket(string directory, KevaProcess server) : IAsyncDispo
 
     /// <summary>The manual's command.</summary>
     public string UploadCommand => $"export RCLONE_CONFIG='{Settings}'; unset AWS_CA_BUNDLE; " + File
-        .ReadLines(Repository.PathOf("docs", "BACKUP.md"))
+        .ReadLines(Repository.PathOf("docs", "operations/BACKUP.md"))
         .Single(line => line.Contains("--after 'rclone", StringComparison.Ordinal)).Split('\'')[1];
 
     public static async Task<Bucket> StartAsync(string directory)

@@ -39,14 +39,14 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
         situations["scripts/keva start"] = () => StopAsync(cluster.Nodes);
         situations["keva start --config-file keva.toml --node-identity host3"] = cluster["host3"].KillAsync;
         situations["keva start --config-file keva.toml --node-identity host2"] = cluster["host2"].KillAsync;
-        await RunAsync("OPERATIONS.md", cluster);
+        await RunAsync("operations/OPERATIONS.md", cluster);
     }
 
     [FactOnLinux]
     public async Task The_commands_on_the_upgrades_page_work()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, name: "orders");
-        await RunAsync("UPGRADES.md", cluster);
+        await RunAsync("operations/UPGRADES.md", cluster);
     }
 
     [FactOnLinux]
@@ -58,7 +58,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
             cluster.StartAll();
             await Task.WhenAll(cluster.Nodes.Select(node => node.WaitForLogAsync("Ready after")));
         };
-        await RunAsync("SECURITY.md", cluster);
+        await RunAsync("operations/SECURITY.md", cluster);
     }
 
     [FactOnLinux]
@@ -97,7 +97,7 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
             Assert.True((await client.SetAsync("users/photo", [0xff, 0xd8, 0xff, 0xe0])).IsSuccess);
             Assert.True((await client.SendAsync(HttpMethod.Put, "/v1/storage/key/users/session?ttl=30m", "x"u8.ToArray())).IsSuccess);
         };
-        await RunAsync("BACKUP.md", cluster);
+        await RunAsync("operations/BACKUP.md", cluster);
     }
 
     [FactOnLinux]
@@ -109,14 +109,13 @@ public sealed partial class OperatorPageTests(ITestOutputHelper output)
             await cluster["host3"].KillAsync();
             await cluster["host1"].WaitForStatusAsync("host3", "failed");
         };
-        await RunAsync("MEMBERSHIP.md", cluster);
+        await RunAsync("operations/MEMBERSHIP.md", cluster);
     }
 
     [Fact]
     public async Task Every_excluded_section_exists_and_has_commands()
     {
-        var pages =
-            Directory.GetFiles(Repository.PathOf("docs"), "*.md").Select(path => PageCodeBlock.ReadAllAsync(Path.GetFileName(path)));
+        var pages = Repository.ManualPages.Select(PageCodeBlock.ReadAllAsync);
         var sections = (await Task.WhenAll(pages)).SelectMany(page => page).Select(block => block.Section);
         Assert.Empty(RunElsewhere.Keys.Except(sections, StringComparer.Ordinal));
     }

@@ -10,10 +10,7 @@ namespace Keva.Cluster.Tests.CommandLine;
 [Trait(Tier.Name, Tier.Quick)]
 public sealed class PageCommandTests
 {
-    public static TheoryData<string> Pages =>
-        [.. Directory.GetFiles(Repository.PathOf("docs"), "*.md")
-            .Append(Repository.PathOf("README.md"))
-            .Select(path => Path.GetRelativePath(Repository.Root, path))];
+    public static TheoryData<string> Pages => [.. Repository.ManualPages.Select(page => $"docs/{page}").Append("README.md")];
 
     [Theory]
     [MemberData(nameof(Pages))]

@@ -25,8 +25,8 @@ public sealed class UnreachableNodeTests
     [FactIfProgram("jq")]
     public async Task The_documented_check_before_a_stop_fails_if_no_node_answers()
     {
-        // Use the command from docs/OPERATIONS.md. jq 1.6 exits with success on empty input.
-        var page = await File.ReadAllLinesAsync(Repository.PathOf("docs", "OPERATIONS.md"));
+        // Use the command from docs/operations/OPERATIONS.md. jq 1.6 exits with success on empty input.
+        var page = await File.ReadAllLinesAsync(Repository.PathOf("docs", "operations/OPERATIONS.md"));
         var question = page.Single(line => line.Contains("| jq -e ", StringComparison.Ordinal)).Trim();
         var nobody = new Dictionary<string, string> { ["KEVA_ADDRESS"] = $"http://127.0.0.1:{FreePorts.Next()}" };
 

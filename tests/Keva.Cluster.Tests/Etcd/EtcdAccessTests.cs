@@ -103,7 +103,7 @@ public sealed class EtcdAccessTests(ITestOutputHelper output)
             async () => (await RunAsync("curl -sf --cacert certs/ca.pem $ETCDCTL_ENDPOINTS/health")).ExitCode == 0,
             "the port is healthy",
             pause: Eventually.ProgramPollInterval);
-        var manual = (await File.ReadAllTextAsync(Repository.PathOf("docs", "ETCD.md"))).Split("```")
+        var manual = (await File.ReadAllTextAsync(Repository.PathOf("docs", "applications/ETCD.md"))).Split("```")
             .Single(block => block.StartsWith("sh\n", StringComparison.Ordinal) && block.Contains("openssl", StringComparison.Ordinal));
 
         var result = await RunAsync($$"""

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Http;
 
-/// <summary>Runs the Python and JavaScript programs of docs/HTTP.md. Each must print what its "prints" comments say.</summary>
+/// <summary>Runs the Python and JavaScript programs of docs/reference/HTTP.md. Each must print what its "prints" comments say.</summary>
 public sealed class LanguageExampleTests(ITestOutputHelper output)
 {
     // -S hides installed packages, so that the example can use only the standard library.
@@ -15,7 +15,7 @@ public sealed class LanguageExampleTests(ITestOutputHelper output)
 
     private async Task CheckAsync(string language, string interpreter, string file)
     {
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "HTTP.md"));
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "reference/HTTP.md"));
         var code = Assert.Single(page.Split($"```{language}\n").Skip(1)).Split("```")[0];
         var expected = code.Split(" prints ").Skip(1).Select(rest => rest.Split('\n')[0]).ToArray();
         Assert.NotEmpty(expected);

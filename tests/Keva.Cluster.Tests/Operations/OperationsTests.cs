@@ -9,7 +9,8 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Operations;
 
 /// <summary>
-/// The procedures of docs/OPERATIONS.md, as an operator does them. Other tests cover the remaining procedures: a node is replaced in
+/// The procedures of docs/operations/OPERATIONS.md, as an operator does them. Other tests cover the remaining procedures: a node is
+/// replaced in
 /// <see cref="WipedNodeTests"/>, a disk is full in <see cref="DiskFullTests"/>, a majority is lost in <see cref="ClusterRecoverTests"/>, a
 /// node joins in <see cref="JoinTests"/>, a node stops in <see cref="StopTests"/>.
 /// </summary>
@@ -110,7 +111,7 @@ public sealed class OperationsTests(ITestOutputHelper output)
         await WaitUntilOneMayStopAsync(copied);
     }
 
-    /// <summary>Waits for the condition that docs/OPERATIONS.md requires before a node is stopped.</summary>
+    /// <summary>Waits for the condition that docs/operations/OPERATIONS.md requires before a node is stopped.</summary>
     private static Task WaitUntilOneMayStopAsync(NodeUnderTest asked) =>
         Eventually.BecomesTrueAsync(
             async () =>

@@ -3,7 +3,7 @@ using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Packaging;
 
-/// <summary>The commands in docs/KUBERNETES.md that make certificates for <c>deploy/kubernetes.yaml</c>.</summary>
+/// <summary>The commands in docs/operations/KUBERNETES.md that make certificates for <c>deploy/kubernetes.yaml</c>.</summary>
 public sealed class KubernetesCertificateTests : IDisposable
 {
     private static readonly string[] ServiceSuffixes = ["", ".default", ".default.svc", ".default.svc.cluster.local"];
@@ -33,7 +33,7 @@ public sealed class KubernetesCertificateTests : IDisposable
     private static async Task<string> CommandsAsync()
     {
         const string Command = "keva cert create certs keva-0";
-        var blocks = (await File.ReadAllTextAsync(Repository.PathOf("docs", "KUBERNETES.md"))).Split("```");
+        var blocks = (await File.ReadAllTextAsync(Repository.PathOf("docs", "operations/KUBERNETES.md"))).Split("```");
         var block = blocks.Single(block => block.Contains(Command, StringComparison.Ordinal));
         return string.Join('\n', block.Split('\n').Skip(1).Where(line => !line.StartsWith("kubectl", StringComparison.Ordinal)));
     }

@@ -2,7 +2,7 @@ using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Packaging;
 
-/// <summary>Turns the C# examples of docs/RECIPES.md into one program, which runs them in the order of the page.</summary>
+/// <summary>Turns the C# examples of docs/applications/RECIPES.md into one program, which runs them in the order of the page.</summary>
 internal static class RecipeProgram
 {
     private const int MaxLines = 10;
@@ -62,7 +62,7 @@ internal static class RecipeProgram
     {
         var expected = new List<string>();
         var main = new List<string> { "using var keva = new Keva.Client.KevaClient();" };
-        foreach (var section in File.ReadAllText(Repository.PathOf("docs", "RECIPES.md")).Split("\n#"))
+        foreach (var section in File.ReadAllText(Repository.PathOf("docs", "applications/RECIPES.md")).Split("\n#"))
         {
             var heading = LinesOf(section)[0].TrimStart('#', ' ');
             foreach (var code in ExamplesIn(section))

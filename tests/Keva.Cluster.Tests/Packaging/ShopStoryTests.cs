@@ -106,7 +106,7 @@ public sealed class ShopStoryTests(PackedPackages packed, ITestOutputHelper outp
         await first.WaitUntilReadyAsync();
         await ExpectAsync("Healthy", "");
 
-        // The steps of docs/BACKUP.md.
+        // The steps of docs/operations/BACKUP.md.
         await admin.DeletePrefixAsync("shop/cache/");
         await admin.DeletePrefixAsync("shop/backplane/");
         foreach (var (_, url) in shops)

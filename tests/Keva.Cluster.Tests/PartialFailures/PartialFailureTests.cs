@@ -6,7 +6,9 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.PartialFailures;
 
-/// <summary>The partial failures of docs/GUARANTEES.md come and go, one after the other, in a <see cref="Story"/>.</summary>
+/// <summary>
+/// The partial failures of docs/getting-started/GUARANTEES.md come and go, one after the other, in a <see cref="Story"/>.
+/// </summary>
 [Collection(nameof(WholeMachine))]
 [Trait(Tier.Name, Tier.Timed)]
 public sealed class PartialFailureTests(ITestOutputHelper output) : IAsyncLifetime

@@ -96,7 +96,7 @@ public sealed class QueueCommandTests(QueueNode shared) : IClassFixture<QueueNod
     [FactOnLinux]
     public async Task A_worker_runs_the_job_that_the_manual_adds_with_curl()
     {
-        var add = (await PageCodeBlock.ReadAllAsync("HTTP.md")).Single(block => block.Section == "A job queue").Commands[0].Line
+        var add = (await PageCodeBlock.ReadAllAsync("reference/HTTP.md")).Single(block => block.Section == "A job queue").Commands[0].Line
             .Replace("http://127.0.0.1:3800", node.Url, StringComparison.Ordinal)
             .Replace("/mail/", $"/{name}/", StringComparison.Ordinal);
 

@@ -9,8 +9,8 @@ using Xunit.Abstractions;
 namespace Keva.Cluster.Tests.Repairs;
 
 /// <summary>
-/// A cluster with spaces loses a majority of its nodes, and an operator brings it back with the commands of docs/BACKUP.md. No node has all
-/// keys, and the survivors have different parts of them.
+/// A cluster with spaces loses a majority of its nodes, and an operator brings it back with the commands of docs/operations/BACKUP.md. No
+/// node has all keys, and the survivors have different parts of them.
 /// </summary>
 public sealed class SpaceRecoverTests(ITestOutputHelper output) : IDisposable
 {

@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Security;
 
-/// <summary>The procedure in docs/SECURITY.md for securing a cluster that is in use.</summary>
+/// <summary>The procedure in docs/operations/SECURITY.md for securing a cluster that is in use.</summary>
 public sealed class SecuringProcedureTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan MaxOperation = TimeSpan.FromSeconds(15);
@@ -81,7 +81,7 @@ public sealed class SecuringProcedureTests(ITestOutputHelper output)
 
     /// <summary>The commands of the section's numbered steps, one for each.</summary>
     private static async Task<string[]> StepsOfAsync(string section) =>
-        [.. (await PageCodeBlock.ReadAllAsync("SECURITY.md"))
+        [.. (await PageCodeBlock.ReadAllAsync("operations/SECURITY.md"))
             .Where(block => block.Section == section)
             .Select(block => block.Commands.Single().Line)];
 

@@ -39,11 +39,11 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
         await servers.RunAsync("keva space create cache/");
         await using var witness = StartWitness("shop/", "cache/");
 
-        await RunPageAsync("UPGRADES.md", "With systemd");
+        await RunPageAsync("operations/UPGRADES.md", "With systemd");
         await AssertRunningAsync(await KevaProcess.VersionAsync(), "notify");
-        await RunPageAsync("UPGRADES.md", "Going back with systemd");
+        await RunPageAsync("operations/UPGRADES.md", "Going back with systemd");
         await AssertRunningAsync($"1.0.0+{Releases.Release1_0}", "exec");
-        await RunPageAsync("UPGRADES.md", "With systemd");
+        await RunPageAsync("operations/UPGRADES.md", "With systemd");
         await AssertRunningAsync(await KevaProcess.VersionAsync(), "notify");
         await servers.RunAsync("keva cluster upgrade");
         await AssertRefusedAsync($"{New}/keva restart {Old}.tar.gz < admin.token", 2, "command version");
@@ -100,7 +100,7 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
             pause: Eventually.ProgramPollInterval);
         var before = await OnAsync("db1", "systemctl show keva -P InvocationID");
 
-        await RunPageAsync("OPERATIONS.md", "With systemd");
+        await RunPageAsync("operations/OPERATIONS.md", "With systemd");
 
         Assert.NotEqual(before, await OnAsync("db1", "systemctl show keva -P InvocationID"));
         await AssertRunningAsync(await KevaProcess.VersionAsync(), "notify");

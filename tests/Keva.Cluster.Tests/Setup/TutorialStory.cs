@@ -28,7 +28,7 @@ internal sealed class TutorialStory(TestServers servers)
 
     public async Task RunAsync()
     {
-        blocks = new(await PageCodeBlock.ReadAllAsync("TUTORIAL.md"));
+        blocks = new(await PageCodeBlock.ReadAllAsync("getting-started/TUTORIAL.md"));
         TestArchive.Write(servers.Workstation, Release);
         foreach (var name in Founders.Append("db4").Append("vault"))
         {

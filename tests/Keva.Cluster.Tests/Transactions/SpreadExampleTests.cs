@@ -38,7 +38,7 @@ public sealed partial class SpreadExampleTests(ITestOutputHelper output) : IAsyn
     public async Task The_HTTP_examples_about_keys_print_their_documented_output()
     {
         // A single node redirects nobody.
-        var examples = (await PageCodeBlock.ReadAllAsync("HTTP.md")).TakeWhile(block => block.Section != "The cluster")
+        var examples = (await PageCodeBlock.ReadAllAsync("reference/HTTP.md")).TakeWhile(block => block.Section != "The cluster")
             .SelectMany(block => block.Commands)
             .Where(example => !example.Printed!.Contains("not_leader", StringComparison.Ordinal))
             .ToArray();

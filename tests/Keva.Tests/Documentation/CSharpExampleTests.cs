@@ -8,9 +8,10 @@ public sealed class CSharpExampleTests
 {
     public static TheoryData<string> Pages =>
     [
-        "docs/DOTNET.md",
-        "docs/EMBEDDING.md",
-        "docs/HISTORY.md",
+        "docs/getting-started/FIRST-APPLICATION.md",
+        "docs/applications/DOTNET.md",
+        "docs/applications/EMBEDDING.md",
+        "docs/applications/HISTORY.md",
         .. Directory.GetFiles(Repository.PathOf("src"), "PACKAGE.md", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(Repository.Root, path)),
     ];
@@ -45,7 +46,7 @@ public sealed class CSharpExampleTests
     [Fact]
     public void The_recipe_for_a_whole_test_compiles_beside_a_program()
     {
-        var blocks = File.ReadAllText(Repository.PathOf("docs", "RECIPES.md")).ReplaceLineEndings("\n").Split("```");
+        var blocks = File.ReadAllText(Repository.PathOf("docs", "applications/RECIPES.md")).ReplaceLineEndings("\n").Split("```");
         var test = blocks.Single(block => block.Contains("[Fact]", StringComparison.Ordinal))["cs".Length..];
 
         Assert.Empty(CSharpExample.Errors("builder.Build().Run();" + test));

@@ -100,6 +100,6 @@ public sealed class StepFormTests
     [Fact]
     public void The_upgrade_guide_names_the_automatically_enabled_command_version() => Assert.Contains(
         $"command version is {CommandVersions.Automatic}",
-        File.ReadAllText(Repository.PathOf("docs", "EARLIER-RELEASES.md")),
+        File.ReadAllText(Repository.PathOf("docs", "reference/EARLIER-RELEASES.md")),
         StringComparison.Ordinal);
 }

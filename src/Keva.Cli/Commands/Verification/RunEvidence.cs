@@ -38,7 +38,9 @@ internal sealed record SkippedSpace(string? Prefix, string Reason, bool WasReque
 /// <param name="Groups">The Raft groups in which the run has keys.</param>
 internal sealed record RunEvidence(IReadOnlyList<GroupCounts> Groups)
 {
-    /// <summary>Each Raft group must answer this many reads, and acknowledge this many writes. docs/CLI.md names the number.</summary>
+    /// <summary>
+    /// Each Raft group must answer this many reads, and acknowledge this many writes. docs/reference/CLI.md names the number.
+    /// </summary>
     public const int MinAnswers = 100;
 
     private const int MaxNames = 5;

@@ -4,8 +4,8 @@ namespace Keva.Node.Configuration.Hocon;
 
 /// <summary>
 /// Reads HOCON (https://github.com/lightbend/config/blob/main/HOCON.md). Supports the whole syntax, except for the features that
-/// docs/CONFIGURATION.md lists; if a file uses one of those, the error names the feature. No input can make the reader hang, exhaust the
-/// stack or use unlimited memory, because there are limits on nesting, on includes, and on the size of expanded substitutions.
+/// docs/reference/CONFIGURATION.md lists; if a file uses one of those, the error names the feature. No input can make the reader hang,
+/// exhaust the stack or use unlimited memory, because there are limits on nesting, on includes, and on the size of expanded substitutions.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HoconReader

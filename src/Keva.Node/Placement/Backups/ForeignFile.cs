@@ -16,7 +16,7 @@ internal static class ForeignFile
         [(byte)'{' or (byte)'[', ..] => $"{name} is no backup, but may be JSON: 'keva import' imports JSON into a running cluster",
         _ when begin.StartsWith("SQLite"u8) =>
             $"{name} is a database from a node's working directory, and no backup. "
-            + "docs/BACKUP.md says how to use a whole working directory",
+            + "docs/operations/BACKUP.md says how to use a whole working directory",
         _ when IsBackupAsText(begin) =>
             $"{name} was a backup until a program treated it as text and changed its bytes, as '>' does in PowerShell. "
             + "Let 'keva backup FILE' write the file itself",

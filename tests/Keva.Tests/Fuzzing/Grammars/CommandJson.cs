@@ -10,7 +10,8 @@ using Keva.Tests.Fuzzing.Engine;
 namespace Keva.Tests.Fuzzing.Grammars;
 
 /// <summary>
-/// Generates JSON commands in many forms. Parses them by the rules of docs/HTTP.md, with an independent JSON reader. The verbs come from
+/// Generates JSON commands in many forms. Parses them by the rules of docs/reference/HTTP.md, with an independent JSON reader. The verbs
+/// come from
 /// <see cref="CommandSpec"/>; another test compares that table with the OpenAPI description.
 /// </summary>
 internal static class CommandJson

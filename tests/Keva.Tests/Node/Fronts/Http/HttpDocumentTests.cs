@@ -15,7 +15,7 @@ public sealed class HttpDocumentTests
     private readonly Dictionary<string, string> variables = new(StringComparer.Ordinal) { ["no_proxy"] = "*" };
 
     [CurlTheory]
-    [InlineData("HTTP.md", 45)]
+    [InlineData("reference/HTTP.md", 45)]
     [Trait(Tier.Name, Tier.All)]
     public async Task The_examples_of_the_manual_print_their_documented_output(string page, int least)
     {

@@ -95,7 +95,7 @@ public sealed class BackupFormatTests
     [Theory]
     [InlineData("", "is empty")]
     [InlineData("{\"key\":\"a\"}", "'keva import' imports JSON into a running cluster")]
-    [InlineData("SQLite format 3\0", "docs/BACKUP.md")]
+    [InlineData("SQLite format 3\0", "docs/operations/BACKUP.md")]
     [InlineData("\u001f\u008b\u0008\0\0", "gzip -dc")]
     [InlineData("hello", "is no backup of Keva")]
     public async Task A_file_of_another_type_is_refused_with_a_hint(string begin, string hint)

@@ -29,7 +29,7 @@ public sealed partial class MetricDocumentTests : IDisposable
     [Fact]
     public async Task Every_metric_is_documented_and_has_a_description()
     {
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "METRICS.md"));
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "reference/METRICS.md"));
         Assert.All(await InstrumentsAsync(), instrument =>
         {
             Assert.Contains($"`{instrument.Name}`", page, StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed partial class MetricDocumentTests : IDisposable
     [Fact]
     public async Task The_page_lists_every_warning()
     {
-        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "METRICS.md"));
+        var page = await File.ReadAllTextAsync(Repository.PathOf("docs", "reference/METRICS.md"));
         var listed = page.Split("\n## ").Single(section => section.StartsWith("Warnings", StringComparison.Ordinal)).Split('\n')
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
             .Select(line => line.Split('`')[1]);
@@ -50,7 +50,7 @@ public sealed partial class MetricDocumentTests : IDisposable
     [Theory]
     [InlineData("docs", "prometheus", "alerts.yml")]
     [InlineData("docs", "grafana", "keva.json")]
-    [InlineData("docs", "METRICS.md")]
+    [InlineData("docs", "reference/METRICS.md")]
     public async Task Documents_refer_only_to_existing_metrics(params string[] file)
     {
         var text = await File.ReadAllTextAsync(Repository.PathOf(file));

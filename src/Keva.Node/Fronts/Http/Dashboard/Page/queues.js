@@ -1,4 +1,4 @@
-// Reads the jobs of queues, and retries or deletes dead letters. docs/HTTP.md describes the keys of a queue.
+// Reads the jobs of queues, and retries or deletes dead letters. docs/reference/HTTP.md describes the keys of a queue.
 
 import { idOf } from './folders.js';
 import { listPage, readKey, RequestFailed, transact } from './requests.js';

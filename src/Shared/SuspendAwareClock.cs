@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Keva.Client;
+namespace Keva;
 
 /// <summary>
 /// A clock whose timestamps also count the time during which the machine was suspended. A client needs that time to find out whether its

@@ -108,6 +108,7 @@ internal sealed class GroupHost : IDisposable
         {
             Group = group,
             JournalBusyFor = setup.JournalBusyFor,
+            BootClock = setup.BootClock,
             Memory = memory,
             Revisions = setup.Revisions,
             IsWatched = () => statistics.Store.IsWatched,

@@ -34,6 +34,9 @@ internal sealed record GroupSetup(
 
     public ChangeFeeds Feeds { get; init; } = new(Memory, Clock);
 
+    /// <summary>Its timestamps also count the time in which the machine sleeps.</summary>
+    public TimeProvider BootClock { get; init; } = Clock;
+
     public required NodeFitness Fitness { get; init; }
 
     /// <summary>The monotonic time.</summary>

@@ -53,10 +53,15 @@ public sealed record NodePorts(
     /// <summary>When the journal was last written before this process started; null if that is not known.</summary>
     internal DateTimeOffset? LastWriteBeforeStart { get; init; }
 
+    /// <summary>Like <see cref="Clock"/>, but its timestamps also count the time in which the machine sleeps.</summary>
+    internal TimeProvider BootClock { get; init; } = BootClockFor(Clock);
+
     internal HistoryFiles History { get; init; } = HistoryFiles.None;
 
     internal SaveFile SaveFile { get; init; } = static (_, _, completed) => completed("the node has no working directory");
 
     /// <summary>Closes and deletes the checkpoint store of a space that no longer exists.</summary>
     public Action<GroupId> DeleteSpaceCheckpoints { get; init; } = static _ => { };
+
+    internal static TimeProvider BootClockFor(TimeProvider clock) => SuspendAwareClock.InPlaceOf(clock);
 }

@@ -57,6 +57,16 @@ public sealed class DeterministicHost
 
     public bool IsAborted { get; private set; }
 
+    /// <inheritdoc cref="HostClock.Slept"/>
+    public TimeSpan Slept
+    {
+        get => clock.Slept;
+        set => clock.Slept = value;
+    }
+
+    /// <summary>Its timestamps include <see cref="Slept"/>.</summary>
+    public TimeProvider BootClock => new HostClock.WithSleep(clock);
+
     /// <summary>How far the machine's wall clock is ahead. It may jump at any time; timers do not depend on it.</summary>
     public TimeSpan ClockOffset
     {

@@ -13,6 +13,9 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
 
     public TimeSpan Offset { get; set; }
 
+    /// <summary>How long the machine has slept. The monotonic time leaves that out.</summary>
+    public TimeSpan Slept { get; set; }
+
     public int DriftPartsPerMillion { get; private set; }
 
     /// <summary>The monotonic time. It depends on the drift, but not on the offset of the wall clock.</summary>
@@ -42,7 +45,7 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
         return worldBase + TimeSpan.FromTicks((long)((((Int128)(local - localBase).Ticks * Million) + rate - 1) / rate));
     }
 
-    public override DateTimeOffset GetUtcNow() => Epoch + Offset + Elapsed;
+    public override DateTimeOffset GetUtcNow() => Epoch + Offset + Slept + Elapsed;
 
     public override long GetTimestamp() => Elapsed.Ticks;
 
@@ -56,6 +59,15 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
 
     private static TimeSpan Scale(TimeSpan time, long numerator, long denominator) =>
         TimeSpan.FromTicks((long)((Int128)time.Ticks * numerator / denominator));
+
+    public sealed class WithSleep(HostClock clock) : TimeProvider
+    {
+        public override long TimestampFrequency => clock.TimestampFrequency;
+
+        public override DateTimeOffset GetUtcNow() => clock.GetUtcNow();
+
+        public override long GetTimestamp() => (clock.Elapsed + clock.Slept).Ticks;
+    }
 
     /// <summary>A .NET timer that runs in virtual time.</summary>
     private sealed class HostTimer(DeterministicHost host, TimerCallback callback, object? state) : ITimer

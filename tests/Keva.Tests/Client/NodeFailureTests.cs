@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Text;
 using Keva.Client;
 using Keva.Client.Requests;
+using Keva.Node.Hosting;
 using Keva.Tests.Node.Fronts.Http;
 
 namespace Keva.Tests.Client;
@@ -337,7 +338,7 @@ public sealed class NodeFailureTests
     {
         if (OperatingSystem.IsLinux())
         {
-            var clock = SuspendAwareClock.InPlaceOf(TimeProvider.System);
+            var clock = NodePorts.BootClockFor(TimeProvider.System);
             TimeSpan Uptime() =>
                 TimeSpan.FromSeconds(double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture));
 

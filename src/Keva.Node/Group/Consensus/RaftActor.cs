@@ -475,6 +475,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         driver.Tick(setup.Now());
         suspendDetector.Check();
+        admission.CheckForSleep();
         handover.Tick(setup.Now());
         ticksSinceView++;
         var hasSuccessor = !driver.IsLeader && !(awaitsSuccessor && driver.Core.Leader.IsNone);
@@ -578,6 +579,9 @@ public sealed record RaftActorSetup(
 
     /// <summary>The Raft group that this actor runs.</summary>
     public GroupId Group { get; init; }
+
+    /// <summary>Its timestamps also count the time in which the machine sleeps.</summary>
+    internal TimeProvider BootClock { get; init; } = Clock;
 
     /// <summary>Returns how long the journal's current disk operation has lasted.</summary>
     public Func<TimeSpan> JournalBusyFor { get; init; } = () => TimeSpan.Zero;

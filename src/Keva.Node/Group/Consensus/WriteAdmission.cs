@@ -60,7 +60,7 @@ internal sealed class WriteAdmission : IGatedLog
             MayEvict = quota => CanEvict && evictionByQuota[quota] is { FoundNothingAt: null },
         };
         gate = new WriteGate(this, setup.Memory, quotas);
-        Clock = new LeaderClock(setup.Clock);
+        Clock = new LeaderClock(setup.BootClock, setup.Now);
     }
 
     public CapacityMonitor Capacity { get; }
@@ -117,6 +117,17 @@ internal sealed class WriteAdmission : IGatedLog
 
     /// <summary>Call this if the leader has not run for a while. It has expired no record in that time.</summary>
     public void OnPause() => overdue.Begin(Core.Log.LastIndex);
+
+    /// <summary>While the machine slept, keys have expired, and the store's timers have stood still. Call this regularly.</summary>
+    public void CheckForSleep()
+    {
+        if (Clock.HasSlept() && Core.Configuration.CommandVersion >= CommandVersions.Of(CommandKind.EndDue))
+        {
+            // The command tells all stores the time.
+            ExpireRecords(commands: 1);
+            OnPause();
+        }
+    }
 
     public void OnOverdueCounted(OverdueCounted answer) => ExpireRecords(overdue.OnCounted(answer, Core.Log.LastIndex, setup.Now()));
 

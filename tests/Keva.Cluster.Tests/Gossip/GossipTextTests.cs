@@ -135,20 +135,6 @@ public sealed class GossipTextTests
             """{"tags":{"role":"web"},"serf":{"event_time":4,"encrypted":true},"agent":{"name":"a"},"event_handlers":{}}""",
             CliJson.Default.InfoSections)!));
 
-    [Theory]
-    [InlineData("15s", 15_000)]
-    [InlineData("1m30s", 90_000)]
-    [InlineData("1.5h", 5_400_000)]
-    [InlineData("500ms", 500)]
-    [InlineData("", null)]
-    [InlineData("15", null)]
-    [InlineData("s", null)]
-    [InlineData("-1s", null)]
-    [InlineData("1.2.3s", null)]
-    [InlineData("99999999999999999999h", null)]
-    public void Durations_are_parsed_in_the_Go_format(string text, int? milliseconds) =>
-        Assert.Equal(milliseconds is { } expected ? TimeSpan.FromMilliseconds(expected) : null, GoDuration.Parse(text));
-
     private static GossipMemberModel Member(string name, int port, string status, params (string Name, string Value)[] tags) => new(
         name, $"127.0.0.1:{port}", port, tags.ToDictionary(tag => tag.Name, tag => tag.Value), status, new ProtocolModel(5, 2, 5));
 

@@ -61,7 +61,7 @@ internal static class ClusterAwaitStopCommand
     }
 
     private static TimeSpan TimeOf(string text) =>
-        DurationFormat.TryParse(text, out var time, out var hasUnit) && hasUnit && time >= TimeSpan.Zero && time <= TimeSpan.FromHours(1)
+        DurationFormat.Parse(text) is { } time && time <= TimeSpan.FromHours(1)
             ? time
             : throw new InputException($"--delay is a time of up to an hour, such as 3s, not '{text}'");
 

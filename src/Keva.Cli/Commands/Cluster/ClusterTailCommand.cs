@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Keva.Cli.Commands.Gossip;
+using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -27,7 +28,7 @@ internal static class ClusterTailCommand
         };
         since.Validators.Add(result =>
         {
-            if (result.Tokens is [var token] && token.Value != "all" && GoDuration.Parse(token.Value) is null)
+            if (result.Tokens is [var token] && token.Value != "all" && DurationFormat.Parse(token.Value) is null)
             {
                 result.AddError($"--since is a time such as 10m or 1h30m, or all, not '{token.Value}'");
             }
@@ -57,6 +58,6 @@ internal static class ClusterTailCommand
     {
         null => null,
         "all" => 0,
-        _ => Math.Max(0, ClockOffset.Now - (long)GoDuration.Parse(text)!.Value.TotalMilliseconds),
+        _ => Math.Max(0, ClockOffset.Now - (long)DurationFormat.Parse(text)!.Value.TotalMilliseconds),
     };
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
 using Keva.Cli.Outputs;
+using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Cli.Commands.Gossip;
 
@@ -30,12 +31,12 @@ internal static class QueryCommand
             "timeout", "how long to wait for answers, as in 15s or 500ms; the default depends on the size of the cluster");
         timeout.Validators.Add(result =>
         {
-            if (result.Tokens is [var token] && GoDuration.Parse(token.Value) is not { } time)
+            if (result.Tokens is [var token] && DurationFormat.Parse(token.Value) is not { } time)
             {
                 result.AddError($"-timeout must be a time such as 15s or 500ms, not '{token.Value}'");
             }
             else if (result.Tokens is [var given]
-                && GoDuration.Parse(given.Value) is { } parsed
+                && DurationFormat.Parse(given.Value) is { } parsed
                 && (parsed.TotalMilliseconds < 1 || parsed > MaxTimeout))
             {
                 result.AddError("-timeout must be from 1ms to 1h");
@@ -64,7 +65,7 @@ internal static class QueryCommand
                         .Select(tag => tag.Split('=', 2))
                         .GroupBy(tag => tag[0], StringComparer.Ordinal)
                         .ToDictionary(tag => tag.Key, tag => tag.Last()[1], StringComparer.Ordinal),
-                    TimeoutMs = parsed.GetValue(timeout) is { } text ? (int)GoDuration.Parse(text)!.Value.TotalMilliseconds : null,
+                    TimeoutMs = parsed.GetValue(timeout) is { } text ? (int)DurationFormat.Parse(text)!.Value.TotalMilliseconds : null,
                     Relay = parsed.GetValue(relay),
                     NoAck = parsed.GetValue(noAck),
                 },

@@ -10,7 +10,7 @@ internal static class UnitParser
     /// <summary>The maximum length of the number. No duration or size needs more digits, whatever its unit.</summary>
     private const int MaxNumber = 25;
 
-    public static bool TrySplit(string text, out decimal number, out string unit)
+    public static bool TrySplit(string text, out decimal number, out string unit, bool allowsFinalPoint = false)
     {
         var trimmed = text.AsSpan();
         while (!trimmed.IsEmpty && HoconLexer.IsWhitespace(trimmed[0]))
@@ -38,7 +38,7 @@ internal static class UnitParser
 
         number = 0;
         return numeric.Length is > 0 and <= MaxNumber
-            && char.IsAsciiDigit(numeric[^1])
+            && (char.IsAsciiDigit(numeric[^1]) || (allowsFinalPoint && numeric[^1] == '.'))
             && decimal.TryParse(
                 numeric, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out number);
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Node.Recovery.Moments;
 
@@ -42,12 +43,10 @@ internal sealed partial record RestoreTarget(long? Revision = null, DateTimeOffs
             return new RestoreTarget(revision, words is [_, var time] ? ParseTime(time, zone) : null);
         }
 
-        if (Age().Match(text) is { Success: true } age)
+        if (DurationFormat.Parse(text.EndsWith("ago", StringComparison.Ordinal) ? text[..^3] : text) is { } age)
         {
-            var parts = age.Groups["count"].Captures.Zip(age.Groups["unit"].Captures);
-            var seconds = parts.Sum(part => double.Parse(part.First.Value, CultureInfo.InvariantCulture) * SecondsOf(part.Second.Value[0]));
-            return seconds <= (now - DateTimeOffset.UnixEpoch).TotalSeconds
-                ? new RestoreTarget(Time: now - TimeSpan.FromSeconds(seconds))
+            return age <= now - DateTimeOffset.UnixEpoch
+                ? new RestoreTarget(Time: now - age)
                 : throw new FormatException("that is before 1970");
         }
 
@@ -99,21 +98,6 @@ internal sealed partial record RestoreTarget(long? Revision = null, DateTimeOffs
     }
 
     private static int NumberOf(Capture digits) => int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture);
-
-    private static int SecondsOf(char unit) => unit switch
-    {
-        'd' => 24 * 60 * 60,
-        'h' => 60 * 60,
-        'm' => 60,
-        _ => 1,
-    };
-
-    // Only in lower case, because 1M could be a month.
-    [GeneratedRegex(
-        @"^(?:(?<count>[0-9]{1,9}(?:\.[0-9]{1,3})?) ?(?<unit>d(?:ays?)?|h(?:ours?)?|m(?:in(?:ute)?s?)?|s(?:ec(?:ond)?s?)?) ?)+(?:ago)?$",
-        RegexOptions.CultureInvariant,
-        matchTimeoutMilliseconds: -1)]
-    private static partial Regex Age();
 
     [GeneratedRegex(
         "^(?<date>[0-9-]{10}|[0-9]{8})(?:T| +)(?<time>[0-9:]+)(?:(?<fraction>[.,][0-9]{1,7})[0-9]*)? *"

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using System.Text.RegularExpressions;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Platform.Remoting.Tcp;
@@ -13,9 +14,13 @@ internal static class AddressTargets
 {
     private static readonly (string Names, BigInteger Nanoseconds)[] Durations =
     [
-        ("ns nano nanos nanosecond nanoseconds", 1), ("us micro micros microsecond microseconds", 1_000),
-        ("ms milli millis millisecond milliseconds", 1_000_000), ("s second seconds", 1_000_000_000), ("m minute minutes", 60_000_000_000),
-        ("h hour hours", 3_600_000_000_000), ("d day days", 86_400_000_000_000),
+        ("ns nano nanos nanosecond nanoseconds", 1),
+        ("us µs micro micros microsecond microseconds", 1_000),
+        ("ms milli millis millisecond milliseconds", 1_000_000),
+        ("s sec secs second seconds", 1_000_000_000),
+        ("m min mins minute minutes", 60_000_000_000),
+        ("h hour hours", 3_600_000_000_000),
+        ("d day days", 86_400_000_000_000),
     ];
 
     public static IEnumerable<FuzzTarget> All() =>
@@ -35,9 +40,9 @@ internal static class AddressTargets
         new FuzzTarget(
             "duration",
             ReadDuration,
-            () => Texts("500ms", "1.5 s", "0", " 10 minutes ", "-1d", "106751991167 days", ".5h", "9223372036854775807ns"))
+            () => Texts("500ms", "1.5 s", "0", " 10 minutes ", "-1d", "106751991167 days", "1d.5h", "9223372036854775807ns"))
         {
-            Covers = ["DurationFormat.TryParse", "UnitParser.TrySplit"],
+            Covers = ["DurationFormat.TryParse", "DurationFormat.Parse", "UnitParser.TrySplit"],
             Generate = random =>
                 Encoding.UTF8.GetBytes(Number(random) + Space(random) + random.Pick(random.Pick(Durations).Names.Split(' '))),
             Tokens = NumberTokens,
@@ -136,11 +141,19 @@ internal static class AddressTargets
             isDuration = DurationFormat.TryParse(text, out duration, out hasUnit);
         }
 
-        BigInteger? expected = null;
-        if (Split(text) is { } parts && NanosecondsIn(parts.Unit) is { } unit)
+        var terms = Regex.Split(text, @"(?=[0-9.])(?<=\p{L}[^0-9.]*)", RegexOptions.None, Regex.InfiniteMatchTimeout);
+        BigInteger? expected = terms.Length > 1 && text.AsSpan().ContainsAny('+', '-') ? null : 0;
+        foreach (var term in terms)
         {
+            if (Split(term, allowsFinalPoint: true) is not { } parts || NanosecondsIn(parts.Unit) is not { } unit
+                || (terms.Length > 1 && parts.Unit.Length == 0))
+            {
+                expected = null;
+                break;
+            }
+
             var (dividend, divisor) = (parts.Coefficient * unit, BigInteger.Pow(10, parts.Decimals) * 100);
-            expected = BigInteger.Abs(dividend) <= long.MaxValue * divisor ? BigInteger.Divide(dividend, divisor) : null;
+            expected += BigInteger.Abs(dividend) <= (long.MaxValue - expected) * divisor ? BigInteger.Divide(dividend, divisor) : null;
         }
 
         if (expected is not { } ticks)
@@ -189,7 +202,7 @@ internal static class AddressTargets
     }
 
     /// <summary>A number without exponent, of at most 25 characters, and letters, with white space around each.</summary>
-    private static (BigInteger Coefficient, int Decimals, string Unit)? Split(string text)
+    private static (BigInteger Coefficient, int Decimals, string Unit)? Split(string text, bool allowsFinalPoint = false)
     {
         var trimmed = text.AsSpan().Trim(HoconWhitespace);
         var unitAt = trimmed.Length;
@@ -202,7 +215,8 @@ internal static class AddressTargets
         var unsigned = number.Length > 0 && number[0] is '+' or '-' ? number[1..] : number;
         var point = unsigned.IndexOf('.');
         var digits = point < 0 ? unsigned.ToString() : unsigned.ToString().Remove(point, 1);
-        if (number.Length > 25 || digits.Length == 0 || !digits.All(char.IsAsciiDigit) || point == unsigned.Length - 1)
+        if (number.Length > 25 || digits.Length == 0 || !digits.All(char.IsAsciiDigit)
+            || (point == unsigned.Length - 1 && !allowsFinalPoint))
         {
             return null;
         }

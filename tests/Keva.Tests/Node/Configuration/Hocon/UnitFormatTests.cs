@@ -5,6 +5,22 @@ namespace Keva.Tests.Node.Configuration.Hocon;
 public sealed class UnitFormatTests
 {
     [Theory]
+    [InlineData("15s", 15_000)]
+    [InlineData("1m30s", 90_000)]
+    [InlineData("1.5h", 5_400_000)]
+    [InlineData("500ms", 500)]
+    [InlineData("1d 2 hours 3 mins 4sec", 93_784_000)]
+    [InlineData("5.s1000µs", 5_001)]
+    [InlineData("", null)]
+    [InlineData("15", null)]
+    [InlineData("s", null)]
+    [InlineData("-1s", null)]
+    [InlineData("1.2.3s", null)]
+    [InlineData("99999999999999999999h", null)]
+    public void One_parser_reads_the_durations_of_HOCON_and_Go_and_ages(string text, int? milliseconds) =>
+        Assert.Equal(milliseconds is { } expected ? TimeSpan.FromMilliseconds(expected) : null, DurationFormat.Parse(text));
+
+    [Theory]
     [InlineData("500ms", 5_000_000)]
     [InlineData("5 s", 50_000_000)]
     [InlineData(" 1\u00a0m ", 600_000_000)]
@@ -50,12 +66,13 @@ public sealed class UnitFormatTests
     [InlineData("ms")]
     [InlineData("5 S")]
     [InlineData("5 MS")]
-    [InlineData("5 sec")]
+    [InlineData("1h30")]
+    [InlineData("-1h30m")]
     [InlineData("5 s s")]
     [InlineData("5,5s")]
     [InlineData("1e3ms")]
     [InlineData("--5s")]
-    [InlineData("5.s")]
+    [InlineData(".s")]
     [InlineData("922337203686s")]
     [InlineData("99999999999999999999999999999999s")]
     [InlineData("5%")]

@@ -53,7 +53,7 @@ public sealed class RestoreTargetTests
     [InlineData("2026-10-25 02:30")]
     [InlineData("2026-03-29 02:30")]
     [InlineData("1M")]
-    [InlineData("10ms")]
+    [InlineData("-10m")]
     [InlineData("-5")]
     [InlineData("999999999d")]
     public void An_ambiguous_or_impossible_time_is_refused(string text) => Assert.Throws<FormatException>(() => Parse(text));

@@ -155,8 +155,9 @@ public sealed class ClusterChangeDetector
                 member.Name,
                 $"{member.Name} answers{(everUp.Contains(member.Id) ? " again" : "")}; {now.Health}");
         }
-        else if (!isUp && (wasUp || old.IsSuspected != member.IsSuspected))
+        else if (!isUp && (wasUp || (old.IsSuspected && !member.IsSuspected)))
         {
+            // Only a change for the worse is news. A member that starts is found by gossip a moment before it connects.
             Add(
                 now,
                 member.IsSuspected ? ClusterEventKind.MemberSuspected : ClusterEventKind.MemberFailed,

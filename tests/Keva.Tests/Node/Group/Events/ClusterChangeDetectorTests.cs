@@ -26,6 +26,16 @@ public sealed class ClusterChangeDetectorTests
     }
 
     [Fact]
+    public void A_member_that_gossip_finds_before_it_connects_is_not_reported_as_silent()
+    {
+        var absent = Three.Members[2] with { Status = MemberStatus.Failed };
+        detector.Observe(Three with { Members = [.. Three.Members.Take(2), absent] });
+
+        Assert.Empty(detector.Observe(Three with { Members = [.. Three.Members.Take(2), absent with { IsSuspected = true }] }));
+        Assert.Equal(ClusterEventKind.MemberRecovered, Assert.Single(detector.Observe(Three)).Kind);
+    }
+
+    [Fact]
     public void A_change_of_log_indexes_alone_raises_no_event()
     {
         detector.Observe(Three);

@@ -42,6 +42,7 @@ public sealed class ListRequestsTests(ITestOutputHelper output)
         Assert.Equal(
             (Count + 3, "tab\there", "dGFiCWhlcmU="),
             (keys.Length, keys[0].GetProperty("value").GetString(), keys[0].GetProperty("value64").GetString()));
+        Assert.DoesNotContain("\"value", (await ListAsync(node, "--format", "json")).Output, StringComparison.Ordinal);
         Assert.Equal("{\"keys\":[]}", (await ListAsync(node, "none/", "--format", "json")).Output.Trim());
 
         var deleted = await KevaProcess.RunAsync("kv", "delete", "--prefix", "bulk/", "--address", node.Url);

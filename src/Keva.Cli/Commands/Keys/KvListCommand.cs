@@ -119,7 +119,7 @@ internal static class KvListCommand
     private static ListedKeyOutput OutputOf(KevaKey key, bool withValue) => new(
         key.Key,
         withValue && Utf8.IsValid(key.Value.Span) ? Encoding.UTF8.GetString(key.Value.Span) : null,
-        withValue ? key.Value : null,
+        withValue ? key.Value : default(ReadOnlyMemory<byte>?),
         key.Revision,
         key.CreatedRevision,
         key.Version,

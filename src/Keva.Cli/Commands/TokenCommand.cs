@@ -122,10 +122,39 @@ internal static class TokenCommand
             var wanted = new TokenRequest(parsed.GetValue(name)!, parsed.GetValue(allow)!, parsed.GetValue(ttl), rights);
             return await node.RunAsync(
                 parsed,
-                (connection, output) => CreateAsync(connection, output, wanted, parsed.GetValue(file), cancellation),
+                async (connection, output) =>
+                {
+                    using var owner = founder is null ? null : await FindOwnerAsync(connection.Node, cancellation);
+                    return await CreateAsync(owner ?? connection, output, wanted, parsed.GetValue(file), cancellation);
+                },
                 token: founder);
         });
         return command;
+    }
+
+    /// <summary>Of several nodes, only one knows the bootstrap secret. Returns null if there is no choice, or no such node.</summary>
+    private static async Task<NodeConnection?> FindOwnerAsync(NodeAddress given, CancellationToken cancellation)
+    {
+        foreach (var url in given.Others.Count == 0 ? [] : given.Others.Prepend(given.Url))
+        {
+            var candidate = given with { Url = url, Others = [] };
+            try
+            {
+                using var probe = new NodeConnection(candidate, TimeSpan.FromSeconds(10));
+                await probe.SendAsync(HttpMethod.Get, Path, cancellation);
+            }
+            catch (KevaException refusal)
+            {
+                if (refusal.Code != "forbidden")
+                {
+                    continue;
+                }
+            }
+
+            return new NodeConnection(candidate);
+        }
+
+        return null;
     }
 
     private static Option<string[]> CreateAllow(bool required = false) =>

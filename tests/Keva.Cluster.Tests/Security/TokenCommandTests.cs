@@ -42,6 +42,18 @@ public sealed class TokenCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Among_several_addresses_the_bootstrap_finds_the_node_of_the_directory()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 2);
+
+        var result = await KevaProcess.RunAsync(
+            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", cluster.Nodes[1].DataDirectory,
+            "--address", string.Join(',', cluster.Nodes.Select(node => node.Url)));
+
+        Assert.Equal((0, ""), (result.ExitCode, result.Errors));
+    }
+
+    [Fact]
     public async Task A_token_may_come_from_the_file_of_a_variable_or_from_the_first_line_of_the_input()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);

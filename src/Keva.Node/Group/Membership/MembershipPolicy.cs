@@ -37,7 +37,7 @@ internal sealed record AutopilotState(
 internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {
     private readonly SortedDictionary<NodeId, TimeSpan> failedSince = [];
-    private readonly LearnerPromotion promotion = new(settings.Voters);
+    private readonly LearnerPromotion promotion = new(settings.Voters, settings.LeaderZones);
 
     /// <summary>
     /// This node is no longer the leader. Forgets all observations, because they will be out of date when the node leads again.

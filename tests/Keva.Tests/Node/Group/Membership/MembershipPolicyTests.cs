@@ -150,6 +150,19 @@ public sealed class MembershipPolicyTests
         Assert.Equal(Id(4), Assert.Single(Next(Configuration(voters: [1, 2], learners: [3, 4]), peers)!.Promote));
     }
 
+    [Theory]
+    [InlineData("aaba", 4)]
+    [InlineData("abca", 3)]
+    public void A_learner_near_the_leaders_is_promoted_first_unless_a_far_one_lets_the_cluster_survive_a_zone(string zones, int promoted)
+    {
+        policy = new MembershipPolicy(Settings with { LeaderZones = ["a"] }, Id(1));
+        Follow(3, match: 1000);
+        Follow(4, match: 1000);
+        GossipPeer[] peers = [.. zones.Select((zone, i) => Peer(i + 1) with { Zone = $"{zone}" })];
+
+        Assert.Equal(Id(promoted), Assert.Single(Next(Configuration(voters: [1, 2], learners: [3, 4]), peers)!.Promote));
+    }
+
     [Fact]
     public void Dead_server_cleanup_never_reduces_three_voters_to_two()
     {

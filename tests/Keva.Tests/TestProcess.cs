@@ -13,7 +13,8 @@ internal static class TestProcess
     private const int MinPoolThreads = 16;
 
     // A developer's settings for a real cluster. The tests must never reach that cluster.
-    private static readonly string[] ClientVariables = ["KEVA_ADDRESS", "KEVA_CA", "KEVA_TOKEN"];
+    private static readonly string[] ClientVariables =
+        ["KEVA_ADDRESS", "KEVA_CA", "KEVA_TOKEN", "KEVA_TOKEN_FILE", "KEVA_WORKING_DIRECTORY"];
 
     // SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTTIN, SIGTTOU and SIGTSTP.
     private static readonly int[] Signals = [1, 2, 3, 15, 21, 22, OperatingSystem.IsMacOS() ? 18 : 20];

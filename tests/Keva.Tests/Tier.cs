@@ -8,7 +8,7 @@ internal static class Tier
 {
     public const string Name = "Tier";
 
-    /// <summary>Always runs. The test needs no program but the SDK and bash, and starts no process or only a few nodes.</summary>
+    /// <summary>Always runs. The test needs no program but the SDK, and starts no process or only a few nodes.</summary>
     public const string Quick = "Quick";
 
     /// <summary>Always runs, in the stage <c>conventions</c>. The test may read any file of the repository.</summary>

@@ -1,0 +1,19 @@
+version: 2
+updates:
+  - package-ecosystem: nuget
+    directory: /
+    schedule: { interval: monthly }
+    groups:
+      # Akka.NET's packages must have matching versions.
+      akka: { patterns: ["Akka*"] }
+      others: { patterns: ["*"], update-types: [minor, patch] }
+  - package-ecosystem: npm
+    directory: /scripts/lib/lint
+    schedule: { interval: monthly }
+    groups:
+      linters: { patterns: ["*"] }
+  - package-ecosystem: github-actions
+    directory: /
+    schedule: { interval: monthly }
+    groups:
+      actions: { patterns: ["*"] }

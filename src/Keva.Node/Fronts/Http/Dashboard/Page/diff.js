@@ -1,3 +1,4 @@
+// @ts-check
 // The difference between two texts, line by line.
 
 const contextLines = 3;

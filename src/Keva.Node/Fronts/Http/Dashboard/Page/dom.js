@@ -2,7 +2,7 @@
 
 const svgNamespace = 'http://www.w3.org/2000/svg';
 
-export const byId = (id) => document.getElementById(id);
+export const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
 export function element(tag, attributes = {}, ...children) {
   return filled(document.createElement(tag), attributes, children);

@@ -1,3 +1,4 @@
+// @ts-check
 // The jobs of one queue, with their content, and its recurring jobs.
 
 import { byId, element, keepChildren, setText } from './dom.js';

@@ -1,3 +1,4 @@
+// @ts-check
 // Finds the place where a text stops being JSON. Browsers name that place only for some faults, and each in its own words.
 
 const space = /[ \t\n\r]*/y;

@@ -1,3 +1,4 @@
+// @ts-check
 // The view of usage: who uses the cluster, and how much. It shows the same as keva top.
 
 import { byId, element, setAttribute, setText } from './dom.js';

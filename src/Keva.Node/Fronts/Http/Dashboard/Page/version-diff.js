@@ -1,3 +1,4 @@
+// @ts-check
 // Shows the difference between two versions of a key.
 
 import { diffOf } from './diff.js';

@@ -1,3 +1,4 @@
+// @ts-check
 // The panel of versions: the history of the selected key, or else the recent changes of the folder.
 
 import { byId, element, keepChildren, setAttribute, setText } from './dom.js';

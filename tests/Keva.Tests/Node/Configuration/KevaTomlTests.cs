@@ -200,7 +200,7 @@ public sealed class KevaTomlTests : IDisposable
     [InlineData("''")]
     [InlineData("0")]
     [InlineData("-1")]
-    [InlineData("'5 sec'")]
+    [InlineData("'5 sek'")]
     [InlineData("'-5s'")]
     [InlineData("\"5\\u0000\"")]
     [InlineData("nan")]

@@ -20,6 +20,9 @@ internal sealed class ForeignSeeds
         }
     }
 
+    /// <summary>The node at this address has joined this cluster.</summary>
+    public void Forget(string address) => latest = latest with { Seeds = Array.FindAll(latest.Seeds, seed => seed.Address != address) };
+
     public IReadOnlyList<string> SeedsAt(TimeSpan now) => [.. At(now).Select(seed => seed.Address)];
 
     public IReadOnlyList<ClusterId> ClustersAt(TimeSpan now) => [.. At(now).Select(seed => seed.Cluster).Distinct()];

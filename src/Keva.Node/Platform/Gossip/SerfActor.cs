@@ -379,6 +379,9 @@ public sealed class SerfActor : ReceiveActor, IWithTimers
             case MemberPinged pinged:
                 setup.Statistics.RoundTripMeasured?.Invoke(pinged.Name, pinged.RoundTrip);
                 break;
+            case MemberChanged { Kind: MemberEventKind.Joined, Member: var member }:
+                setup.Statistics.ForeignSeeds.Forget(member.Address.ToString());
+                break;
             case QueryReceived { Query: var query } when queryAnswers.GetValueOrDefault(query.Name) is { } answer:
                 Self.Tell(new AnswerDue(query, answer));
                 break;

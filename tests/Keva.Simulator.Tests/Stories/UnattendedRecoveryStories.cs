@@ -91,6 +91,28 @@ public sealed class UnattendedRecoveryStories
 
         AssertServes(set, "new");
         Assert.Equal([RecoveryAction.SetAside], set.Pods[2].Steps);
+        Assert.Empty(set.First.Process.ForeignSeeds);
+    });
+
+    [Theory]
+    [InlineData("recover")]
+    [InlineData("abandon")]
+    public void Voters_that_were_scaled_away_with_their_data_prevent_a_recovery(string order) => StatefulSet.Run(5, set =>
+    {
+        Save(set.Pods[0], "1");
+        set.Scale(3);
+        set.Cluster.Crash([.. set.Pods[3..5].Select(pod => pod.Node)]);
+        var lost = set.Lose(set.Pods[0]);
+        set.Desire(3);
+        set.WaitForWarning("is still a voter");
+
+        set.Desire(3, $"{order} = '{lost}'");
+        AssertNobodyServes(set);
+        set.Scale(5);
+        set.Desire(5, $"{order} = '{lost}'");
+
+        AssertServes(set, "1");
+        Assert.Empty(set.Foundations);
     });
 
     [Fact]

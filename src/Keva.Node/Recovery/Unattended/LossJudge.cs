@@ -42,16 +42,25 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
         var logs = reports.Values.Select(report => report.Log).OfType<SurvivingLog>().ToArray();
         if (logs is [var log, ..])
         {
-            return Silent is [] && !logs.Any(one => one.HasMajority)
-                ? $"the cluster {log.Cluster} has no majority, because only {NamesWith(report => report.Log is not null)} can offer its "
-                    + $"data. If other nodes still have their data, start these nodes. Otherwise the cluster is lost. {WaysOn(log.Cluster)}"
-                : null;
+            return Silent is [_, ..] || logs.Any(one => one.HasMajority) ? null : DescribeSilentVoter()
+                ?? $"the cluster {log.Cluster} has no majority, because only {NamesWith(report => report.Log is not null)} can offer its "
+                    + $"data. Unless the other nodes get their data back, the cluster is lost. {WaysOn(log.Cluster)}";
         }
 
-        return Saved.MaxBy(saved => saved.At) is { } newest
-            ? $"no node that was found has data, but there are backups of the cluster {newest.Id}. {WaysOn(newest.Id)}"
-            : DescribeProblems(reports);
+        return (Saved.MaxBy(saved => saved.At), Silent) switch
+        {
+            (null, _) => DescribeProblems(reports),
+            ({ Id: var id }, []) => $"no node that was found has data, but there are backups of the cluster {id}. {WaysOn(id)}",
+            ({ Id: var id }, var silent) => $"there are backups of the cluster {id}, which may still run on {NameList.Join(silent)}",
+        };
     }
+
+    // The number of desired members may have dropped while nobody could remove a voter.
+    private string? DescribeSilentVoter() =>
+        reports.Values.Select(report => report.Log?.SilentVoter).FirstOrDefault(name => name is not null) is { } voter
+            ? $"{voter} is still a voter, and may have the newest data. Start all voters, even those without data "
+                + "(with Helm: set replicaCount to their number)"
+            : null;
 
     private string? FindObstacle(string lost)
     {
@@ -73,6 +82,11 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
         if (reports.Values.Any(report => report.Log is { HasMajority: true }))
         {
             return "a majority of its voters still have their data. If they elect no leader, look at the network between them";
+        }
+
+        if (desired.Source is null && DescribeSilentVoter() is { } silentVoter)
+        {
+            return silentVoter;
         }
 
         return !desired.StartsEmpty && DescribeProblems(Candidates) is { } problems

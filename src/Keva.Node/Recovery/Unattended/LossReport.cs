@@ -44,7 +44,8 @@ internal sealed record LossReport(string Node, DesiredState Desired, IReadOnlyLi
 
 /// <summary>A node's log of group 0.</summary>
 /// <param name="HasMajority">Whether the nodes that still have such a log are a majority of this log's voters.</param>
-internal sealed record SurvivingLog(string Cluster, LogEntryModel Last, bool HasMajority);
+/// <param name="SilentVoter">One of these voters that has not reported, and so may have a newer log. Null if all have reported.</param>
+internal sealed record SurvivingLog(string Cluster, LogEntryModel Last, bool HasMajority, string? SilentVoter = null);
 
 /// <param name="At">The time of the newest backup, in seconds since 1970.</param>
 internal sealed record SavedCluster(string Id, long At);

@@ -105,7 +105,8 @@ internal sealed class LossWatch(
         var missing = view.Health.Members.Where(member => member.Id != view.Self
             && (reports.GetValueOrDefault(member.Name) is not { Log: not null } report || report.Node != member.Id.ToString()));
         var hasMajority = reports.Count == 0 || view.Health.CanHaveMajorityWithout([.. missing.Select(member => member.Id)]);
-        return new SurvivingLog(cluster, new LogEntryModel(log.LastTerm, log.LastIndex), hasMajority);
+        var silent = missing.LastOrDefault(member => member.IsVoter && !reports.ContainsKey(member.Name));
+        return new SurvivingLog(cluster, new LogEntryModel(log.LastTerm, log.LastIndex), hasMajority, silent?.Name);
     }
 
     private async Task<SortedDictionary<string, LossReport>> QueryAsync(LossReport own)

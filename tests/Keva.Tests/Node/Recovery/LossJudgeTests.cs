@@ -15,7 +15,7 @@ public sealed class LossJudgeTests
     internal static LossReport LargestReport { get; } = new(
         Lost, Order with { Source = new string('n', 64) }, [.. Enumerable.Repeat(new SavedCluster(Lost, uint.MaxValue), 4)])
     {
-        Log = new(Lost, new(long.MaxValue, long.MaxValue), HasMajority: false),
+        Log = new(Lost, new(long.MaxValue, long.MaxValue), HasMajority: false, new string('n', 64)),
         Offer = new(long.MaxValue, new(long.MaxValue, long.MaxValue), Fits: false),
         Vote = new string('n', 64),
     };
@@ -43,6 +43,7 @@ public sealed class LossJudgeTests
             Empty with { Desired = Order with { Members = 5 } },
             Empty with { Desired = Order with { StartsEmpty = true } },
             Empty with { Log = new(Lost, new(1, 1), HasMajority: true) },
+            Empty with { Log = new(Lost, new(1, 1), HasMajority: false, SilentVoter: "n4") },
             Empty with { Log = new(Other, new(1, 1), HasMajority: false) },
             Empty with { Saved = [new(Other, At: 100)] },
             Empty with { Saved = [new(SuccessorId.Create(Lost, isRepaired: false, random: 1).ToString(), At: 0)] },
@@ -54,6 +55,15 @@ public sealed class LossJudgeTests
         Assert.Null(Judge(Saver, Empty).Step);
         Assert.Null(Judge(Saver, Empty, Empty, Saver).Step);
         Assert.Null(Judge(Empty, Empty, Empty).Step);
+    }
+
+    [Fact]
+    public void A_recovery_is_advised_only_after_all_founders_have_reported()
+    {
+        var reports = new SortedDictionary<string, LossReport>(StringComparer.Ordinal) { ["n1"] = Saver };
+
+        Assert.Contains("recover=", new LossJudge(DesiredState.None, ["n1"], reports).Judge().Reason, StringComparison.Ordinal);
+        Assert.EndsWith("run on n2", new LossJudge(DesiredState.None, ["n1", "n2"], reports).Judge().Reason, StringComparison.Ordinal);
     }
 
     private static LossVerdict Judge(params LossReport[] reports) => new LossJudge(

@@ -21,6 +21,7 @@ internal sealed class Pod(ScriptedNode node) : IRecoveryDirectory
     private SimulatedProcess? terminating;
     private SimulatedProcess? asking;
     private Reconciler? reconciler;
+    private string mounted = "";
     private bool isRecovering;
 
     public ScriptedNode Node => node;
@@ -58,10 +59,11 @@ internal sealed class Pod(ScriptedNode node) : IRecoveryDirectory
             return;
         }
 
+        mounted = IsTerminating ? mounted : DesiredState;
         if (reconciled != process)
         {
             reconciled = process;
-            reconciler = process.StartReconciler(() => Encoding.UTF8.GetBytes(DesiredState), Survey, step => Recover(process, step));
+            reconciler = process.StartReconciler(() => Encoding.UTF8.GetBytes(mounted), Survey, step => Recover(process, step));
         }
 
         if (terminating == process && asking != process)

@@ -48,7 +48,7 @@ internal sealed class StatefulSet
         });
     }
 
-    /// <summary>Changes the mounted file of all pods.</summary>
+    /// <summary>Changes the mounted file of all pods. A terminating pod sees the change only after its restart.</summary>
     public void Desire(int members, string more = "") =>
         Array.ForEach(Pods, pod => pod.DesiredState = string.Create(CultureInfo.InvariantCulture, $"members = {members}\n{more}"));
 

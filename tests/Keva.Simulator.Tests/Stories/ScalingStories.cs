@@ -28,6 +28,17 @@ public sealed class ScalingStories
     });
 
     [Fact]
+    public void A_leader_that_never_learns_that_it_is_surplus_is_removed() => StatefulSet.Run(3, set =>
+    {
+        set.First.Operate("a transfer", operations => operations.Members.TransferAsync("n2"));
+        set.Cluster.WaitUntil("n2 leads", () => set.First.View.Leader == set.Pods[1].Node.View.Self);
+        set.Scale(2);
+        set.Cluster.WaitUntil("n3 has stopped", () => !set.Pods[2].Node.IsRunning);
+
+        ScaleWhileWriting(set, 1, secondsLate: 0);
+    });
+
+    [Fact]
     public void A_desired_state_alone_removes_no_running_member() => StatefulSet.Run(5, set =>
     {
         set.Desire(3);

@@ -3,6 +3,7 @@ using Keva.Node.Base.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Gateway;
 using Keva.Node.Telemetry.Warnings;
+using Keva.Raft.Messages;
 using Keva.Store;
 
 namespace Keva.Node.Placement.Removals;
@@ -15,7 +16,14 @@ internal sealed class Scaling(ClusterView view, NumberedNames names, int wanted)
     private readonly MemberView[] surplus =
         [.. view.Members.Where(member => view.IsMember(member.Id) && names.IsSurplus(member.Name, wanted))];
 
-    public bool HasSurplus => surplus.Length > 0;
+    /// <summary>
+    /// The voter that should lead instead of this node; null if none should. A leader that waits to stop may never learn that it is
+    /// surplus, because Kubernetes does not update the files of a terminating pod.
+    /// </summary>
+    public string? FindSuccessor(IReadOnlyList<string> terminating) => terminating.Contains(view.SelfName, StringComparer.Ordinal)
+        ? view.Health.Members.Where(member => member is { IsVoter: true, Standing: MemberStanding.Serves })
+            .Select(member => member.Name).Except(terminating, StringComparer.Ordinal).FirstOrDefault()
+        : null;
 
     /// <summary>
     /// The removals to try, in their order. The desired state may arrive late, so a member that runs and does not ask to stop always stays.
@@ -32,7 +40,7 @@ internal sealed class Scaling(ClusterView view, NumberedNames names, int wanted)
     public Finding? FindDifference(KevaFailure? refusal)
     {
         var desire = string.Create(CultureInfo.InvariantCulture, $"The desired state has members = {wanted}");
-        if (HasSurplus)
+        if (surplus.Length > 0)
         {
             return new Finding(
                 $"{desire}, but the cluster also has {NameList.Join(surplus.Select(member => member.Name))}.",

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Keva.Node.Base;
 using Keva.Node.Consensus;
+using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Removals;
 using Keva.Node.Platform.Fitness;
@@ -20,7 +21,8 @@ namespace Keva.Node.Service.Operations;
 /// <param name="timeout">How long to wait for an actor. The actors' own timeouts are shorter.</param>
 /// <param name="hasLeft">Called when this node has left the cluster. The host then stops the node.</param>
 internal sealed class ClusterService(
-    IActorRef node, IReadOnlyActorRegistry actors, ClusterViewHolder views, TimeSpan timeout, Action hasLeft) : IClusterOperations
+    IActorRef node, IReadOnlyActorRegistry actors, ClusterViewHolder views, TimeSpan timeout, TimeProvider clock, Action hasLeft)
+    : IClusterOperations
 {
     public static readonly KevaFailure NotInCluster = new(KevaError.Joining, "This node is not yet part of a cluster.");
 
@@ -110,16 +112,6 @@ internal sealed class ClusterService(
     }
 
     /// <summary>Returns null if the actor does not answer in time.</summary>
-    private async Task<T?> AskAsync<T>(IActorRef actor, object message)
-        where T : class
-    {
-        try
-        {
-            return await actor.Ask<T>(message, timeout);
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
-    }
+    private Task<T?> AskAsync<T>(IActorRef actor, object message)
+        where T : class => actor.AskWithinAsync<T>(message, timeout, clock);
 }

@@ -40,7 +40,7 @@ internal sealed class OperatorServices
         var barrier = new ReplicaBarrier(Views, Directory, actors, clock);
         snapshots = new SpaceSnapshots(groups, Directory, setup.RequestTimeout + ServiceSetup.AnswerGrace, clock);
         Upgrade = upgrade;
-        Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, setup.OnLeft);
+        Members = new ClusterService(setup.NodeActor, actors, Views, MembershipTimeout, clock, setup.OnLeft);
         Gossip = new GossipService(actors, setup.RequestTimeout);
         Events = new ClusterEventService(actors.Get<HttpGatewayActor>(), setup.RequestTimeout);
         Layouts = new LayoutOperations(groups, Directory, upgrade, setup.FindUses ?? uses.RunAsync, clock) { Barrier = barrier };

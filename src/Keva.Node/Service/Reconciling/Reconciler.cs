@@ -153,7 +153,13 @@ internal sealed class Reconciler(ReconcilerSetup setup)
     private async Task<Finding?> ScaleAsync(Scaling scaling, int wanted)
     {
         KevaFailure? refusal = null;
-        var records = scaling.HasSurplus ? await stops.ReadAsync(ReadConsistency.Stale) : null;
+        var records = await stops.ReadAsync(ReadConsistency.Stale);
+        if (records is not null && scaling.FindSuccessor(records.Terminating) is { } successor
+            && await setup.Operations.Members.TransferAsync(successor) is null)
+        {
+            return null;
+        }
+
         foreach (var removal in records is null ? [] : scaling.FindRemovals(records.Terminating))
         {
             var ended = await setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(removal, RemovalTimeout, setup.Clock);

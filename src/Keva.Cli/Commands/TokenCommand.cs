@@ -40,7 +40,7 @@ internal static class TokenCommand
 
     private const string AnonymousDescription = """
         Shows or sets the rights of requests without a token, in a cluster that has tokens. You can give such requests any right except
-        admin. 'keva cluster status' shows which client addresses still send requests without a token.
+        admin and backup. 'keva cluster status' shows which client addresses still send requests without a token.
 
         Example:
           keva token anonymous

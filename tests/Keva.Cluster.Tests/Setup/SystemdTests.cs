@@ -10,8 +10,8 @@ namespace Keva.Cluster.Tests.Setup;
 [Trait(Tier.Name, Tier.Systemd)]
 public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private const string Old = "keva-1.0.0-linux-x64";
-    private const string New = "keva-1.1.0-linux-x64";
+    private const string Old = "keva-1.1.0-linux-x64";
+    private const string New = "keva-1.2.0-linux-x64";
     private const string Unit = "/etc/systemd/system/keva.service";
     private const string Upgrade = $"{New}/keva restart {New}.tar.gz < operate.token";
 
@@ -33,18 +33,18 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
     public Task The_tutorial_works_under_systemd() => new TutorialStory(servers).RunAsync();
 
     [FactUnderSystemd]
-    public async Task Three_hosts_go_from_1_0_0_to_this_release_and_back_while_a_majority_serves_and_no_write_is_lost()
+    public async Task Three_hosts_go_from_1_1_0_to_this_release_and_back_while_a_majority_serves_and_no_write_is_lost()
     {
         await InstallOldReleaseAsync();
         await servers.RunAsync("keva space create cache/");
         await using var witness = StartWitness("shop/", "cache/");
 
         await RunPageAsync("operations/UPGRADES.md", "With systemd");
-        await AssertRunningAsync(await KevaProcess.VersionAsync(), "notify");
+        await AssertRunningAsync(await KevaProcess.VersionAsync());
         await RunPageAsync("operations/UPGRADES.md", "Going back with systemd");
-        await AssertRunningAsync($"1.0.0+{Releases.Release1_0}", "exec");
+        await AssertRunningAsync($"1.1.0+{Releases.Release1_1}");
         await RunPageAsync("operations/UPGRADES.md", "With systemd");
-        await AssertRunningAsync(await KevaProcess.VersionAsync(), "notify");
+        await AssertRunningAsync(await KevaProcess.VersionAsync());
         await servers.RunAsync("keva cluster upgrade");
         await AssertRefusedAsync($"{New}/keva restart {Old}.tar.gz < admin.token", 2, "command version");
 
@@ -103,7 +103,7 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
         await RunPageAsync("operations/OPERATIONS.md", "With systemd");
 
         Assert.NotEqual(before, await OnAsync("db1", "systemctl show keva -P InvocationID"));
-        await AssertRunningAsync(await KevaProcess.VersionAsync(), "notify");
+        await AssertRunningAsync(await KevaProcess.VersionAsync());
         Assert.Contains("the directory does not answer", await OnAsync("db1", "journalctl -u keva -p warning"), StringComparison.Ordinal);
         await OnAsync("db1", $"tar -xzf {New}.tar.gz");
         foreach (var example in Examples.UnderSystemd.SelectMany(Examples.Of))
@@ -152,8 +152,8 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
     private async Task InstallOldReleaseAsync()
     {
         var builds = new ReleasedBuilds(Repository.Root);
-        var old = await builds.ForCommitAsync(Releases.Release1_0, prefersNative: true, CancellationToken.None);
-        TestArchive.WriteProgram(servers.Workstation, Old, old.Program, await TestArchive.UnitOfAsync(Releases.Release1_0));
+        var old = await builds.ForCommitAsync(Releases.Release1_1, prefersNative: true, CancellationToken.None);
+        TestArchive.WriteProgram(servers.Workstation, Old, old.Program, await TestArchive.UnitOfAsync(Releases.Release1_1));
         TestArchive.Write(servers.Workstation, New);
         await InstallAsync(Old, Hosts);
         await WaitUntilAllMayStopAsync();
@@ -201,12 +201,12 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal((0, ""), (result.ExitCode, result.Errors));
     }
 
-    private async Task AssertRunningAsync(string version, string type)
+    private async Task AssertRunningAsync(string version)
     {
         foreach (var host in Hosts)
         {
             var shown = await OnAsync(host, "/proc/$(systemctl show keva -P MainPID)/exe --version && systemctl show keva -P Type");
-            Assert.Equal($"{version}\n{type}\n", shown);
+            Assert.Equal($"{version}\nnotify\n", shown);
             Assert.Equal("", await OnAsync(host, "journalctl -u keva -o cat | grep \"Failed with result\" || true"));
         }
     }

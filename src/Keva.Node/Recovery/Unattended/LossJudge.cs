@@ -76,7 +76,8 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
 
         if (FindLaterCluster(lost) is { } later)
         {
-            return $"there are data or later backups of the cluster {later}. {WaysOn(later)}";
+            return $"there are data or later backups of the cluster {later}. {WaysOn(later)}. "
+                + $"If you have discarded that cluster, and {lost} has your keys, move the files of {later} away";
         }
 
         if (reports.Values.Any(report => report.Log is { HasMajority: true }))

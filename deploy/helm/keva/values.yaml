@@ -8,6 +8,8 @@ imagePullSecrets: []
 
 # 1, or 3 to 9. With 0, all pods stop, and the data stays. Change this value with Helm, and not with kubectl scale.
 replicaCount: 3
+# Lets a single pod found or recover a cluster. If other members still have their data, that makes a second cluster.
+standalone: false
 
 # A node plans with its limit on memory. Without a request for memory, Kubernetes reserves the limit.
 resources:

@@ -18,7 +18,7 @@ public sealed class HelmChartTests : IDisposable
     [FactIfProgram("helm")]
     public async Task The_chart_passes_the_linter_and_renders_the_same_text_twice()
     {
-        foreach (var options in new[] { "", AllOptions, "--set tls.existingSecret=own,replicaCount=1" })
+        foreach (var options in new[] { "", AllOptions, "--set tls.existingSecret=own,replicaCount=1,standalone=true" })
         {
             await OutputOfAsync($"helm lint --strict {Chart} {options}");
             Assert.Equal(await OutputOfAsync($"{Render} {options}"), await OutputOfAsync($"{Render} {options}"));
@@ -32,6 +32,8 @@ public sealed class HelmChartTests : IDisposable
         {
             ("replicas=5", "replicas"),
             ("replicaCount=2", "replicaCount"),
+            ("replicaCount=1", "standalone"),
+            ("standalone=true", "replicaCount"),
             ("image.repository=", "image.repository"),
             ("recovery.recover=latest", "recover"),
             ("recovery.recover=a123456789012345,recovery.abandon=a123456789012345", "abandon"),
@@ -48,13 +50,24 @@ public sealed class HelmChartTests : IDisposable
     [FactIfProgram("helm")]
     public async Task Scaling_and_recovering_change_the_desired_state_and_restart_no_pod()
     {
-        const string Options = "--set replicaCount=1,recovery.source=keva-0 --set-string recovery.recover=0123456789012345";
+        const string Options = "--is-upgrade --set replicaCount=1,recovery.source=keva-0 --set-string recovery.recover=0123456789012345";
 
         var file = (await RenderAsync("ConfigMap", Options))["data"]["desired.toml"].ToString();
 
         Assert.Equal("members = 1\nrecover = \"0123456789012345\"\nsource = \"keva-0\"", file.Trim());
         Assert.Equal(
             (await RenderAsync("StatefulSet", ""))["spec"]["template"], (await RenderAsync("StatefulSet", Options))["spec"]["template"]);
+    }
+
+    [FactIfProgram("helm")]
+    public async Task Scaling_alone_never_changes_the_founders()
+    {
+        foreach (var (values, founders) in new[] { ("0", 3), ("1", 3), ("9", 3), ("1,standalone=true", 1) })
+        {
+            var map = await RenderAsync("ConfigMap", $"--is-upgrade --set replicaCount={values}");
+
+            Assert.Equal(founders, map["data"]["founders"].ToString().Split(',').Length);
+        }
     }
 
     [FactIfProgram("helm")]

@@ -2,12 +2,18 @@
 {{- if and .Values.recovery.recover .Values.recovery.abandon }}
 {{- fail "set either recovery.recover or recovery.abandon, and set the other one to an empty text" }}
 {{- end }}
+{{- if and .Values.standalone (gt (int .Values.replicaCount) 1) }}
+{{- fail "standalone allows only one pod; set replicaCount=1, or standalone=false" }}
+{{- end }}
+{{- if and .Release.IsInstall (eq (int .Values.replicaCount) 1) (not .Values.standalone) }}
+{{- fail "a single pod founds a cluster only with standalone=true. Set it unless the claims of other pods have data that you need" }}
+{{- end }}
 # A change here restarts no pod. A rollout could not bring a recovery, because a rollout waits for a ready pod.
 apiVersion: v1
 kind: ConfigMap
 {{ include "keva.metadata" (list . "") }}
 data:
-  founders: {{ $name }}-0{{ if ne (int .Values.replicaCount) 1 }},{{ $name }}-1,{{ $name }}-2{{ end }}
+  founders: {{ $name }}-0{{ if not .Values.standalone }},{{ $name }}-1,{{ $name }}-2{{ end }}
   desired.toml: |
     members = {{ int .Values.replicaCount }}
     {{- range $key, $value := pick .Values.recovery "recover" "abandon" "source" }}

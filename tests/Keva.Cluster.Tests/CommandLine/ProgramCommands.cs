@@ -16,13 +16,13 @@ internal static class ProgramCommands
     ];
 
     /// <summary>
-    /// One command line for each command that contacts a node, using this address. Restore and login are left out: they read files first.
+    /// One command line for each command that contacts a node, using this address. Commands that read files first are left out.
     /// </summary>
     public static IEnumerable<IEnumerable<string>> ThatAskNodes(string url) => All()
         .Where(command =>
             command.Action is not null
             && HelpText.OptionsOf(command).Any(option => option.Name == "--address")
-            && command.Name is not ("shell" or "restore" or "login"))
+            && command.Name is not ("shell" or "restore" or "login" or "await-stop"))
 
         // The first example supplies the required arguments.
         .Select(command => ShellWords.Split(HelpText.ExamplesOf(command)[0]).Words.Skip(1)

@@ -81,6 +81,9 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     // The group's lowest usage since the store became full; null while the store is not full.
     private long? usageWhenFull;
 
+    /// <summary>Slow disks and links call for a long election timeout. A new leader then also needs longer for its first entries.</summary>
+    public TimeSpan ElectionTimeout { get; init; }
+
     public bool IsEmpty => waiting.Count == 0;
 
     /// <summary>How many bytes eviction must free for the first waiting write.</summary>
@@ -168,7 +171,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
             return TryDecide(first, mayWait: waited < MaxWait);
         }
 
-        if (waited < MaxWaitForExpiry)
+        if (waited < MaxWaitForExpiry || waited < ElectionTimeout)
         {
             return false;
         }

@@ -59,7 +59,7 @@ internal sealed class WriteAdmission : IGatedLog
         {
             MayEvict = quota => CanEvict && evictionByQuota[quota] is { FoundNothingAt: null },
         };
-        gate = new WriteGate(this, setup.Memory, quotas);
+        gate = new WriteGate(this, setup.Memory, quotas) { ElectionTimeout = setup.Options.TickInterval * setup.Options.ElectionTicks };
         Clock = new LeaderClock(setup.BootClock, setup.Now);
     }
 

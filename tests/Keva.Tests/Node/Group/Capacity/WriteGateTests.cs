@@ -18,7 +18,7 @@ public sealed class WriteGateTests : IGatedLog
     private readonly List<Proposal> unapplied = [];
     private readonly List<(ulong Number, ProposalRefusal? Refusal)> outcomes = [];
     private readonly NodeMemory.Account memory;
-    private readonly WriteGate gate;
+    private WriteGate gate;
     private MeasureWrites? asked;
     private DiskCapacity disks;
     private bool mayEvict;
@@ -31,7 +31,7 @@ public sealed class WriteGateTests : IGatedLog
     {
         var budgets = new MemoryBudgets { MaxDataBytes = Limit, BookkeepingBytes = 2000, MaxLogBytes = MaxLogBytes };
         memory = new NodeMemory(budgets).Open(GroupId.Zero);
-        gate = new WriteGate(this, memory, new QuotaGate(new QuotaMonitor(new NodeId(1), memory), memory));
+        gate = CreateGate(TimeSpan.Zero);
     }
 
     DiskCapacity IGatedLog.Disks => disks;
@@ -44,12 +44,15 @@ public sealed class WriteGateTests : IGatedLog
 
     bool IGatedLog.IsExpiring => isExpiring;
 
-    [Fact]
-    public void Writes_wait_a_limited_time_for_the_removal_of_expired_records()
+    [Theory]
+    [InlineData(0.5, 3)]
+    [InlineData(10, 10)]
+    public void Writes_wait_a_limited_time_for_the_removal_of_expired_records(double electionSeconds, int seconds)
     {
+        gate = CreateGate(TimeSpan.FromSeconds(electionSeconds));
         isExpiring = true;
         Submit(Set("a", 100));
-        now += TimeSpan.FromSeconds(2);
+        now += TimeSpan.FromSeconds(seconds - 1);
         Submit(Set("b", 100));
         gate.Advance(now);
         Assert.Empty(outcomes);
@@ -194,6 +197,9 @@ public sealed class WriteGateTests : IGatedLog
         store.Do(Set("large", valueBytes));
         memory.UsedBytes = store.State.UsedBytes;
     }
+
+    private WriteGate CreateGate(TimeSpan electionTimeout) =>
+        new(this, memory, new QuotaGate(new QuotaMonitor(new NodeId(1), memory), memory)) { ElectionTimeout = electionTimeout };
 
     private void Submit(TransactionStep step) =>
         gate.Submit(new Submission(NodeId.None, new Term(1), [new Proposal(new ProposalId(1, ++lastNumber), Command(step))]), now);

@@ -39,6 +39,30 @@ public sealed class ScalingStories
     });
 
     [Fact]
+    public void The_second_of_two_voters_waits_for_its_removal_although_its_file_is_old() => StatefulSet.Run(3, set =>
+    {
+        set.Pods[0].DesiredState = "members = 1";
+        set.First.Operate("a transfer", operations => operations.Members.TransferAsync("n1"));
+        set.Scale(2);
+        set.WaitUntilWhole();
+
+        ScaleWhileWriting(set, 1, secondsLate: 0);
+    });
+
+    [Fact]
+    public void No_running_member_is_removed_while_another_one_has_the_permit() => StatefulSet.Run(3, set =>
+    {
+        Assert.True(set.Pods[1].Node.Call("a permit", services => services.Operations.Stops.AskAsync(isTerminating: false)).Granted);
+        set.Desire(1);
+        set.Scale(2);
+
+        set.Cluster.Wait(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(3, set.First.View.Health.Voters);
+        ScaleWhileWriting(set, 1, secondsLate: 0);
+    });
+
+    [Fact]
     public void A_desired_state_alone_removes_no_running_member() => StatefulSet.Run(5, set =>
     {
         set.Desire(3);

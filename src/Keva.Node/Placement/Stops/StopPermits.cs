@@ -1,6 +1,7 @@
 using System.Text;
 using Keva.Api;
 using Keva.Node.Gateway;
+using Keva.Node.Placement.Removals;
 using Keva.Node.Routing;
 using Keva.Raft.Messages;
 using Keva.Store;
@@ -31,6 +32,9 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
 
     /// <summary>Whether the desired state has no place for this node. The node then stops only after the leader has removed it.</summary>
     public bool IsSurplus { get; set; }
+
+    /// <summary>The number in the desired state; 0 if there is none.</summary>
+    public int DesiredMembers { get; set; }
 
     /// <param name="isTerminating">Whether the node must stop in any case. It then waits only if waiting can help.</param>
     public async Task<StopPermitModel> AskAsync(bool isTerminating)
@@ -77,6 +81,29 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
         ? await DeleteOwnAsync(records)
         : new KevaFailure(KevaError.NoLeader, "The cluster does not answer. The permit expires within a minute.");
 
+    /// <summary>
+    /// Removes a running member while that member has the permit. Otherwise another member could stop at the same moment, and the smaller
+    /// cluster could lack its majority. Returns null if another member has the permit.
+    /// </summary>
+    public async Task<RemovalEnded?> GuardRemovalAsync(string member, Func<Task<RemovalEnded?>> remove)
+    {
+        if (await ReadAsync(ReadConsistency.Linearizable) is not { } records
+            || StopRules.FindOtherHolder(views.Current, records, member) is not null
+            || await WritePermitAsync(member, records) is not { Error: null, Transaction.Succeeded: true } taken)
+        {
+            return null;
+        }
+
+        var ended = await remove();
+        if (ended is { Failure.Error: KevaError.QuorumAtRisk } && records.Holder != member)
+        {
+            await main.TransactAsync(
+                new Transaction([Condition.RevisionIs(SystemKeys.Stops, taken.Revision)], [TransactionStep.Delete(SystemKeys.Stops)], []));
+        }
+
+        return ended;
+    }
+
     /// <summary>Returns null if the records cannot be read.</summary>
     public async Task<StopRecords?> ReadAsync(ReadConsistency consistency)
     {
@@ -100,24 +127,27 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     private string? FindReasonNotToWait()
     {
         var (view, now) = (views.Current, clock.GetElapsedTime(0));
-
-        // While a cluster shrinks, this node may learn late that it is surplus. So the voters at the first request count.
-        var current = termination is { } known && now - known.AskedAt < RequestLifetime ? known : new(view.Health.Voters, now, now);
+        var current = termination is { } known && now - known.AskedAt < RequestLifetime ? known : new(now, now);
         var serves = view.Health is { HasLeader: true, HasMajority: not false };
         termination = current = current with { AskedAt = now, ServedAt = serves ? now : current.ServedAt };
         return view switch
         {
             _ when !view.IsMember(view.Self) || view.Health.Voters == 0 => $"{view.SelfName} takes no part in a cluster",
             _ when now - current.ServedAt >= MaxOutage => $"{view.SelfName} belongs to no majority",
-            _ when current.Voters < MinVotersToSpareOne && !IsSurplus => "a cluster with fewer than three voters can never spare one",
+
+            // While a cluster shrinks, this node may still see the former desired state. It must stay until it is removed.
+            _ when Math.Max(view.Health.Voters, DesiredMembers) < MinVotersToSpareOne && !IsSurplus =>
+                "a cluster with fewer than three voters can never spare one",
             _ => null,
         };
     }
 
+    private async Task<WriteOutcome> WritePermitAsync(string holder, StopRecords records) => await main.TransactAsync(new Transaction(
+        [Condition.RevisionIs(SystemKeys.Stops, records.Revision)], [Set(SystemKeys.Stops, Encoding.UTF8.GetBytes(holder), Lifetime)], []));
+
     private async Task<StopPermitModel> TakeAsync(string self, StopRecords records)
     {
-        var permit = Set(SystemKeys.Stops, Encoding.UTF8.GetBytes(self), Lifetime);
-        var outcome = await main.TransactAsync(new Transaction([Condition.RevisionIs(SystemKeys.Stops, records.Revision)], [permit], []));
+        var outcome = await WritePermitAsync(self, records);
         return outcome is { Error: null, Transaction.Succeeded: true }
             ? new StopPermitModel(Granted: true, $"the cluster can spare {self}")
             : new StopPermitModel(Granted: false, outcome.Error?.Message ?? "another member was faster");
@@ -134,5 +164,5 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
             : null;
     }
 
-    private sealed record Termination(int Voters, TimeSpan AskedAt, TimeSpan ServedAt);
+    private sealed record Termination(TimeSpan AskedAt, TimeSpan ServedAt);
 }

@@ -18,11 +18,15 @@ internal static class StopRules
     /// <summary>Returns null if the node may take the permit.</summary>
     public static StopPermitModel? FindObstacle(ClusterView view, StopRecords records)
     {
-        // A member that has gone back to release 1.1 does not return its permit.
-        if (view.Members.FirstOrDefault(member => member.Name == records.Holder && member.Id != view.Self) is { } holder
-            && holder is not { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors })
+        if (FindOtherHolder(view, records, view.SelfName) is { } holder)
         {
-            return new StopPermitModel(Granted: false, $"{holder.Name} is restarting", holder.Name);
+            return new StopPermitModel(Granted: false, $"{holder} is restarting", holder);
+        }
+
+        // The leader's report may still count a member that it has just removed.
+        if (view.Health.Members.Any(member => !view.IsMember(member.Id)))
+        {
+            return new StopPermitModel(Granted: false, "the members are changing");
         }
 
         var health = view.EvaluateAll();
@@ -31,6 +35,13 @@ internal static class StopRules
             ? null
             : new StopPermitModel(Granted: false, $"the cluster needs {view.SelfName}: {advice.Problems.FirstOrDefault(advice.Summary)}");
     }
+
+    /// <summary>A holder that has gone back to release 1.1 does not count once it serves, because it never returns its permit.</summary>
+    public static string? FindOtherHolder(ClusterView view, StopRecords records, string asking) => view.Members
+        .Where(member => member.Name == records.Holder && member.Name != asking)
+        .FirstOrDefault(
+            one => one is not { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors })
+        ?.Name;
 
     /// <summary>Whether every running member waits to stop. Nobody would then make room for the others.</summary>
     public static bool IsShutdown(ClusterView view, StopRecords records) => !view.Leader.IsNone && view.Health.Members.All(member =>

@@ -70,6 +70,7 @@ internal sealed class Reconciler(ReconcilerSetup setup)
         var (desired, mistake) = ReadDesiredState();
         var view = views.Current;
         stops.IsSurplus = names?.IsSurplus(view.SelfName, desired.Members) == true;
+        stops.DesiredMembers = desired.Members;
         var expected = names?.Take(Math.Max(desired.Members, setup.Membership.Founders.Length)) ?? [];
         if (!view.Leader.IsNone)
         {
@@ -162,7 +163,8 @@ internal sealed class Reconciler(ReconcilerSetup setup)
 
         foreach (var removal in records is null ? [] : scaling.FindRemovals(records.Terminating))
         {
-            var ended = await setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(removal, RemovalTimeout, setup.Clock);
+            var remove = () => setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(removal, RemovalTimeout, setup.Clock);
+            var ended = await (removal.OnlyIfFailed ? remove() : stops.GuardRemovalAsync(removal.Name!, remove));
             if (ended is { Failure: null })
             {
                 ReconcilerLog.Removed(setup.Logger, removal.Name, wanted);

@@ -86,6 +86,7 @@ internal sealed class RepairText(string? backupPath)
         {
             LossKind.NewerReplica => $"{copy}. It may have later writes than the source, but is not used",
             LossKind.ForgottenGroup => $"{copy}. The cluster has replaced or deleted that Raft group, or never knew it",
+            LossKind.ForgottenMove => $"the keys that were just moving into {copy}. They get their former group's values, perhaps older",
             _ => $"keys that moved into {NameOf(loss.Group)} after the last write of its source. "
                 + $"When the cluster serves, keva restore {Backup} --missing brings them back",
         };

@@ -42,6 +42,9 @@ internal enum LossKind
 
     /// <summary>Keys have moved into the group after the last entry of its source.</summary>
     MovedKeys,
+
+    /// <summary>Only a replica of group 0 that is not used knows that keys have arrived. Their former group will copy them again.</summary>
+    ForgottenMove,
 }
 
 /// <param name="Group">The name of the space or part; empty for group 0.</param>

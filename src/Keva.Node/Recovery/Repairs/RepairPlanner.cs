@@ -204,6 +204,10 @@ internal sealed class RepairPlanner
                 {
                     yield return new RepairLoss(LossKind.ForgottenGroup, stored.Name, node.Name, stored.Replica!);
                 }
+                else if (node.ClusterId != basis.ClusterId && LayoutOf(node.Main)?.HasBroughtKeys(stored.Name, homes) == true)
+                {
+                    yield return new RepairLoss(LossKind.ForgottenMove, stored.Name, node.Name, stored.Replica!);
+                }
             }
         }
     }

@@ -1,6 +1,8 @@
 using Keva.Api;
+using Keva.Node.Offline;
 using Keva.Node.Placement.Backups;
 using Keva.Node.Recovery.Repairs;
+using Keva.Store.Layouts;
 using Keva.Tests.Node.Placement.Backups;
 
 namespace Keva.Tests.Node.Recovery.Repairs;
@@ -57,6 +59,28 @@ public sealed class RepairPlannerTests
         var late = new SurvivingNode(new ReplicasModel("host2", "2", "former", recovered.Replicas.Members, [main]), "directory");
 
         Assert.Equal("host1", new RepairPlanner([late, recovered]).Plan(backup: null).Sources[0].Node);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_plan_names_a_move_whose_end_only_a_late_survivors_group_0_knows(bool targetKnows)
+    {
+        var (before, after) = (Layout.FromSpaces([]) with { Number = 5 }, Layout.FromSpaces(["a/"]) with { Number = 6 });
+        var recovered = Survivor(leads: true).Replicas;
+        var late = new ReplicasModel(
+            "host2", "2", "former", recovered.Members, [GroupWith(0, after), GroupWith(1, targetKnows ? after : before)]);
+        var leader = recovered with { Groups = [GroupWith(0, before), GroupWith(1, before)] };
+
+        var plan = new RepairPlanner([new(leader, null), new(late, "directory")]).Plan(backup: null);
+
+        Assert.Equal(!targetKnows, plan.Losses.Any(loss => loss is { Kind: LossKind.ForgottenMove, Group: "a/", Node: "host2" }));
+
+        StoredGroupModel GroupWith(int number, Layout layout)
+        {
+            var group = recovered.Groups[number];
+            return group with { Replica = group.Replica! with { Layout = LayoutCodec.Encode(group.Name, layout) } };
+        }
     }
 
     private static BackupInventory BackupOf(string id, bool isPreferred, string[]? without = null)

@@ -56,7 +56,17 @@ internal sealed partial class SeenRevision(ILogger logger)
             return true;
         }
 
-        await response.Content.LoadIntoBufferAsync(MaxRefusalBytes, cancellation).ConfigureAwait(false);
+        try
+        {
+            await response.Content.LoadIntoBufferAsync(MaxRefusalBytes, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            // The caller never gets this answer, which holds a connection.
+            response.Dispose();
+            throw;
+        }
+
         var body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
         if (Refusal.Read((int)response.StatusCode, body).Code is not "unknown_revision")
         {

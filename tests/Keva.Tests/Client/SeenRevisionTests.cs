@@ -47,6 +47,20 @@ public sealed class SeenRevisionTests
         Assert.Equal(sent[1].IdempotencyKey, sent[2].IdempotencyKey);
     }
 
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(100_000, false)]
+    public async Task A_refusal_that_cannot_be_read_is_closed(int bytes, bool isCancelled)
+    {
+        using var body = new MemoryStream(new byte[bytes]);
+        using var refusal = new HttpResponseMessage(HttpStatusCode.UnprocessableEntity) { Content = new StreamContent(body) };
+
+        await Assert.ThrowsAnyAsync<Exception>(
+            () => new SeenRevision(NullLogger.Instance).AcceptAsync(refusal, sent: 1, new CancellationToken(isCancelled)).AsTask());
+
+        Assert.False(body.CanRead);
+    }
+
     [Fact]
     public async Task A_late_refusal_does_not_erase_a_revision_of_the_new_cluster()
     {

@@ -1,5 +1,6 @@
 using Keva.Api;
 using Keva.Node.Placement.Stops;
+using Keva.Raft.Messages;
 using Keva.Simulator.Tests.Scripting;
 
 namespace Keva.Simulator.Tests.Stories;
@@ -46,6 +47,18 @@ public sealed class StopStories
     });
 
     [Fact]
+    public void While_one_disk_is_full_only_its_node_may_restart() => Story.Run(cluster =>
+    {
+        var full = cluster.Follower;
+        full.Machine.Journal.IsFull = true;
+        cluster.Leader.Set("a", "1");
+        cluster.WaitUntil("all know of the full disk", () => cluster.Nodes.All(
+            node => node.View.FindMember(full.Machine.Node)?.Standing == MemberStanding.DiskFull));
+
+        Assert.All(cluster.Nodes, node => Assert.Equal(node == full, Ask(node).Granted));
+    });
+
+    [Fact]
     public void A_node_that_a_space_needs_gets_no_permit() => Story.Run(new ClusterShape(Nodes: 5), cluster =>
     {
         cluster.Leader.CreateSpace("s/");
@@ -85,6 +98,21 @@ public sealed class StopStories
 
         set.Pods[0].IsWanted = true;
         set.WaitUntilWhole();
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_pod_with_a_full_disk_stops_soon_however_many_disks_are_full(int full) => StatefulSet.Run(3, set =>
+    {
+        Array.ForEach(set.Pods[..full], pod => pod.Node.Machine.Journal.IsFull = true);
+        var began = set.Cluster.Now;
+
+        set.Pods[0].Terminate();
+
+        set.Cluster.WaitUntil("the pod has stopped", () => !set.Pods[0].IsTerminating);
+        Assert.InRange((set.Cluster.Now - began).TotalSeconds, 0, 60);
     });
 
     [Theory]

@@ -49,7 +49,9 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
         var failure = isTerminating ? (await main.TransactAsync(Transaction.Of(Set(KeyOf(self), [], RequestLifetime)))).Error : null;
         if (failure is not null || await ReadAsync(ReadConsistency.Linearizable) is not { } records)
         {
-            return new StopPermitModel(Granted: false, failure?.Message ?? "the cluster does not answer");
+            return StopRules.NeedsNoPermit(views.Current)
+                ? new StopPermitModel(Granted: true, $"the disk of {self} takes no writes, and the cluster serves without it")
+                : new StopPermitModel(Granted: false, failure?.Message ?? "the cluster does not answer");
         }
 
         if (isTerminating && StopRules.IsShutdown(views.Current, records))

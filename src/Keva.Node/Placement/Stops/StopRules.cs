@@ -36,6 +36,10 @@ internal static class StopRules
             : new StopPermitModel(Granted: false, $"the cluster needs {view.SelfName}: {advice.Problems.FirstOrDefault(advice.Summary)}");
     }
 
+    /// <summary>A node whose disk takes no writes cannot apply a permit. It needs none, because no other member counts on it.</summary>
+    public static bool NeedsNoPermit(ClusterView view) => view.EvaluateAll().MayStop
+        .Any(member => member.Id == view.Self && member.Standing is MemberStanding.DiskFull or MemberStanding.DiskStalls);
+
     /// <summary>A holder that has gone back to release 1.1 does not count once it serves, because it never returns its permit.</summary>
     public static string? FindOtherHolder(ClusterView view, StopRecords records, string asking) => view.Members
         .Where(member => member.Name == records.Holder && member.Name != asking)

@@ -14,8 +14,8 @@ internal static class ClusterAwaitStopCommand
         Waits until the cluster can spare the node. This is for a supervisor that must stop the node in any case, such as Kubernetes. One
         member at a time gets the permit to stop, and should stop within half a minute. The command itself stops nothing.
 
-        The command also ends if waiting cannot help: the node has no data or no majority, the cluster has fewer than three voters, or all
-        running members wait to stop. It needs the right 'operate', or --working-directory.
+        The command also ends if waiting cannot help: the node has no data or no majority, all running members wait to stop, or the
+        cluster is meant to have fewer than three voters. It needs the right 'operate', or --working-directory.
 
         Example:
           keva cluster await-stop --working-directory ./workdir1

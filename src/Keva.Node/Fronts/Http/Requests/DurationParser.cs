@@ -1,3 +1,4 @@
+using System.Net;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -13,6 +14,10 @@ internal static class DurationParser
     public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
     public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromMilliseconds(Keva.Store.Lifetime.Longest);
+
+    /// <summary>Reads the value of a query parameter, in which a space is escaped.</summary>
+    public static KevaFailure? ReadEscaped(string name, ReadOnlySpan<char> text, TimeSpan max, out TimeSpan? time) =>
+        Read(name, text.ContainsAny('%', '+') ? WebUtility.UrlDecode(text.ToString()) : text, max, out time);
 
     /// <param name="name">What error messages call this duration.</param>
     /// <param name="text">The text in the request.</param>

@@ -44,7 +44,7 @@ public static class ReadParameters
             {
                 "consistency" => SetConsistency(value, ref consistency),
                 "wait" when wait is not null => GivenTwice("wait"),
-                "wait" => DurationParser.Read("wait", value, DurationParser.MaxWait, out wait),
+                "wait" => DurationParser.ReadEscaped("wait", value, DurationParser.MaxWait, out wait),
                 _ => new KevaFailure(
                     KevaError.BadRequest, $"There is no query parameter '{Truncate(name)}'; a read takes 'consistency' and 'wait'."),
             };

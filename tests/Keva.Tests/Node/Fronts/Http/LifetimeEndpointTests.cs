@@ -1,3 +1,5 @@
+using Keva.Node.Fronts.Http.Requests;
+
 namespace Keva.Tests.Node.Fronts.Http;
 
 /// <summary>Keys that expire, writes that are sent twice, and reads that wait.</summary>
@@ -29,6 +31,17 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
         gateway.Service.ExpireKeys();
         Assert.Equal(204, (await gateway.SendAsync("GET", Key)).Status);
         Assert.Equal(204, (await gateway.SendAsync("PATCH", Key + "?ttl=2h")).Status);
+    }
+
+    [Theory]
+    [InlineData("1m%2030s")]
+    [InlineData("1m+30s")]
+    [InlineData("+90s")]
+    [InlineData("1%2E5m")]
+    public void A_time_in_a_query_may_be_escaped(string text)
+    {
+        Assert.Null(DurationParser.ReadEscaped("ttl", text, DurationParser.MaxTimeToLive, out var time));
+        Assert.Equal(TimeSpan.FromSeconds(90), time);
     }
 
     [Theory]

@@ -44,7 +44,7 @@ internal readonly record struct KeyWriteOptions
                 _ when method == "DELETE" =>
                     new KevaFailure(KevaError.BadRequest, $"This request takes no query parameter '{ReadParameters.Truncate(name)}'."),
                 "ttl" when timeToLive is not null => ReadParameters.GivenTwice("ttl"),
-                "ttl" => DurationParser.Read("ttl", value, DurationParser.MaxTimeToLive, out timeToLive),
+                "ttl" => DurationParser.ReadEscaped("ttl", value, DurationParser.MaxTimeToLive, out timeToLive),
                 "session" when session != UInt128.Zero => ReadParameters.GivenTwice("session"),
                 "session" => SessionIdText.Read(value, out session),
                 _ => new KevaFailure(

@@ -68,7 +68,8 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
                 last = state;
             }
 
-            var end = last.Moment;
+            // An idle chain's only moment may have been recorded while its backup was being opened.
+            var end = last.Moment.Revision == first.Moment.Revision && last.Moment.Time < first.Moment.Time ? first.Moment : last.Moment;
             for (; next < backups.Count && backups[next].Moment.Revision <= end.Revision; next++)
             {
                 end = backups[next].Moment.Revision == end.Revision && backups[next].Moment.Time > end.Time ? backups[next].Moment : end;

@@ -41,6 +41,17 @@ public sealed class RestoreProofTests : IDisposable
     }
 
     [Fact]
+    public async Task The_span_of_an_idle_chain_does_not_end_before_its_backup()
+    {
+        var chain = Begin();
+        chain.Now -= TimeSpan.FromSeconds(1.01);
+        chain.Save();
+
+        var span = Assert.Single(new MomentFinder(new BackupDisk(directory.Path), await ReadAsync(directory.Path), _ => { }).ListSpans());
+        Assert.Equal(span.From, span.To);
+    }
+
+    [Fact]
     public async Task Another_node_covers_a_stall()
     {
         var stalled = Begin().Work(5);

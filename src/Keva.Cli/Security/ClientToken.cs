@@ -18,6 +18,7 @@ internal static class ClientToken
 
     // A command may look for its token several times, but the standard input has it only once.
     private static readonly Lazy<string> FirstLineOfInput = new(ReadFirstLine);
+    private static readonly Lazy<string?> TokenOfFileVariable = new(ReadFileOfVariable);
 
     /// <param name="recursive">Whether subcommands have the option, too.</param>
     public static Option<string?> CreateOption(bool recursive = false) => new(OptionName)
@@ -30,42 +31,25 @@ internal static class ClientToken
     /// <summary>Finds the token. If the result is true and the token is null, the user has given none.</summary>
     public static bool TryFind(string? file, out string? token, [NotNullWhen(false)] out string? problem)
     {
-        token = null;
-        problem = null;
-        string text, source;
+        (token, problem) = (null, null);
         if (file == "-")
         {
             // A terminal would show the token.
-            (text, source) = (Console.IsInputRedirected ? FirstLineOfInput.Value : "", "the standard input");
-        }
-        else if (file is null && Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given)
-        {
-            (text, source) = (given, Variable);
-        }
-        else
-        {
-            (file, source) = file is null ? (Environment.GetEnvironmentVariable(FileVariable), FileVariable) : (file, OptionName);
-            if (source == FileVariable && string.IsNullOrEmpty(file))
-            {
-                return true;
-            }
-
-            if (!TryRead(file!, out text!, out problem))
-            {
-                problem = source == FileVariable ? $"{FileVariable}: {problem}" : problem;
-                return false;
-            }
+            return TryParse(Console.IsInputRedirected ? FirstLineOfInput.Value : "", "the standard input", out token, out problem);
         }
 
-        // Editors and shells often add a newline after the token.
-        token = text.Trim();
-        if (token.Length == 0 || token.Any(c => c is <= ' ' or > '~'))
+        if (file is not null)
         {
-            token = null;
-            problem = $"{source} has no valid token: a token is a single word such as 'keva_…'";
+            return TryRead(file, out var text, out problem) && TryParse(text, OptionName, out token, out problem);
         }
 
-        return problem is null;
+        if (Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given)
+        {
+            return TryParse(given, Variable, out token, out problem);
+        }
+
+        token = TokenOfFileVariable.Value;
+        return true;
     }
 
     /// <summary>
@@ -93,6 +77,31 @@ internal static class ClientToken
             problem = exception.Message;
             return false;
         }
+    }
+
+    private static bool TryParse(string text, string source, out string? token, [NotNullWhen(false)] out string? problem)
+    {
+        // Editors and shells often add a newline after the token.
+        text = text.Trim();
+        token = text.Length == 0 || text.Any(c => c is <= ' ' or > '~') ? null : text;
+        problem = token is null ? $"{source} has no valid token: a token is a single word such as 'keva_…'" : null;
+        return problem is null;
+    }
+
+    /// <summary>
+    /// An unusable file is only a warning. Release 1.1 ignored the variable, so a script may set it for an application, and then run the
+    /// command that fills the file.
+    /// </summary>
+    private static string? ReadFileOfVariable()
+    {
+        string? token = null;
+        if (Environment.GetEnvironmentVariable(FileVariable) is { Length: > 0 } file
+            && !(TryRead(file, out var text, out var problem) && TryParse(text, file, out token, out problem)))
+        {
+            Terminal.Error($"ignoring {FileVariable}: {problem}");
+        }
+
+        return token;
     }
 
     /// <summary>Reads byte by byte, so that the command gets all further lines. Returns no text for an overlong line.</summary>

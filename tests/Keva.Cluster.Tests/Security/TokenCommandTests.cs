@@ -59,6 +59,13 @@ public sealed class TokenCommandTests(ITestOutputHelper output)
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
         using var files = new TemporaryDirectory();
+        foreach (var unusable in new[] { files.Sub("missing"), files.WriteFile("empty", ""), files.Path })
+        {
+            var warned = await RunAsync(unusable, "", "set", "a", "without a token");
+            Assert.Equal(0, warned.ExitCode);
+            Assert.Contains("ignoring KEVA_TOKEN_FILE: ", warned.Errors, StringComparison.Ordinal);
+        }
+
         var token = (await node.DoAsync(
             "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory)).Trim();
         var (file, missing) = (files.WriteFile("token", token + "\n"), files.Sub("missing"));

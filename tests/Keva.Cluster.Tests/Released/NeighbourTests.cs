@@ -55,6 +55,19 @@ public sealed class NeighbourTests(ITestOutputHelper output)
         Assert.True(restored.ExitCode == 0, restored.Errors);
     }
 
+    [FactIfCommit(Releases.Release1_1)]
+    [Trait(Tier.Name, Tier.Release)]
+    public async Task An_upgrade_through_an_older_node_says_that_features_are_missing()
+    {
+        var before = await Releases.ProgramOfAsync(Releases.Release1_1);
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, program: before);
+
+        var upgrade = await cluster.Nodes[0].OperateAsync("cluster", "upgrade");
+
+        Assert.Equal(0, upgrade.ExitCode);
+        Assert.Contains("older release", upgrade.Errors, StringComparison.Ordinal);
+    }
+
     [FactIfCommit(Releases.Neighbour)]
     public async Task Each_release_restores_from_the_change_files_of_the_other()
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Keva.Api;
+using Keva.Store.Commands;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -8,8 +9,8 @@ namespace Keva.Cli.Commands.Cluster;
 internal static class ClusterUpgradeCommand
 {
     private const string Description = """
-        Enables all features of this release, such as counters. The command raises the command version, which is the format of the Raft
-        log. Afterwards, no node can go back to an older release. All members must be running.
+        Enables all features of this release. The command raises the command version, which is the format of the Raft log. Afterwards,
+        no node can go back to an older release. All members must be running.
 
         A new cluster has all features already. For a cluster that an older release has formed, 'keva cluster status' lists what this
         command would add.
@@ -28,6 +29,11 @@ internal static class ClusterUpgradeCommand
             var upgraded = await connection.AskAsync(HttpMethod.Post, "/v1/cluster/upgrade", ApiJson.Default.UpgradeModel, cancellation);
             var text = string.Create(CultureInfo.InvariantCulture, $"the command version is {upgraded.CommandVersion}");
             output.Print(upgraded, CliJson.Default.UpgradeModel, text);
+            if (upgraded.CommandVersion < CommandVersions.Latest)
+            {
+                Terminal.Error("the node runs an older release, so the cluster lacks features of this one. Upgrade all nodes, and repeat");
+            }
+
             return ExitCode.Ok;
         }));
         return command;

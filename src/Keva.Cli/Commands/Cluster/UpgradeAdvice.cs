@@ -17,6 +17,7 @@ internal static class UpgradeAdvice
         (13, "transactions, prefix deletes and session keys over several Raft groups"),
         (13, "etcd's Compact without a new revision"),
         (14, "a faster hash for new records"),
+        (15, "versions of keys"),
         (15, "a reserve of idempotency records for each token"),
         (15, "the right observe"),
     ];

@@ -66,6 +66,8 @@ public sealed class UndoStoryTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(0, (await RunAsync(helper, "revert", "settings/price")).ExitCode);
         await FollowsAsync(Good, "10");
 
+        Assert.Contains("without a star", (await RunAsync(admin, "versions", "keep", "app/*")).Errors, StringComparison.Ordinal);
+        Assert.Contains("--prefix", (await RunAsync(helper, "history", "settings/")).Errors, StringComparison.Ordinal);
         Assert.Contains("'admin'", (await RunAsync(helper, "versions", "purge", "settings/mail")).Errors, StringComparison.Ordinal);
         Assert.Equal("purged 3 versions\n", (await RunAsync(admin, "versions", "purge", "settings/mail")).Output);
         Assert.Equal(4, (await RunAsync(admin, "versions", "purge", "settings/mial")).ExitCode);

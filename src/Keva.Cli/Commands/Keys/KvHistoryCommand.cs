@@ -71,6 +71,11 @@ internal static class KvHistoryCommand
                 + (parsed.GetValue(revision) is { } only ? Text($"&revision={only}") : "")
                 + Text($"&limit={Math.Min(most + 1L, MaxPageSize)}");
             var versions = await requests.ListAsync(query, cancellation).TakeWhile((_, index) => index <= most).ToListAsync(cancellation);
+            if (versions is [] && name is [.., '/'])
+            {
+                Terminal.Error("to see the versions of all keys in this folder, give it as --prefix");
+            }
+
             return parsed.GetValue(revision) is { } wanted
                 ? PrintValue(versions.FirstOrDefault(), wanted, output)
                 : PrintList([.. versions.Take(most)], hasMore: versions.Count > most, withKeys: name is null, output);

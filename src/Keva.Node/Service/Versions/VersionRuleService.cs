@@ -91,6 +91,7 @@ internal sealed class VersionRuleService(IKeyValueStore cluster, SpaceDirectory 
         return Rules.Overlapping(rule.PrefixBytes).FirstOrDefault(other => other.Prefix != rule.Prefix) switch
         {
             _ when cluster.View.CommandVersion < CommandVersions.Authors => NotUpgraded,
+            _ when rule.Prefix.EndsWith('*') => new(KevaError.BadRequest, "Give the prefix without a star at its end, as in settings/."),
             { } other => Conflict($"The rule for '{other.Prefix}' overlaps this prefix, and a key can have only one rule."),
             _ when table.IsInRepair => Conflict("The cluster is being restored or recovered; see keva spread --status."),
             _ when !table.Layout.StaysInMain(rule.Keys) => Conflict(

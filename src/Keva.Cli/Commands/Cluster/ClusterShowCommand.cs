@@ -81,6 +81,9 @@ internal static class ClusterShowCommand
     private static Rows TableOf(ClusterModel cluster)
     {
         var table = TerminalTable.Create("member", "role", "status", "nodes reach it at", "users reach it at", "version", "Akka.Cluster");
+
+        // On a narrow terminal, only the addresses and the version wrap.
+        table.Columns[3].NoWrap = table.Columns[4].NoWrap = table.Columns[5].NoWrap = false;
         foreach (var member in cluster.Members)
         {
             table.AddRow(

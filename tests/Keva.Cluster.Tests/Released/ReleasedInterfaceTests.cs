@@ -55,6 +55,17 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Versions_quotas_and_usage_keep_their_JSON_fields_and_metrics()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, ["store.quotas=settings/=1MiB"]);
+        var outputs = await new OperatorOutputList(cluster).OfSharingAsync();
+        var metrics = await MetricList.CollectAsync([cluster.Nodes[0].Client], ["keva_quota_used_bytes has", "keva_token_watches has"]);
+
+        Releases.AssertKept("sharing-outputs.txt", outputs.Lines, outputs.MayHold);
+        Releases.AssertKept("sharing-metrics.txt", metrics.Where(line => line.Split('_') is ["keva", "quota" or "token", ..]));
+    }
+
+    [Fact]
     [Trait(Tier.Name, Tier.Quick)]
     public void Every_released_command_keeps_its_arguments_and_options() =>
         Releases.AssertKept("commands.txt", CommandList.Of(ProgramInternals.CreateRootCommand()));

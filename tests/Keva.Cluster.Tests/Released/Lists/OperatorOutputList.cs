@@ -37,6 +37,29 @@ internal sealed class OperatorOutputList(ClusterUnderTest cluster)
         return fields;
     }
 
+    /// <summary>Needs a single node with a quota for <c>settings/</c>. Leaves it with tokens, but anybody may read its metrics.</summary>
+    public async Task<PromisedFields> OfSharingAsync()
+    {
+        var token = Path.Combine(cluster.DirectoryPath, "root.token");
+        await File.WriteAllTextAsync(token, await Node.DoAsync(
+            "token", "create", "root", "--allow", "admin", "--bootstrap", "--working-directory", Node.DataDirectory));
+        await Node.DoAsync("token", "anonymous", "--allow", "metrics", "--token-file", token);
+        await AskAsync("token show", "--token-file", token);
+
+        await AskAsync("kv versions keep", "settings/", "--token-file", token);
+        await Node.DoAsync("kv", "set", "settings/price", "10", "--token-file", token);
+        await Node.DoAsync("kv", "delete", "settings/price", "--token-file", token);
+        await AskAsync("kv history", "settings/price", "--token-file", token);
+        await AskAsync("kv revert", "settings/price", "--token-file", token);
+        await AskAsync("kv versions list", "--token-file", token);
+        await AskAsync("kv versions purge", "settings/price", "--token-file", token);
+        await AskAsync("kv versions drop", "settings/", "--token-file", token);
+
+        await AskAsync("top", "--token-file", token);
+        await AskAsync("cluster await-stop", "--token-file", token);
+        return fields;
+    }
+
     private async Task AddKeysAsync()
     {
         await AskAsync("kv incr", "counter");

@@ -33,6 +33,7 @@
     <!-- Keva's settings for Akka.NET name these classes. -->
     <Assembly Name="Keva.Node">
       <Type Name="Keva.Node.Dispatch.ActorSystemLogger" Dynamic="Required All" />
+      <Type Name="Keva.Node.Dispatch.SilentLogger" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.SleepingScheduler" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.TurnDispatcherConfigurator" Dynamic="Required All" />
       <Type Name="Keva.Node.Dispatch.TurnMailbox" Dynamic="Required All" />

@@ -17,7 +17,10 @@ namespace Keva.Node.Hosting;
 internal sealed class StandaloneActorSystem : IAsyncDisposable
 {
     // While the actor system stops, Akka's loggers are gone, and Akka would print each closing connection with a stack trace.
-    private static readonly Config Quiet = ConfigurationFactory.ParseString("akka.stdout-loglevel = OFF");
+    private static readonly Config Quiet = ConfigurationFactory.ParseString("""
+        akka.stdout-loglevel = OFF
+        akka.stdout-logger-class = "Keva.Node.Dispatch.SilentLogger, Keva.Node"
+        """);
 
     private readonly ServiceProvider services;
 
@@ -54,7 +57,7 @@ internal sealed class StandaloneActorSystem : IAsyncDisposable
         .WithFallback(ActorClusterConfiguration.Common)
         .WithFallback(ActorClusterConfiguration.WithoutApplication)
         .WithFallback(ActorSystemConfiguration.Create(settings))
-        .WithFallback(Quiet);
+        .WithFallback(settings.Akka.Given.Any(given => given.Path == "akka.stdout-loglevel") ? Config.Empty : Quiet);
 
     public async ValueTask DisposeAsync()
     {

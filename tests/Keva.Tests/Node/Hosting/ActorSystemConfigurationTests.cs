@@ -51,6 +51,20 @@ public sealed class ActorSystemConfigurationTests : IDisposable
         Assert.Equal(TimeSpan.FromSeconds(3), config.GetTimeSpan("akka.coordinated-shutdown.phases.before-service-unbind.timeout"));
     }
 
+    // While it stops, Akka sends unwritten lines to this logger, whatever their level.
+    [Theory]
+    [InlineData("akka.loglevel=WARNING", false)]
+    [InlineData("akka.loglevel=DEBUG", false)]
+    [InlineData("akka.stdout-loglevel=INFO", true)]
+    public void Akka_can_print_to_the_standard_output_only_if_the_user_asks_for_it(string setting, bool canPrint)
+    {
+        var settings = SettingsLoader.Load(new StartOptions { Set = [setting] }).Settings!;
+
+        var akka = new Akka.Actor.Settings(system: null, StandaloneActorSystem.CreateConfiguration(settings, Config.Empty));
+
+        Assert.Equal(canPrint, akka.StdoutLogger is Akka.Event.StandardOutLogger);
+    }
+
     private static Config Load(StartOptions options)
     {
         var loaded = SettingsLoader.Load(options);

@@ -115,6 +115,13 @@ internal static partial class NodeLog
     [LoggerMessage(430, LogLevel.Warning, "Stopped sending a snapshot to {Peer}: {Reason}")]
     public static partial void SnapshotAbandoned(ILogger logger, string peer, string reason);
 
+    [LoggerMessage(
+        434,
+        LogLevel.Warning,
+        "{Peer} needs another snapshot, because clients wrote more during the last one than this node's memory keeps. "
+        + "If this repeats, write less until {Peer} is ready, or give the nodes more memory")]
+    public static partial void SnapshotOutdated(ILogger logger, string peer);
+
     [LoggerMessage(431, LogLevel.Information, "This node holds at most {Limit} of data (store.max-bytes), in {Memory} of memory")]
     public static partial void DataLimit(ILogger logger, string limit, string memory);
 

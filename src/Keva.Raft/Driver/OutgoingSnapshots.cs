@@ -21,6 +21,9 @@ internal sealed class OutgoingSnapshots(
     /// <summary>Called with the follower and the reason when this server abandons the transfer of a snapshot.</summary>
     public Action<NodeId, string>? Abandoned { get; set; }
 
+    /// <summary>Called if a follower has installed a snapshot, but the log no longer has the entries that follow it.</summary>
+    public Action<NodeId>? Outdated { get; set; }
+
     private bool IsLeader => core.Role == RoleKind.Leader;
 
     public void StartTransfers(Ready ready)
@@ -82,6 +85,11 @@ internal sealed class OutgoingSnapshots(
             transfers.Remove(from);
             retention.OnSnapshotInstalled(transfer);
             snapshots.Close(from);
+            if (response.Snapshot.Index < core.Log.Start.Index)
+            {
+                Outdated?.Invoke(from);
+            }
+
             core.OnSnapshotSent(from, response.Snapshot.Index);
         }
         else

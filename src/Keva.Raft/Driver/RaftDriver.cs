@@ -92,6 +92,9 @@ public sealed class RaftDriver
     /// <inheritdoc cref="OutgoingSnapshots.Abandoned"/>
     internal Action<NodeId, string>? SnapshotAbandoned { get => outgoingSnapshots.Abandoned; init => outgoingSnapshots.Abandoned = value; }
 
+    /// <inheritdoc cref="OutgoingSnapshots.Outdated"/>
+    internal Action<NodeId>? SnapshotOutdated { get => outgoingSnapshots.Outdated; set => outgoingSnapshots.Outdated = value; }
+
     /// <summary>A leader calls this before it begins a change from <see cref="RequestChange"/>.</summary>
     internal Func<ConfigurationChange, ChangeVeto?> CheckChange { get; init; } = static _ => null;
 

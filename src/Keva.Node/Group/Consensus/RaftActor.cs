@@ -99,6 +99,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             PrefaceOf = stamper.PrefaceOf,
             SnapshotWindowFor = peer => Can(peer, NodeAbilities.SnapshotWindow) == true ? SnapshotWindows.BytesPerTransfer : 0,
             SnapshotAbandoned = OnSnapshotAbandoned,
+            SnapshotOutdated = OnSnapshotOutdated,
             CheckChange = CheckChange,
         };
         setup.Observer?.OnConsensusStarted(driver);
@@ -207,6 +208,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private ChangeVeto? CheckChange(ConfigurationChange change) => setup.Guard?.CheckChange(driver, change);
 
     private void OnSnapshotAbandoned(NodeId peer, string reason) => NodeLog.SnapshotAbandoned(setup.Logger, views.NameOf(peer), reason);
+
+    private void OnSnapshotOutdated(NodeId peer) => NodeLog.SnapshotOutdated(setup.Logger, views.NameOf(peer));
 
     private void ShareVerdict() => ticksSinceView = quarantine.ShareVerdict() ? options.HeartbeatTicks : ticksSinceView;
 

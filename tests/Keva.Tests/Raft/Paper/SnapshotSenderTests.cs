@@ -195,6 +195,22 @@ public sealed class SnapshotSenderTests
         Assert.Equal(new LogIndex(8), leader.Log.Start.Index);
     }
 
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(20_000, false)]
+    public void The_leader_reports_a_snapshot_that_the_writes_have_outdated(int retainedBytes, bool isOutdated)
+    {
+        var leader = Snapshots.LeaderWithTrimmedLog(ServerUnderTest.Options with { RetainedLogBytesForFollowers = retainedBytes });
+        var reported = new List<NodeId>();
+        leader.Driver.SnapshotOutdated = reported.Add;
+        leader.Propose("f").Propose("g").AnswerAppends(3);
+        leader.Machine.TakeCheckpoint();
+
+        Answer(leader, next: 0, installed: true);
+
+        Assert.Equal(isOutdated ? [new NodeId(2)] : [], reported);
+    }
+
     [Fact]
     public void The_leader_retains_the_entries_after_a_snapshot_until_the_follower_catches_up()
     {

@@ -168,8 +168,10 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         && (member.Status == MemberStatus.Up || member.IsSuspected)
         ? new KevaFailure(
             KevaError.MemberIsUp,
-            $"'{member.Name}' answers{(member.IsSuspected ? " others, though not this node" : "")}; "
-            + "to remove a member that is up, use remove, or leave on that node.")
+            member.IsSuspected
+                ? $"'{member.Name}' does not answer this node, but the gossip has not reported its failure. If it has just failed, retry "
+                    + "in half a minute. To remove a member that is up, use remove, or leave on that node."
+                : $"'{member.Name}' answers; to remove a member that is up, use remove, or leave on that node.")
         : null;
 
     private RemovalStep NextWithSpaces(ClusterView view, SpaceTable table, MemberView member, bool mayWait)

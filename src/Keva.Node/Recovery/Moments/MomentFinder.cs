@@ -225,7 +225,8 @@ internal sealed class MomentFinder(IBackupDisk disk, ClusterFiles cluster, Actio
         var after = target.Time is null ? later.MinBy(moment => moment.Revision) : later.MinBy(moment => moment.Time);
         var damage = DamageOf(earlier);
         var cause = damage is [var first, ..] ? $": {first}"
-            : before?.Next is not null ? $": {before.Node} could not save changes then, or its clock jumped"
+            : before is { Next: { } next } && (!target.Includes(next) || before.Moment.Time - next.Time >= Rollbacks.MaxSkew)
+                ? $": {before.Node} could not save changes then, or its clock jumped"
             : "";
         var nearest = (before?.Moment, after) switch
         {

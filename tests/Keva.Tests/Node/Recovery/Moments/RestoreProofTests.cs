@@ -51,6 +51,22 @@ public sealed class RestoreProofTests : IDisposable
         Assert.Equal(span.From, span.To);
     }
 
+    [Theory]
+    [InlineData(-1.01, false)]
+    [InlineData(-30, true)]
+    [InlineData(0, false)]
+    [InlineData(7200, true)]
+    public async Task A_refusal_blames_a_node_only_for_a_gap_or_a_jump_of_its_clock(double secondsUntilMoment, bool isBlamed)
+    {
+        var chain = Begin();
+        chain.Now += TimeSpan.FromSeconds(secondsUntilMoment);
+        chain.Save();
+
+        var refusal = await Assert.ThrowsAsync<UnrestorableException>(() => FindAsync(directory.Path, At(3600)));
+
+        Assert.Equal(isBlamed, refusal.Message.Contains("host1 could not save", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Another_node_covers_a_stall()
     {

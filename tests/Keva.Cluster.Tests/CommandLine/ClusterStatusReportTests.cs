@@ -215,6 +215,21 @@ public sealed class ClusterStatusReportTests
             "host3 runs, but the leader gets no answer: look at the network", report.Advice.First(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("host3", true)]
+    [InlineData(null, false)]
+    public void Status_suspects_another_release_only_if_the_leader_gets_no_answer_from_it(string? silent, bool isSuspected)
+    {
+        var (model, older) = (WithHealth("host2", "host2", silent), WithHealth("host3", "host2", silent));
+        older = older with { Members = [.. older.Members.Select(member => member with { Version = "0.0.1" })] };
+
+        var report = ReportOf(
+            model, [Answer("host1", WithHealth("host1", "host2", silent)), Answer("host2", model), Answer("host3", older)]);
+
+        Assert.Equal("0.0.1", report.Members[2].Version);
+        Assert.Equal(isSuspected, report.Advice.First().StartsWith("host3 runs another release", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Status_reports_diverged_state_hashes_first()
     {

@@ -7,6 +7,7 @@ using Keva.Node.Fronts.Http.Routes.Cluster;
 using Keva.Node.Health;
 using Keva.Node.Hosting;
 using Keva.Node.Platform.Telemetry.Warnings;
+using Keva.Raft.Messages;
 
 namespace Keva.Cli.Commands.Cluster;
 
@@ -225,6 +226,12 @@ internal sealed class ClusterStatusReport
                 yield return "a limit is reached or close (see the warnings): keva top shows who uses it up";
             }
 
+            foreach (var member in Members.Where(IsCutOffWithOtherRelease))
+            {
+                yield return $"{member.Name} runs another release than the leader ({member.Version}): "
+                    + "if the leader's log calls it too old, start it with the leader's release";
+            }
+
             foreach (var toDo in advice.Steps)
             {
                 yield return toDo;
@@ -269,6 +276,11 @@ internal sealed class ClusterStatusReport
         Spread: Spread is null ? null : SpreadOutput.Of(Spread),
         Copy: Copy);
 
+    // The leader refuses a node that cannot read the log. Such a node looks like one behind a broken network.
+    private bool IsCutOffWithOtherRelease(MemberStatusLine member) =>
+        Health.Members.Any(one => one.Name == member.Name && one is { Standing: MemberStanding.Silent, Answered: true })
+        && Members.Any(leader => leader.Name == Leader && leader.Version != member.Version);
+
     private MemberStatusLine LineOf(ClusterMemberModel member, MemberAnswer? answer)
     {
         var view = answer?.View;
@@ -289,7 +301,7 @@ internal sealed class ClusterStatusReport
             own?.StateHash ?? member.StateHash,
             view?.Ready,
             view?.NotReadyReason,
-            member.Version ?? own?.Version,
+            own?.Version ?? member.Version,
             own?.Tls ?? member.Tls,
             HealthModels.NameOf(Health.Members.First(known => known.Name == member.Name).Standing),
             own?.UsedBytes ?? member.UsedBytes,

@@ -1,6 +1,7 @@
 using Keva.Node.Configuration;
 using Keva.Node.Telemetry;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 
 namespace Keva.Cli.Hosting;
 
@@ -33,6 +34,8 @@ internal static class NodeLogging
         {
             builder.AddSimpleConsole(console =>
             {
+                // By default, .NET only checks whether the standard output is a terminal.
+                console.ColorBehavior = Console.IsErrorRedirected ? LoggerColorBehavior.Disabled : LoggerColorBehavior.Default;
                 console.SingleLine = true;
                 console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
             });

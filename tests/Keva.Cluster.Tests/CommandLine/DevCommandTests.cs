@@ -171,6 +171,21 @@ public sealed class DevCommandTests(ITestOutputHelper output) : IDisposable
         Assert.Empty(same.Output);
     }
 
+    [FactIfProgram("script")]
+    public async Task A_log_file_gets_no_colours_when_dev_runs_in_a_terminal()
+    {
+        var command = $"exec '{KevaProcess.ProgramPath}' dev --nodes 1 --directory '{directory.Sub("dev")}' --base-port {basePort}";
+        await using var terminal = KevaProcess.Start(["-qec", command, "/dev/null"], program: "script");
+        await Eventually.BecomesTrueAsync(() => terminal.Output.Contains("Ctrl-C stops", StringComparison.Ordinal), "the node is up");
+
+        await terminal.WriteLineAsync("\u0003");
+        await terminal.WaitForEndAsync();
+
+        var log = await File.ReadAllTextAsync(Path.Combine(directory.Sub("dev"), "host1.log"));
+        Assert.Contains(" info: ", log, StringComparison.Ordinal);
+        Assert.DoesNotContain('\e', log);
+    }
+
     private async Task<KevaProcess> StartAsync(params string[] options)
     {
         var dev = KevaProcess.Start(

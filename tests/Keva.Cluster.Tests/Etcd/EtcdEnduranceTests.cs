@@ -78,8 +78,10 @@ public sealed class EtcdEnduranceTests(ITestOutputHelper output)
         Assert.Equal("etcdserver: mvcc: database space exceeded", refusal.Detail);
     }
 
+    // All leases must be granted before the first one expires, so the test needs the whole machine.
     [Fact]
     [Trait(Tier.Name, Tier.Search)]
+    [Trait(Tier.Name, Tier.Timed)]
     public async Task One_stream_keeps_ten_thousand_short_leases_for_two_minutes_through_a_change_of_leader()
     {
         await using var cluster = await StartClusterAsync(output, size: 3, ElectionTimeouts.Quick);

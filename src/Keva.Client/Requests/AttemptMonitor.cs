@@ -18,6 +18,7 @@ internal sealed class AttemptMonitor : IDisposable
     private readonly TimeSpan interval;
     private readonly ITimer timer;
     private CancellationTokenSource? copies;
+    private HttpResponseMessage? answer;
     private int copiesLeft;
     private int ticks;
     private bool isDisposed;
@@ -35,9 +36,6 @@ internal sealed class AttemptMonitor : IDisposable
         }
     }
 
-    /// <summary>The buffered answer to a copy. The monitor has then cancelled the attempt.</summary>
-    public HttpResponseMessage? Answer { get; private set; }
-
     /// <summary>Why a node has refused the copy of a read for now. That says more than the silence of the attempt.</summary>
     public KevaException? RefusalOfCopy { get; private set; }
 
@@ -48,6 +46,9 @@ internal sealed class AttemptMonitor : IDisposable
         MaxCopiesOf(attempt) > 0 || (nodes.Ring.All.Count > 1 && attempt.TimeLimit > ReadinessProbes.Interval)
             ? new AttemptMonitor(attempt, nodes.Probes, connections, cancellation)
             : null;
+
+    /// <summary>Hands over the answer to a copy, if one has cancelled the attempt. Its body is buffered, unless it is endless.</summary>
+    public HttpResponseMessage? TakeAnswer() => Interlocked.Exchange(ref answer, null);
 
     /// <summary>Call this when the answer begins. Copies would only slow down a long body.</summary>
     public void StopCopying() => Volatile.Write(ref copiesLeft, 0);
@@ -61,6 +62,7 @@ internal sealed class AttemptMonitor : IDisposable
             timer.Dispose();
         }
 
+        TakeAnswer()?.Dispose();
         copies?.Cancel();
         copies?.Dispose();
     }
@@ -69,7 +71,7 @@ internal sealed class AttemptMonitor : IDisposable
     {
         { Node.MayBeBalancer: false } => 0,
         { Request.Operation: "session.renew" } => MaxCopiesOfRenewal,
-        { Request: { IsQuickRead: true } or { IsAboutSession: true } } => MaxCopies,
+        { Request: { IsQuickRead: true } or { IsAboutSession: true } or { IsEndless: true } } => MaxCopies,
         _ => 0,
     };
 
@@ -104,7 +106,7 @@ internal sealed class AttemptMonitor : IDisposable
     {
         if (await probes.TryLeaveAsync(attempt.Node).ConfigureAwait(false) && attempt.Request.IsRepeatable)
         {
-            EndAttempt(answer: null);
+            EndAttempt(copy: null);
         }
     }
 
@@ -116,8 +118,12 @@ internal sealed class AttemptMonitor : IDisposable
             response = await connections.SendAsync(attempt.Node, attempt.Request, attempt.TimeLimit, end).ConfigureAwait(false);
             if (attempt.IsServedBy(response))
             {
-                await response.Content.LoadIntoBufferAsync(end).ConfigureAwait(false);
-                EndAttempt(response);
+                if (!attempt.Request.IsEndless)
+                {
+                    await response.Content.LoadIntoBufferAsync(end).ConfigureAwait(false);
+                }
+
+                response = EndAttempt(response) ? null : response;
             }
             else if (!attempt.Request.IsWrite)
             {
@@ -134,21 +140,22 @@ internal sealed class AttemptMonitor : IDisposable
             attempt.Node.EndCopy();
         }
 
-        if (response != Answer)
-        {
-            response?.Dispose();
-        }
+        response?.Dispose();
     }
 
-    private void EndAttempt(HttpResponseMessage? answer)
+    /// <summary>Returns whether the monitor now owns the copy's answer.</summary>
+    private bool EndAttempt(HttpResponseMessage? copy)
     {
         lock (gate)
         {
-            if (!isDisposed)
+            if (isDisposed)
             {
-                Answer ??= answer;
-                _ = cancellation.CancelAsync();
+                return false;
             }
+
+            var isFirst = Interlocked.CompareExchange(ref answer, copy, null) is null;
+            _ = cancellation.CancelAsync();
+            return isFirst;
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class AttemptRunner(KnownNodes nodes, NodeConnections connection
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException or OperationCanceledException)
         {
-            if (monitor?.Answer is { } copy)
+            if (monitor?.TakeAnswer() is { } copy)
             {
                 return (await AcceptAsync(attempt, copy, read, cancellation).ConfigureAwait(false), null);
             }

@@ -29,6 +29,26 @@ public sealed class ClientStories
     });
 
     [Fact]
+    public void Behind_a_balancer_a_copy_opens_a_watch_whose_request_gets_no_answer() => ApplicationStory.Run(static world =>
+    {
+        world.Addresses.AtAdvertised = static _ => new Destination(Front: null);
+        var instance = world.Start(addresses: $"http://{AddressBook.Balancer}");
+        var since = instance.Call(() => instance.Client.SetAsync("stock", "1"));
+        var watches = 0;
+        instance.Link.OnSending = request => request.RequestPassage = new Passage(
+            TimeSpan.FromMilliseconds(1), IsLost: request.Target.Contains("watch", StringComparison.Ordinal) && ++watches == 1);
+
+        var change = instance.Begin(() => instance.Client.WatchAsync("stock", since).FirstAsync().AsTask());
+        world.Wait(2);
+        instance.Call(() => instance.Client.SetAsync("stock", "2"));
+
+        Assert.InRange(world.Time(() => instance.Call(() => change)), 0, 0.5);
+        world.Wait(1);
+        Assert.Equal(2, watches);
+        Assert.DoesNotContain(instance.Link.Open, request => request.Target.Contains("watch", StringComparison.Ordinal));
+    });
+
+    [Fact]
     public void Behind_a_balancer_a_watch_stays_with_a_quiet_node_and_leaves_a_frozen_one() => ApplicationStory.Run(static world =>
     {
         world.Addresses.AtAdvertised = static _ => new Destination(Front: null);

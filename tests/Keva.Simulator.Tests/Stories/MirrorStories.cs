@@ -35,21 +35,14 @@ public sealed class MirrorStories
     });
 
     [Fact]
-    public void A_wait_for_the_revision_of_another_key_ends_soon_on_any_layout() => ApplicationStory.Run(static world =>
-    {
-        var (app, mirror) = StartWithOldPrice(world);
-        Assert.InRange(world.Time(() => SetAndWait(app, mirror, "other", "1")), 0, 0.5);
-        foreach (var spread in new[] { "other", Prefix })
-        {
-            world.Operator.Spread(spread);
-            world.Wait(20);
+    public void A_wait_for_the_revision_of_another_key_ends_soon_on_any_layout() =>
+        ApplicationStory.Run(static world => AssertShortWaits(world));
 
-            // A watch of several groups catches up with idle groups every two seconds.
-            for (var i = 0; i < 5; i++)
-            {
-                Assert.InRange(world.Time(() => SetAndWait(app, mirror, "other", "1")), 0, 4);
-            }
-        }
+    [Fact]
+    public void A_wait_for_the_revision_of_another_key_ends_soon_if_mirrors_share_a_merge() => ApplicationStory.Run(static world =>
+    {
+        StartWithOldPrice(world);
+        AssertShortWaits(world);
     });
 
     [Fact]
@@ -142,6 +135,23 @@ public sealed class MirrorStories
         Assert.IsType<ObjectDisposedException>(endless.Exception?.InnerException);
         Assert.Equal((0, 0), (app.Link.Open.Count, app.Clock.Timers));
     });
+
+    private static void AssertShortWaits(ApplicationWorld world)
+    {
+        var (app, mirror) = StartWithOldPrice(world);
+        Assert.InRange(world.Time(() => SetAndWait(app, mirror, "other", "1")), 0, 0.5);
+        foreach (var spread in new[] { "other", Prefix })
+        {
+            world.Operator.Spread(spread);
+            world.Wait(20);
+
+            // A watch of several groups catches up with idle groups every two seconds.
+            for (var i = 0; i < 5; i++)
+            {
+                Assert.InRange(world.Time(() => SetAndWait(app, mirror, "other", "1")), 0, 4);
+            }
+        }
+    }
 
     private static (Instance App, KevaMirror Mirror) StartWithOldPrice(ApplicationWorld world, KevaMirrorOptions? options = null)
     {

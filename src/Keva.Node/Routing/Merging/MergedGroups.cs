@@ -59,13 +59,18 @@ internal sealed class MergedGroups(SpaceDirectory directory, IInternalActorRef s
     /// <summary>Makes the group reach the revision, and notify the stream.</summary>
     public void Await(GroupStream stream, Subscription subscription, long revision)
     {
+        AskForNotice(stream, subscription, revision);
+        Advance(stream.Source, revision);
+    }
+
+    /// <summary>Makes the group notify the stream once the group has reached the revision.</summary>
+    public static void AskForNotice(GroupStream stream, Subscription subscription, long revision)
+    {
         if (stream.AwaitedRevision <= stream.Progress)
         {
             stream.AwaitedRevision = revision;
             subscription.Gateway.Tell(new AwaitRevision(stream.Source.Prefix, subscription, revision), ActorRefs.NoSender);
         }
-
-        Advance(stream.Source, revision);
     }
 
     /// <summary>

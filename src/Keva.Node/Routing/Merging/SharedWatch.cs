@@ -58,7 +58,12 @@ internal sealed class SharedWatch(WatchMerge merge, bool isFromNow, Action<Merge
     public void Add(MergeWatcher watcher)
     {
         watchers.Add(watcher);
-        hasPendingWatchers |= watcher.IsPending;
+        if (watcher.IsPending)
+        {
+            // A mirror opens a new watch to learn the present revision.
+            hasPendingWatchers = true;
+            merge.AskForProgress();
+        }
     }
 
     public void Remove(MergeWatcher watcher) => watchers.Remove(watcher);

@@ -139,6 +139,15 @@ internal sealed class WatchMerge(MergedGroups groups, ReadOnlyMemory<byte> prefi
         }
     }
 
+    /// <summary>By itself, a group reports a revision without changes only every ten seconds.</summary>
+    public void AskForProgress()
+    {
+        foreach (var stream in Running.Where(stream => stream.HasBegun))
+        {
+            MergedGroups.AskForNotice(stream, stream.Subscription!, stream.Progress!.Value + 1);
+        }
+    }
+
     public void Close()
     {
         streams.ForEach(MergedGroups.Unsubscribe);

@@ -114,6 +114,9 @@ public sealed class CacheStories
         var (writer, _) = StartWithOldPrice(world);
         var reader = world.Start(CacheFeature.AddCache);
         Assert.Null(Get(reader, "other"));
+
+        // Until the client knows the members, it takes its address for a balancer, and sends a copy of the slow read.
+        world.Wait(1);
         reader.Link.OnSending = request => request.AnswerPassage = new Passage(TimeSpan.FromSeconds(0.2));
         var slow = reader.Begin(() => ReadAsync(reader, "price"));
         world.Wait(0.05);

@@ -48,6 +48,9 @@ public sealed class DiscoveryStories
     [Fact]
     public void A_name_without_a_right_is_seldom_asked_for_again() => ApplicationStory.Run(static world =>
     {
+        // The rights of a token never change, so the nodes must first forget the old token.
+        world.Operator.RevokeToken();
+        world.Wait(1);
         world.Operator.CreateToken("write:services/orders/*");
         var (_, caller, _) = StartTwo(world);
         var asked = 0;

@@ -13,6 +13,9 @@ internal sealed record LossReport(string Node, DesiredState Desired, IReadOnlyLi
 {
     public const int MaxBytes = 900;
 
+    // Leaves room for the fields of a later release.
+    private const int MaxReadBytes = 2 * MaxBytes;
+
     /// <summary>Null if the node has no data of any cluster, or is in quarantine.</summary>
     public SurvivingLog? Log { get; init; }
 
@@ -30,7 +33,7 @@ internal sealed record LossReport(string Node, DesiredState Desired, IReadOnlyLi
     {
         try
         {
-            var report = JsonSerializer.Deserialize(bytes, RecoveryJson.Default.LossReport);
+            var report = bytes.Length > MaxReadBytes ? null : JsonSerializer.Deserialize(bytes, RecoveryJson.Default.LossReport);
             return report?.Saved.All(saved => saved is not null) == true ? report : null;
         }
         catch (JsonException)

@@ -24,6 +24,12 @@ public sealed class LossJudgeTests
     public void The_largest_report_fits_into_an_answer() => Assert.InRange(LargestReport.Encode().Length, 0, LossReport.MaxBytes);
 
     [Theory]
+    [InlineData(LossReport.MaxBytes, true)]
+    [InlineData(6000, false)]
+    public void A_report_is_read_only_up_to_a_limit(int spaces, bool isRead) =>
+        Assert.Equal(isRead, LossReport.Decode([.. LargestReport.Encode(), .. Enumerable.Repeat((byte)' ', spaces)]) is not null);
+
+    [Theory]
     [InlineData(2, 9, "n1")]
     [InlineData(1, 99, "n1")]
     [InlineData(2, 10, "n2")]

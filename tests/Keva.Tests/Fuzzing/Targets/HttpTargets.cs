@@ -88,7 +88,7 @@ internal static class HttpTargets
             ReadWriteQuery,
             () => Texts("", "ttl=30s", "ttl=1.5%20h", "session=0123456789abcdef0123456789abcdef&ttl=5m", "ttl=30", "session=1"))
         {
-            Covers = ["KeyWriteOptions.TryRead", "DurationParser.Read", "SessionIdText.Read"],
+            Covers = ["KeyWriteOptions.TryRead", "DurationParser.Read", "DurationParser.ReadEscaped", "SessionIdText.Read"],
             Tokens = Tokens("ttl=", "session=", "ms", "s", "m", "h", "d", "0", "1e9", "-", ".", "&", "0123456789abcdef", "%"),
             Limits = new FuzzLimits { BytesPerByte = 64 },
             Tries = 20_000,

@@ -502,7 +502,7 @@ internal sealed class WriteTracker<TClient>(GatewayOptions options, TracedWrites
         }
     }
 
-    private static WriteOutcome NotLeader() => Failed(KevaError.NotLeader, "this node is not the leader");
+    private static WriteOutcome NotLeader() => Failed(KevaError.NotLeader, "This node is not the leader.");
 
     private static WriteOutcome Stopping() => Failed(KevaError.Stopping, "this node is stopping; nothing was written");
 

@@ -37,7 +37,7 @@ internal sealed class Forwarder(ForwardingSetup setup, PeerLinks peers)
         new(KevaError.NotReady, "the nodes with the space did not answer in time; try again");
     private static readonly KevaFailure LostMember = new(KevaError.NotReady, "the connection to the member was lost");
     private static readonly KevaFailure NoLeader = new(KevaError.NoLeader, "no leader was found in time; nothing was written");
-    private static readonly KevaFailure NotLeader = new(KevaError.NotLeader, "this node is not the leader");
+    private static readonly KevaFailure NotLeader = new(KevaError.NotLeader, "This node is not the leader.");
     private static readonly KevaFailure Busy = new(KevaError.Busy, "too many bytes are waiting on this node; try again in a moment");
 
     private readonly Dictionary<GroupId, RemoteGroup> groups = [];

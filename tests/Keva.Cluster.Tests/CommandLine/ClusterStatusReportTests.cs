@@ -227,7 +227,7 @@ public sealed class ClusterStatusReportTests
             model, [Answer("host1", WithHealth("host1", "host2", silent)), Answer("host2", model), Answer("host3", older)]);
 
         Assert.Equal("0.0.1", report.Members[2].Version);
-        Assert.Equal(isSuspected, report.Advice.First().StartsWith("host3 runs another release", StringComparison.Ordinal));
+        Assert.Equal(isSuspected, report.Advice.First().StartsWith("host3 runs 0.0.1", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -228,7 +228,7 @@ internal sealed class ClusterStatusReport
 
             foreach (var member in Members.Where(IsCutOffWithOtherRelease))
             {
-                yield return $"{member.Name} runs another release than the leader ({member.Version}): "
+                yield return $"{member.Name} runs {member.Version}, and the leader runs another release: "
                     + "if the leader's log calls it too old, start it with the leader's release";
             }
 

@@ -65,6 +65,9 @@ internal sealed record ClusterMemberModel(
     /// <summary>Why the member neither votes nor serves; null if it is not in quarantine.</summary>
     public string? Quarantine { get; init; }
 
+    /// <summary>Why the member no longer votes; null unless the answering node has seen the member lose its vote.</summary>
+    public string? LostVote { get; init; }
+
     [JsonIgnore]
     public bool IsVoter => Role is "leader" or "voter";
 

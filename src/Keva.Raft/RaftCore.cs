@@ -264,6 +264,9 @@ public sealed class RaftCore : IRoleTransitions
     /// <inheritdoc cref="RaftState.HoldsReads"/>
     internal Func<bool> HoldsReads { get => state.HoldsReads; init => state.HoldsReads = value; }
 
+    /// <inheritdoc cref="RaftState.DemotesVoters"/>
+    internal bool DemotesVoters { get => state.DemotesVoters; init => state.DemotesVoters = value; }
+
     /// <inheritdoc cref="RaftState.Abstains"/>
     internal bool Abstains { get => state.Abstains; set => state.Abstains = value; }
 

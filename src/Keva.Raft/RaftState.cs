@@ -94,6 +94,9 @@ internal sealed class RaftState
     /// <summary>Says whether a leader must not confirm reads yet, because its state machine first needs more entries.</summary>
     public Func<bool> HoldsReads { get; set; } = static () => false;
 
+    /// <summary>Whether the leaders of this group turn voters into learners. If not, a change always removes its outgoing voters.</summary>
+    public bool DemotesVoters { get; set; }
+
     /// <summary>Whether this server leaves elections to the others, because it would not serve as a leader. It still votes.</summary>
     public bool Abstains { get; set; }
 

@@ -57,6 +57,9 @@ public sealed record MemberView(
     /// <summary>Whether the member is healthy, and if not, why. The same value as in <see cref="ClusterView.Health"/>.</summary>
     internal MemberStanding Standing { get; init; }
 
+    /// <summary>Why the member no longer votes; null unless this node has seen the member lose its vote.</summary>
+    internal string? LostVote { get; init; }
+
     /// <inheritdoc cref="MemberHealth.Quarantine"/>
     internal Quarantine? Quarantine { get; init; }
 

@@ -47,8 +47,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
     ];
 
     /// <summary>
-    /// Advice for the operator, the most urgent first. If there is a leader, the last item says which nodes, or how many, can safely be
-    /// stopped.
+    /// Advice for the operator, the most urgent first. If there is a leader, the steps are followed by which nodes, or how many, can safely
+    /// be stopped. Members that can be removed come last.
     /// </summary>
     public IEnumerable<Advice> Items
     {
@@ -73,7 +73,7 @@ internal sealed class HealthAdvice(OverallHealth overall)
             return health.HasLeader
                 ? [.. QuarantineRemedies(), .. StepsOf(CertificateRemedies()), .. SilenceRemedies(),
                     .. StepsOf(DiskRemedies(), FitnessRemedies()), .. SpaceAdvice.RepairsOf(spaces),
-                    .. MinorRemedies().Select(clause => Advice.Step(clause)), DescribeSafeStops()]
+                    .. MinorRemedies().Select(clause => Advice.Step(clause)), DescribeSafeStops(), .. Leftovers()]
                 : [.. QuarantineRemedies(), .. StepsOf(CertificateRemedies(), DiskRemedies()), .. LeaderRemedies()];
         }
     }
@@ -106,6 +106,11 @@ internal sealed class HealthAdvice(OverallHealth overall)
             .Union(spaces.Needed.Concat(overall.Relays), StringComparer.Ordinal)
             .Order(StringComparer.Ordinal),
     ];
+
+    /// <summary>Says how to remove these silent members.</summary>
+    public static Clause Removal(string[] names) => names is [var one]
+        ? new Clause($"if {one} will not return, remove it", $"keva cluster down {one}")
+        : new Clause("remove each node that will not return", "keva cluster down NAME");
 
     private static IEnumerable<Advice> StepsOf(params IEnumerable<string>[] texts) =>
         texts.SelectMany(some => some).Select(text => Advice.Step(text));
@@ -149,7 +154,25 @@ internal sealed class HealthAdvice(OverallHealth overall)
                 $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead",
             ];
             yield return Advice.Step(
-                spaces.WithoutQuorum > spaces.Lost ? clauses : [.. clauses, $"if a disk is lost for good, {Replacement}"]);
+                spaces.WithoutQuorum > spaces.Lost ? clauses : [.. clauses, $"if a disk is lost for good, {Replacement}", Removal(gone)]);
+        }
+    }
+
+    // A rollout under new names leaves its old nodes behind as silent learners.
+    private IEnumerable<Advice> Leftovers()
+    {
+        string[] silent =
+        [
+            .. health.Members.Where(member => member is { Standing: MemberStanding.Silent, Answered: not true, Quarantine: null })
+                .Select(member => member.Name)
+                .Except(MissingNames(), StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal),
+        ];
+        if (silent.Length > 0)
+        {
+            yield return Advice.Step(
+                Clause.NameFirst($"{List(silent)} {Verb(silent, "does not answer, and has", "do not answer, and have")} no vote"),
+                Removal(silent));
         }
     }
 

@@ -9,7 +9,8 @@ namespace Keva.Node.Routing;
 /// Says whether this node's replicas have caught up since the node started. A rolling restart waits until they have caught up, so that two
 /// replicas of a space are never unavailable at the same time. A new node also waits while a space lacks the replica of a former member,
 /// so that an operator can replace one node after the other. Replicas that the node gets later do not affect its readiness, and neither
-/// does a space without a majority. Finally, the node waits until the leaders have reported to all members that it serves.
+/// does a space without a majority. Finally, the node waits until the leaders have reported to all members that it serves, and
+/// until it has taken the vote of a silent voter.
 /// </summary>
 internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider clock)
 {
@@ -59,6 +60,11 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
             return view with { IsReady = false, NotReadyReason = "the node has caught up, and waits until the other nodes know that" };
         }
 
+        if (TimeSinceFirstCall(ref caughtUpAt) <= MaxWaitForReports && MayReplaceVoter(view))
+        {
+            return view with { IsReady = false, NotReadyReason = "the node has caught up, and waits for the vote of a silent member" };
+        }
+
         isOver = true;
         return view;
     }
@@ -68,6 +74,15 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         && group.FindMember(group.Self) is { Standing: not (MemberStanding.DiskFull or MemberStanding.DiskStalls) } self
         && (group.Health.EvaluatedBy.IsNone || self.Standing != MemberStanding.Serves
             || group.Health.BrokenLinks.Any(link => link.One == self.Id || link.Other == self.Id));
+
+    // A supervisor stops the next voter as soon as this node is ready. By then, the voter that it has stopped before must be replaced.
+    private static bool MayReplaceVoter(ClusterView view)
+    {
+        var members = view.Health.Members;
+        var isLearner = members.Any(member => member.Id == view.Self && !member.IsVoter);
+        var isJoint = members.Any(member => member.Part.HasFlag(VotingPart.OutgoingVoter));
+        return (isLearner || isJoint) && members.Any(member => member is { IsVoter: true, Standing: MemberStanding.Silent });
+    }
 
     private static bool ReplacesMemberOf(ClusterConfiguration replicas, ClusterView view) =>
         replicas.Members.Any(member => member.Name == view.SelfName && member.Id != view.Self);

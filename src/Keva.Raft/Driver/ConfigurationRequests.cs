@@ -32,8 +32,8 @@ internal sealed class ConfigurationRequests(
     {
         Invariant.Check(!pending.ContainsKey(requestId), "each request has a number of its own");
         Invariant.Check(
-            change is { Actors: null, CommandVersion: null },
-            "only the leader itself changes the decisions about Akka.Cluster and the version of the commands");
+            change is { Actors: null, CommandVersion: null, Demote.IsEmpty: true },
+            "only the leader itself demotes voters, and changes the decisions about Akka.Cluster and the version of the commands");
         pending[requestId] = new Request(change);
         Attempt(requestId);
     }

@@ -99,7 +99,9 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
     {
         // Removed voters remain members until the change is complete. Removed learners are dropped at once.
         var removed = old.Members.Where(member => old.Voters.Contains(member.Id) && Find(member.Id) is null);
-        return Create(Members.Concat(removed), Voters, old.Voters, Learners, Actors, CommandVersion);
+
+        // A demoted voter becomes a learner only when the change is complete.
+        return Create(Members.Concat(removed), Voters, old.Voters, Learners.Except(old.Voters), Actors, CommandVersion);
     }
 
     /// <summary>
@@ -113,6 +115,21 @@ public sealed class ClusterConfiguration : IEquatable<ClusterConfiguration>
             learners: Learners,
             actors: Actors,
             commandVersion: CommandVersion);
+
+    /// <summary>
+    /// Ends joint consensus, and keeps the old voters as learners. An old voter is removed only if another member has taken its name.
+    /// </summary>
+    internal ClusterConfiguration WithOutgoingAsLearners()
+    {
+        var staying = WithoutOutgoing().Members;
+        var demoted = Members.Where(member => staying.All(other => other.Name != member.Name)).ToArray();
+        return Create(
+            staying.Concat(demoted),
+            Voters,
+            learners: Learners.Concat(demoted.Select(member => member.Id)),
+            actors: Actors,
+            commandVersion: CommandVersion);
+    }
 
     public RaftMember? Find(NodeId id)
     {

@@ -30,6 +30,12 @@ public sealed record ConfigurationChange(
     /// <summary>The new format version of the commands in the log; null for no change. Followers cannot request this change.</summary>
     public int? CommandVersion { get; init; }
 
+    /// <summary>Voters that become learners. Followers cannot request this change.</summary>
+    internal ImmutableArray<NodeId> Demote { get; init; } = [];
+
+    /// <summary>The change is invalid if it takes a vote away, and leaves fewer voters than this.</summary>
+    internal int MinVoters { get; init; }
+
     public static ConfigurationChange ToHaveCommands(int version) => new([], [], []) { CommandVersion = version };
 
     public static ConfigurationChange ToHaveActors(ActorCluster actors) => new([], [], [], actors);
@@ -39,6 +45,7 @@ public sealed record ConfigurationChange(
         !configuration.IsJoint
         && Put.All(member => member == configuration.Find(member.Id))
         && Promote.All(configuration.IsVoter)
+        && !Demote.Any(configuration.IsVoter)
         && Remove.All(id => configuration.Find(id) is null)
         && (Actors is null || Actors.Equals(configuration.Actors))
         && (CommandVersion is null || CommandVersion == configuration.CommandVersion);
@@ -61,10 +68,19 @@ public sealed record ConfigurationChange(
             .Concat(Put.Where(member => current.Find(member.Id) is null))
             .Where(member => !Remove.Contains(member.Id))
             .ToArray();
-        var voters = members.Select(member => member.Id).Where(id => current.IsVoter(id) || Promote.Contains(id)).ToArray();
+        var voters = members.Select(member => member.Id)
+            .Where(id => current.IsVoter(id) || Promote.Contains(id))
+            .Except(Demote)
+            .ToArray();
         if (voters.Length == 0)
         {
             problem = "no voter would be left";
+            return null;
+        }
+
+        if (voters.Length < MinVoters && voters.Length < current.Voters.Length)
+        {
+            problem = $"fewer than {MinVoters} voters would be left";
             return null;
         }
 
@@ -78,7 +94,7 @@ public sealed record ConfigurationChange(
 
     private string Validate(ClusterConfiguration current)
     {
-        foreach (var id in Promote.Concat(Remove))
+        foreach (var id in Promote.Concat(Demote).Concat(Remove))
         {
             if (current.Find(id) is null && !Put.Any(member => member.Id == id))
             {

@@ -47,6 +47,9 @@ public sealed record ConditionReport(Term Term, JournalCondition Journal, Immuta
     /// <summary>Whether the sender's clock differs by seconds from the leader's time.</summary>
     internal bool IsClockOff { get; init; }
 
+    /// <summary>In group 0: whether the sender is about to stop, so that another member should have its vote.</summary>
+    internal bool IsStopping { get; init; }
+
     /// <summary>How much of the sender's usage belongs to its other groups.</summary>
     internal long OtherBytes => Math.Max(0, (Capacity?.UsedBytes ?? 0) - GroupBytes);
 }

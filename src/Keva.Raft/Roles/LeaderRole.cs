@@ -28,6 +28,9 @@ internal sealed class LeaderRole : Role
     private bool wasPartialRound;
     private LeadershipTransfer? transfer;
 
+    // The configuration that ends joint consensus; null if an earlier leader has begun the change.
+    private ClusterConfiguration? afterJoint;
+
     // Once this leader has asked the target of a transfer to campaign, this leader no longer uses its lease. So the target can campaign at
     // any time, without waiting for the lease to expire.
     private bool hasSentTimeoutNow;
@@ -161,6 +164,7 @@ internal sealed class LeaderRole : Role
 
         if (!wanted.Equals(current) || (ReferenceEquals(change, ConfigurationChange.ToWriteDown) && !State.IsConfigurationInLog))
         {
+            afterJoint = wanted;
             AppendConfiguration(wanted.Voters.SequenceEqual(current.Voters) ? wanted : wanted.JointlyWith(current));
         }
 
@@ -519,13 +523,18 @@ internal sealed class LeaderRole : Role
         {
             // §4.3: majorities of the old and of the new voters have stored the joint configuration, so the new configuration alone can
             // take over.
-            AppendConfiguration(State.Configuration.WithoutOutgoing());
+            AppendConfiguration(afterJoint ?? EndOfInheritedChange());
         }
         else if (!State.Configuration.IsVoter(State.Self))
         {
             StepDownAsNonVoter();
         }
     }
+
+    // A joint configuration does not say whether its outgoing voters are removed or demoted. Keeping them destroys nothing, and the server
+    // that has asked for a removal repeats its request.
+    private ClusterConfiguration EndOfInheritedChange() =>
+        State.DemotesVoters ? State.Configuration.WithOutgoingAsLearners() : State.Configuration.WithoutOutgoing();
 
     // §4.2.2: a leader that is not in the new configuration leads until that configuration is committed. It then notifies the others of the
     // commit, and asks the follower with the most entries to campaign at once. The leader has refused all proposals since that

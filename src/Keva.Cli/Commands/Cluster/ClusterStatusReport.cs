@@ -35,6 +35,8 @@ internal sealed record MemberStatusLine(
 {
     public string? Quarantine { get; init; }
 
+    public string? LostVote { get; init; }
+
     public BackupStatusModel? Backup { get; init; }
 }
 
@@ -82,7 +84,11 @@ internal sealed class ClusterStatusReport
             .FirstOrDefault(reported => reported is not null);
         Overall = new OverallHealth(Health, summary ?? spaces.Summarize()) { Detours = SurveyedHealth.DetoursOf(answers) };
         advice = new HealthAdvice(Overall);
-        Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)))];
+        Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)) with
+        {
+            // A node that has started since the change may not know it.
+            LostVote = member.IsVoter ? null : views.Select(view => view.Find(member.Name)?.LostVote).FirstOrDefault(why => why is not null),
+        })];
         Warnings = [.. answers.SelectMany(answer => answer.Warnings.Select(warning =>
             new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint, warning.Detours)))];
     }

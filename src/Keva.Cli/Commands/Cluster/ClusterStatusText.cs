@@ -68,6 +68,13 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         };
         yield return ("quorum", report.QuorumSentence, quorumStyle);
         yield return ("state", report.State.Sentence, report.State.HasDiverged ? TerminalTable.Bad : Style.Plain);
+        var label = "votes";
+        foreach (var change in report.Members.Select(member => member.LostVote).OfType<string>())
+        {
+            yield return (label, change, Style.Plain);
+            label = "";
+        }
+
         if (report.DataSentence is { } data)
         {
             yield return ("data", data, Style.Plain);
@@ -97,7 +104,7 @@ internal sealed class ClusterStatusText(ClusterStatusReport report)
         }
 
         var withParts = report.Spaces.Spaces.All(space => SpreadModel.IsPart(space.Prefix)) ? "parts" : "groups";
-        var label = report.Spread is { Parts: > 0 } ? withParts : "spaces";
+        label = report.Spread is { Parts: > 0 } ? withParts : "spaces";
         foreach (var sentence in report.SpaceSentences)
         {
             yield return (label, sentence, report.AreSpacesWhole ? Style.Plain : TerminalTable.Warning);

@@ -79,7 +79,8 @@ public sealed record Campaign
 }
 
 /// <summary>
-/// Transfer leadership to another node, because this node is about to stop. The answer is <see cref="LeadershipHandedOver"/>.
+/// Give this node's vote and its leadership to other nodes, because this node is about to stop. The answer is
+/// <see cref="LeadershipHandedOver"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PrepareToStop

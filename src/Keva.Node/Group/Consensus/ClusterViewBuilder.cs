@@ -38,6 +38,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
 {
     private readonly CommandVersionPolicy upgrade = new(identity.Self);
     private readonly Readiness readiness = new(identity, core);
+    private readonly LostVotes lostVotes = new();
     private TimeSpan? leaderContact;
     private NodeId seenLeader;
     private long leaderChanges;
@@ -64,6 +65,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
             ("removes", change.Remove.Select(NameOf)),
             ("adds or moves", change.Put.Select(member => $"{member.Name} at {member.PeerAddress}")),
             ("promotes", change.Promote.Select(NameOf)),
+            ("takes the vote from the stopping or silent", change.Demote.Select(NameOf)),
         }.Where(part => part.Names.Any()).Select(part => $"{part.Verb} {string.Join(", ", part.Names)}"));
 
     /// <param name="driver">The consensus.</param>
@@ -86,6 +88,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
         }
 
         CountLeaderChanges();
+        lostVotes.Observe(core.Configuration);
 
         // The Raft configuration names the command version, which says which kinds of log entries all members can read. Trust that version
         // only once the configuration is committed, because until then the configuration may be undone.
@@ -212,6 +215,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
                 && candidates.Any(peer => peer.Node == member.Id && peer.Status == Serf.MemberStatus.Alive),
             ActorSystem = StatusIn(actorCluster, member.Id),
             Standing = standing,
+            LostVote = lostVotes.Explain(member.Id),
             Quarantine = health.Members.FirstOrDefault(known => known.Id == member.Id)?.Quarantine,
             HasConfiguration = follower?.MatchIndex >= core.ConfigurationIndex,
             IsLastResort = core.IsLastResort(member.Id),

@@ -44,6 +44,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private readonly RaftActorPorts ports;
     private readonly ClusterViewBuilder views;
     private readonly Autopilot autopilot;
+    private readonly OrderlyStop stop;
     private readonly WriteAdmission admission;
     private readonly RevisionStamper stamper;
     private readonly SuspendDetector suspendDetector;
@@ -63,8 +64,6 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     private Leadership leadership;
     private Leadership reportedContact;
     private IActorRef? stopRequester;
-    private bool awaitsSuccessor;
-    private int ticksUntilStopped;
     private int ticksSinceView;
     private int snapshotTransfers;
     private bool flushScheduled;
@@ -84,6 +83,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         {
             IsLastResort = IsLastResort,
             HoldsReads = HoldsReads,
+            DemotesVoters = setup.Group == GroupId.Zero,
             AnswersProbes = peer => Can(peer, NodeAbilities.HistoryCheck),
             ComparesTerms = peer => Can(peer, NodeAbilities.TermIdentities) == true,
             CommittedBeforeStart = setup.Quarantine.Commits.Find(setup.Group),
@@ -113,7 +113,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         {
             IsNeededBySpace = member => setup.Guard?.IsNeeded(driver, member) == true,
             HasCapacity = admission.HasCapacityToVote,
+            IsStopping = IsStopping,
         };
+        stop = new OrderlyStop(driver, options, setup.Membership, connected);
         suspendDetector = new SuspendDetector(setup.Clock, setup.Now, options.LeaseTime);
 
         // Request ids start at a random number. Otherwise, after a restart, this node could mistake a late answer to an old request for the
@@ -201,7 +203,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     }
 
     // A new leader takes its time from its own clock, and keys expire by that time.
-    private bool IsLastResort(NodeId member) => health.IsClockOff(member) || handover.HasFitterRival(member);
+    private bool IsLastResort(NodeId member) => health.IsClockOff(member) || handover.HasFitterRival(member) || IsStopping(member);
+
+    private bool IsStopping(NodeId member) => member == setup.Self ? stop.IsAnnounced : health.IsStopping(member, setup.Now());
 
     private bool HoldsReads() => admission.IsExpiring;
 
@@ -384,8 +388,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         admission.Capacity.OnReport(message.From, message.Message, driver.Core.Leader, setup.Now());
         if (health.TryHandle(message.From, message.Message, setup.Now()))
         {
-            // The leader's report makes a starting node ready. The other members must show that report just as soon.
-            ticksSinceView = message.Message is HealthReport ? options.HeartbeatTicks : ticksSinceView;
+            // The leader's report makes a starting node ready. The other members must show that report just as soon. A stopping member
+            // waits for the leader's decision about its vote.
+            var isUrgent = message.Message is HealthReport or ConditionReport { IsStopping: true };
+            ticksSinceView = isUrgent ? options.HeartbeatTicks : ticksSinceView;
             return;
         }
 
@@ -481,9 +487,15 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         admission.CheckForSleep();
         handover.Tick(setup.Now());
         ticksSinceView++;
-        var hasSuccessor = !driver.IsLeader && !(awaitsSuccessor && driver.Core.Leader.IsNone);
-        if (stopRequester is not null && (hasSuccessor || --ticksUntilStopped <= 0))
+        if (stopRequester is null)
         {
+            return;
+        }
+
+        var mayEnd = stop.Tick(candidates, setup.Now());
+        if (mayEnd)
+        {
+            PublishView();
             stopRequester.Tell(LeadershipHandedOver.Instance);
             stopRequester = null;
         }
@@ -499,15 +511,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
 
     private void OnPrepareToStop()
     {
-        // If this node leads, it does not stop until it knows the next leader. It needs the next leader to serve the pending requests of
-        // its own clients.
-        awaitsSuccessor = driver.IsLeader;
-        driver.BeginStop();
         stopRequester = Sender;
-
-        // The node waits at most two election timeouts before it stops. That is longer than the time limit for a leadership transfer. Even
-        // without a transfer, the other nodes would elect a new leader within that time.
-        ticksUntilStopped = driver.Core.Configuration.Members.Length > 1 ? 2 * options.ElectionTicks : 0;
+        stop.Begin(candidates, setup.Now());
         PublishView();
     }
 
@@ -537,6 +542,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             LogTime = driver.IsLeader ? admission.Clock.NowIn(core.Term) : 0,
             WallClock = setup.Clock.GetUtcNow(),
             FitnessOf = setup.Fitness.Of,
+            IsStopping = stop.IsAnnounced,
             AddCapacity = admission.Capacity.AddTo,
         };
         admission.Capacity.OnLeader(core.Leader, measurements.Now);

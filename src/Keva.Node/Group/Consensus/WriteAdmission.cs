@@ -254,6 +254,7 @@ internal sealed class WriteAdmission : IGatedLog
         if (report is ConditionReport condition)
         {
             condition = capabilities.HasFlag(NodeAbilities.ClockReport) ? condition : condition with { IsClockOff = false };
+            condition = capabilities.HasFlag(NodeAbilities.VoteHandover) ? condition : condition with { IsStopping = false };
             condition = KnowsQuotas(to) ? condition : condition with { Quotas = [] };
             report = capabilities.HasFlag(NodeAbilities.EvictionReport)
                 ? condition

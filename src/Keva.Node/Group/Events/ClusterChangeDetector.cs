@@ -136,7 +136,10 @@ public sealed class ClusterChangeDetector
         now,
         IsVoter(member) ? ClusterEventKind.MemberPromoted : ClusterEventKind.MemberDemoted,
         member.Name,
-        $"{member.Name} {(IsVoter(member) ? "votes now" : "no longer votes")}; {now.Health}");
+        $"{DescribeVote(member)}; {now.Health}");
+
+    private static string DescribeVote(MemberView member) =>
+        IsVoter(member) ? $"{member.Name} votes now" : member.LostVote ?? $"{member.Name} no longer votes";
 
     private void CompareReachability(ClusterView now, MemberView old, MemberView member)
     {

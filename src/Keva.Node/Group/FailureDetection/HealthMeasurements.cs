@@ -38,4 +38,7 @@ internal sealed record HealthMeasurements(
 
     /// <summary>Adds capacity figures to a report that this node is about to send.</summary>
     public Func<RaftMessage, RaftMessage> AddCapacity { get; init; } = static report => report;
+
+    /// <inheritdoc cref="ConditionReport.IsStopping"/>
+    public bool IsStopping { get; init; }
 }

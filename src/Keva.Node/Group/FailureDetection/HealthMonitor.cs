@@ -60,6 +60,9 @@ internal sealed class HealthMonitor(NodeId self)
     /// <summary>For a leader: whether the member has reported that its clock differs from this node's time.</summary>
     public bool IsClockOff(NodeId member) => conditions.TryGetValue(member, out var last) && last.Report.IsClockOff;
 
+    /// <summary>For a leader: whether the member has reported that it is about to stop. The member may have stopped since.</summary>
+    public bool IsStopping(NodeId member, TimeSpan now) => ConditionOf(member, now) is { IsStopping: true };
+
     /// <summary>Reassesses the health of the members, and sends any reports that are due.</summary>
     /// <param name="measured">What this node knows.</param>
     /// <param name="send">Sends a report to a member. Reports may be lost.</param>
@@ -88,6 +91,7 @@ internal sealed class HealthMonitor(NodeId self)
             var condition = new ConditionReport(measured.DurableTerm, measured.Journal, [.. others.Where(id => !measured.IsConnected(id))])
             {
                 IsClockOff = leaderReport is not null && (measured.WallClock - Time?.TimeAt(measured.Now))?.Duration() >= LogTime.Tolerance,
+                IsStopping = measured.IsStopping,
             };
             SendIfDue(measured, measured.AddCapacity(condition), [leader], send);
         }
@@ -207,7 +211,7 @@ internal sealed class HealthMonitor(NodeId self)
     {
         (ConditionReport left, ConditionReport right) =>
             left.Journal == right.Journal && left.IsClockOff == right.IsClockOff && left.OutOfReach.SequenceEqual(right.OutOfReach)
-            && IsSimilarCapacity(left, right),
+            && left.IsStopping == right.IsStopping && IsSimilarCapacity(left, right),
         (HealthReport left, HealthReport right) =>
             left.Members.SequenceEqual(right.Members) && left.BrokenLinks.SequenceEqual(right.BrokenLinks)
             && left.Capacities.Select(LimitOf).SequenceEqual(right.Capacities.Select(LimitOf)),

@@ -30,6 +30,9 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
     /// <inheritdoc cref="AutopilotState.HasCapacity"/>
     public required Func<NodeId, bool> HasCapacity { get; init; }
 
+    /// <inheritdoc cref="AutopilotState.IsStopping"/>
+    public required Func<NodeId, bool> IsStopping { get; init; }
+
     /// <summary>If this node leads, begins the next change. Returns that change if it concerns the members; otherwise null.</summary>
     /// <param name="connected">The nodes that answer.</param>
     /// <param name="candidates">The nodes of this cluster known through gossip.</param>
@@ -75,6 +78,8 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
         {
             IsNeededBySpace = IsNeededBySpace,
             HasCapacity = HasCapacity,
+            IsStopping = IsStopping,
+            CanMoveVotes = core.DemotesVoters && VoteSuccession.IsSupported(core.Configuration, connected),
         };
         if (members.Next(state) is { } change && driver.ChangeConfiguration(change, out _) == ConfigurationRefusal.None)
         {

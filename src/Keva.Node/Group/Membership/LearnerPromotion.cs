@@ -28,14 +28,17 @@ internal sealed class LearnerPromotion(int wantedVoters, IReadOnlyList<string> l
         }
     }
 
+    /// <summary>The learners that could vote now.</summary>
+    public List<NodeId> FindReady(AutopilotState state) =>
+    [
+        .. state.Configuration.Learners.Where(learner => state.Answers(learner) && !state.IsStopping(learner) && state.HasCapacity(learner)
+            && state.Followers[learner] is { CanPersist: true } follower && follower.MatchIndex >= (previousSample ?? latestSample)?.Last),
+    ];
+
     public ConfigurationChange? Next(AutopilotState state)
     {
         var vacancies = wantedVoters - state.Configuration.Voters.Length;
-        var ready = state.Configuration.Learners
-            .Where(learner => state.IsConnected(learner) && state.HasCapacity(learner)
-                && state.Followers.GetValueOrDefault(learner) is { IsActive: true, CanPersist: true } follower
-                && follower.MatchIndex >= (previousSample ?? latestSample)?.Last)
-            .ToList();
+        var ready = FindReady(state);
         var chosen = new List<NodeId>();
         while (chosen.Count < vacancies
             && ready.Except(chosen).OrderBy(IsFarInVain).ThenBy(VotersInZoneOf).FirstOrDefault() is { IsNone: false } next)
@@ -52,6 +55,6 @@ internal sealed class LearnerPromotion(int wantedVoters, IReadOnlyList<string> l
         int VotersInZoneOf(NodeId node) =>
             ZoneOf(node) is { Length: > 0 } zone ? state.Configuration.Voters.Concat(chosen).Count(voter => ZoneOf(voter) == zone) : 0;
 
-        string? ZoneOf(NodeId node) => state.Peers.FirstOrDefault(peer => peer.Node == node)?.Zone;
+        string ZoneOf(NodeId node) => state.ZoneOf(node);
     }
 }

@@ -27,17 +27,30 @@ internal sealed record AutopilotState(
 
     /// <summary>Whether a learner is known to have capacity for the data.</summary>
     public Func<NodeId, bool> HasCapacity { get; init; } = static _ => true;
+
+    /// <summary>Whether a member, which may be the leader itself, has announced its stop.</summary>
+    public Func<NodeId, bool> IsStopping { get; init; } = static _ => false;
+
+    /// <inheritdoc cref="VoteSuccession.IsSupported"/>
+    public bool CanMoveVotes { get; init; } = true;
+
+    /// <summary>The zone of a node; empty if the node has none, or if gossip does not know the node.</summary>
+    public string ZoneOf(NodeId node) => Peers.FirstOrDefault(peer => peer.Node == node)?.Zone ?? "";
+
+    /// <summary>Whether a follower is connected, and answers the leader.</summary>
+    public bool Answers(NodeId follower) => IsConnected(follower) && Followers.GetValueOrDefault(follower) is { IsActive: true };
 }
 
 /// <summary>
 /// Decides which membership changes a leader makes automatically. A node that wants to join becomes a learner. If a member has a new
-/// address, the leader updates the address in the Raft configuration. If the operator has enabled the cleanup of dead members, the leader
-/// removes a member that failed long ago.
+/// address, the leader updates the address in the Raft configuration. Votes go to the nodes that run. If the operator has enabled the
+/// cleanup of dead members, the leader removes a member that failed long ago.
 /// </summary>
 internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
 {
     private readonly SortedDictionary<NodeId, TimeSpan> failedSince = [];
     private readonly LearnerPromotion promotion = new(settings.Voters, settings.LeaderZones);
+    private readonly VoteSuccession succession = new(settings, self);
 
     /// <summary>
     /// This node is no longer the leader. Forgets all observations, because they will be out of date when the node leads again.
@@ -46,6 +59,7 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
     {
         failedSince.Clear();
         promotion.Reset();
+        succession.Reset();
     }
 
     /// <summary>The next change; null if no change is needed.</summary>
@@ -53,7 +67,8 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
     {
         TrackFailures(state);
         promotion.SampleLastIndex(state);
-        return Admit(state) ?? UpdateAddresses(state) ?? promotion.Next(state) ?? RemoveDeadMembers(state);
+        succession.TrackAbsences(state);
+        return Admit(state) ?? UpdateAddresses(state) ?? ChangeVotes(state) ?? RemoveDeadMembers(state);
     }
 
     /// <summary>
@@ -106,6 +121,11 @@ internal sealed class MembershipPolicy(MembershipSettings settings, NodeId self)
             .ToImmutableArray();
         return moved.IsEmpty ? null : new ConfigurationChange(moved, [], []);
     }
+
+    // While a voter is away, a learner replaces that voter, and adds no vote. Otherwise each step of a rollout would raise the quorum.
+    private ConfigurationChange? ChangeVotes(AutopilotState state) => state.CanMoveVotes && succession.IsAnyVoterAway(state)
+        ? succession.Next(state, promotion.FindReady(state))
+        : promotion.Next(state);
 
     private ConfigurationChange? RemoveDeadMembers(AutopilotState state)
     {

@@ -64,7 +64,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
 
         if (request.Cancels)
         {
-            return Cancel(view, member);
+            return Cancel(view, member, mayWait: now - waitsSince < MaxWait);
         }
 
         // This node has lost its connection to the member, but other nodes may still reach it. Gossip finds out within seconds.
@@ -151,7 +151,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         request.OnlyIfFailed ? "" : $" '{member.Name}' is leaving now. To keep it: keva cluster remove {member.Name} --cancel.";
 
     // The leader begins no removal of a member with replicas once the mark is gone. But it may have begun one before.
-    private RemovalStep Cancel(ClusterView view, MemberView member)
+    private RemovalStep Cancel(ClusterView view, MemberView member, bool mayWait)
     {
         if (!hasUnmarked)
         {
@@ -159,8 +159,9 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             return new RemovalStep.Write(SpaceChanges.Unmark(member.Id));
         }
 
+        // Only the end of a change shows whether its outgoing voter was removed, or has become a learner.
         return view.Health.Members.Any(one => one.Id == member.Id && one.Part == VotingPart.OutgoingVoter)
-            ? new RemovalStep.Refuse(new KevaFailure(KevaError.NotFound, $"It is too late: '{member.Name}' is being removed already."))
+            ? WaitOr(mayWait, new KevaFailure(KevaError.NotFound, $"It may be too late: '{member.Name}' is losing its vote already."))
             : new RemovalStep.Cancelled();
     }
 

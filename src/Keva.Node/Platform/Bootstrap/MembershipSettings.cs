@@ -42,7 +42,9 @@ public sealed record MembershipSettings
     /// <summary>The file with the desired state; empty for none.</summary>
     internal string DesiredStateFile { get; init; } = "";
 
-    internal bool IsInOtherZone => !LeaderZones.IsEmpty && !LeaderZones.Contains(Zone, StringComparer.Ordinal);
+    internal bool IsInOtherZone => !MayLeadIn(Zone);
+
+    internal bool MayLeadIn(string zone) => LeaderZones.IsEmpty || LeaderZones.Contains(zone, StringComparer.Ordinal);
 
     internal static MembershipSettings Bind(SettingsSection section) => new()
     {

@@ -32,6 +32,7 @@ internal static class HealthCodec
             EvictionFloor = message.EvictionFloor,
             EvictPrefixes = message.EvictPrefixes,
             ClockIsOff = message.IsClockOff,
+            IsStopping = message.IsStopping,
             Groups = { message.Groups.Select(size => size.Group.Value) },
             GroupSizes = { message.Groups.Select(size => size.UsedBytes) },
             QuotaPrefixes = { message.Quotas.Select(quota => quota.Prefix) },
@@ -59,6 +60,7 @@ internal static class HealthCodec
             EvictionFloor = wire.EvictionFloor,
             EvictPrefixes = wire.EvictPrefixes,
             IsClockOff = wire.ClockIsOff,
+            IsStopping = wire.IsStopping,
             Groups = DecodeSizes(wire.Groups, wire.GroupSizes, ref checks),
             Quotas = DecodeQuotas(wire, ref checks),
         };

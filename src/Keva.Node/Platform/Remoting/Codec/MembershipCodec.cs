@@ -19,7 +19,7 @@ internal static class MembershipCodec
         Invariant.Check(
             change.Put.Length <= MaxMembers && change.Promote.Length <= MaxMembers && change.Remove.Length <= MaxMembers,
             "a change contains no more members than a receiver accepts");
-        var wire = new Wire.ForwardChange { Term = message.Term.Value, RequestId = message.RequestId };
+        var wire = new Wire.ForwardChange { Term = message.Term.Value, RequestId = message.RequestId, MinVoters = (uint)change.MinVoters };
         wire.Put.AddRange(change.Put.Select(member => new Wire.Member
         {
             Id = member.Id.Value,
@@ -38,6 +38,7 @@ internal static class MembershipCodec
             wire.Put.Count <= MaxMembers && wire.Promote.Count <= MaxMembers && wire.Remove.Count <= MaxMembers,
             "it has too many members");
         checks.Require(wire.Put.Count + wire.Promote.Count + wire.Remove.Count > 0, "it changes nothing");
+        checks.Require(wire.MinVoters <= MaxMembers, "it asks for too many voters");
         var put = ImmutableArray.CreateBuilder<RaftMember>();
         for (var i = 0; i < wire.Put.Count && checks.Problem is null; i++)
         {
@@ -48,7 +49,7 @@ internal static class MembershipCodec
         return new ForwardChange(
             checks.PositiveTerm(wire.Term),
             checks.Number(wire.RequestId, "the request's number"),
-            new ConfigurationChange(put.ToImmutable(), Ids(wire.Promote), Ids(wire.Remove)));
+            new ConfigurationChange(put.ToImmutable(), Ids(wire.Promote), Ids(wire.Remove)) { MinVoters = (int)wire.MinVoters });
     }
 
     public static Wire.ForwardChangeAnswer ToWire(ForwardChangeAnswer message) => new()

@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Telemetry.Warnings;
+using Keva.Raft;
 
 namespace Keva.Node.Platform.Telemetry.Warnings;
 
@@ -9,32 +10,27 @@ internal sealed class MissingMemberRule : IWarningRule
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly SortedDictionary<string, ConditionTimer> members = new(StringComparer.Ordinal);
+    private Dictionary<NodeId, TimeSpan> failedSince = [];
 
     public string Code => "member_down";
 
     public Finding? Evaluate(NodeMeasurements measurements)
     {
-        var missing = new List<string>();
-        foreach (var member in measurements.View.Members)
+        var now = measurements.Now;
+        var failed = measurements.View.Members.Where(member => member is { Status: MemberStatus.Failed, Quarantine: null }).ToArray();
+        failedSince = failed.ToDictionary(member => member.Id, member => failedSince.GetValueOrDefault(member.Id, now));
+        var missing = failed.Where(member => now - failedSince[member.Id] >= Timeout).ToArray();
+        if (missing.Length == 0)
         {
-            if (!members.TryGetValue(member.Name, out var condition))
-            {
-                members.Add(member.Name, condition = new ConditionTimer());
-            }
-
-            if (condition.Update(member is { Status: MemberStatus.Failed, Quarantine: null }, measurements.Now) >= Timeout)
-            {
-                missing.Add($"{member.Name} at {member.PeerAddress}");
-            }
+            return null;
         }
 
-        return missing.Count == 0
-            ? null
-            : new Finding(
-                $"{string.Join(", ", missing)} {(missing.Count == 1 ? "does" : "do")} not answer; {measurements.View.Health}.",
-                "Check that the process runs and does not hang, and that other nodes reach its keva_port. "
-                + $"A node that comes back catches up by itself. If a disk is lost for good, {HealthAdvice.Replacement}.");
+        var addresses = string.Join(", ", missing.Select(member => $"{member.Name} at {member.PeerAddress}"));
+        return new Finding(
+            $"{addresses} {(missing.Length == 1 ? "does" : "do")} not answer; {measurements.View.Health}.",
+            "Check that the process runs and does not hang, and that other nodes reach its keva_port. "
+            + $"A node that comes back catches up by itself. If a disk is lost for good, {HealthAdvice.Replacement}. "
+            + $"Otherwise, {HealthAdvice.Removal([.. missing.Select(member => member.Name)]).Text}.");
     }
 }
 

@@ -61,6 +61,7 @@ internal sealed class ClusterEndpoint(IKeyValueStore service, KevaHttpOptions op
         SyncMs: member.Fitness.SyncMilliseconds)
     {
         Quarantine = member.Quarantine?.Name,
+        LostVote = member.LostVote,
     };
 
     private ClusterModel ToModel(ClusterView view, IReadOnlyList<SpaceHealth> spaces) => new(

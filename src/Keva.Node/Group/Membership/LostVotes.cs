@@ -1,0 +1,36 @@
+using Keva.Node.Base.Text;
+using Keva.Raft;
+using Keva.Raft.Membership;
+
+namespace Keva.Node.Group.Membership;
+
+/// <summary>Remembers why each former voter is a learner now, as far as this node has seen the change in its log.</summary>
+internal sealed class LostVotes
+{
+    private Dictionary<NodeId, string> explanations = [];
+    private ClusterConfiguration before = ClusterConfiguration.Empty;
+
+    /// <summary>A sentence for operators; null unless this node has seen the learner lose its vote.</summary>
+    public string? Explain(NodeId member) => explanations.GetValueOrDefault(member);
+
+    public void Observe(ClusterConfiguration now)
+    {
+        if (now.IsJoint || ReferenceEquals(now, before))
+        {
+            return;
+        }
+
+        var successors = now.Voters.Except(before.Voters).Select(NameOf).Order(StringComparer.Ordinal).ToArray();
+        explanations = explanations.Where(known => now.Learners.Contains(known.Key)).ToDictionary();
+        foreach (var demoted in now.Learners.Where(before.IsVoter))
+        {
+            explanations[demoted] = successors.Length > 0
+                ? $"{NameOf(demoted)} was stopping or silent, so its vote went to {NameList.Join(successors, "or")}"
+                : $"{NameOf(demoted)} was stopping, leaving or silent, so it gave up its vote";
+        }
+
+        before = now;
+
+        string NameOf(NodeId id) => now.Find(id)!.Name;
+    }
+}

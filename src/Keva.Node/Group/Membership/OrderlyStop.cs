@@ -1,0 +1,97 @@
+using Keva.Node.Consensus;
+using Keva.Node.Gossip;
+using Keva.Node.Membership;
+using Keva.Raft;
+using Keva.Raft.Driver;
+using Keva.Raft.Membership;
+using GossipStatus = Keva.Serf.MemberStatus;
+
+namespace Keva.Node.Group.Membership;
+
+/// <summary>
+/// Takes a replica out of its Raft group in two steps. First the node waits while the leader is about to give its vote to another member
+/// (<see cref="VoteSuccession"/>). Then the node hands over its leadership.
+/// </summary>
+/// <param name="connected">The nodes that answer.</param>
+internal sealed class OrderlyStop(
+    RaftDriver driver, RaftOptions options, MembershipSettings settings, IReadOnlyDictionary<NodeId, PeerConnected> connected)
+{
+    /// <summary>A voter waits at most this long for a new node to catch up.</summary>
+    public static readonly TimeSpan MaxWaitForSuccessor = TimeSpan.FromSeconds(4);
+
+    private TimeSpan begunAt;
+    private bool hasLed;
+    private int ticksLeft;
+
+    /// <summary>Whether the leader of group 0 should know that this node stops.</summary>
+    public bool IsAnnounced { get; private set; }
+
+    private RaftCore Core => driver.Core;
+
+    public void Announce() => IsAnnounced = Core.DemotesVoters;
+
+    /// <param name="peers">The nodes of this cluster known through gossip.</param>
+    public void Begin(IReadOnlyList<GossipPeer> peers, TimeSpan now)
+    {
+        begunAt = now;
+        Announce();
+        StopUnlessVoteMoves(peers, now);
+    }
+
+    /// <summary>Call this for each tick after <see cref="Begin"/>. Returns whether the node may end.</summary>
+    public bool Tick(IReadOnlyList<GossipPeer> peers, TimeSpan now)
+    {
+        if (!driver.IsStopping)
+        {
+            StopUnlessVoteMoves(peers, now);
+            return false;
+        }
+
+        // A former leader needs the next leader to serve the pending requests of its own clients.
+        var awaitsLeader = driver.IsLeader || (hasLed && Core.Leader.IsNone);
+        ticksLeft--;
+        return !awaitsLeader || ticksLeft <= 0;
+    }
+
+    private void StopUnlessVoteMoves(IReadOnlyList<GossipPeer> peers, TimeSpan now)
+    {
+        hasLed |= driver.IsLeader;
+        if (IsAnnounced && now - begunAt < MaxWaitForSuccessor && ExpectsChangeOfVotes(Core.Configuration, peers))
+        {
+            return;
+        }
+
+        // Two election timeouts are longer than the time limit for a leadership transfer. Even without a transfer, the other nodes would
+        // elect a new leader within that time.
+        ticksLeft = Core.Configuration.Members.Length > 1 ? 2 * options.ElectionTicks : 0;
+        driver.BeginStop();
+    }
+
+    private bool ExpectsChangeOfVotes(ClusterConfiguration configuration, IReadOnlyList<GossipPeer> peers)
+    {
+        var reachesMajority = configuration.Voters.Count(Runs) > configuration.Voters.Length / 2;
+        var takesPart = configuration.Find(Core.Self) is not null && Core.Quarantine is null;
+        if (!reachesMajority || !takesPart || !VoteSuccession.IsSupported(configuration, connected))
+        {
+            return false;
+        }
+
+        // A change that has begun still needs the old voters.
+        if (configuration.IsJoint || !Core.IsConfigurationCommitted)
+        {
+            return true;
+        }
+
+        return configuration.IsVoter(Core.Self) && (VoteSuccession.HasNeedlessVote(configuration.Voters.Length) || HasSuccessor());
+
+        bool Runs(NodeId node) => node == Core.Self || connected.ContainsKey(node);
+
+        bool HasSuccessor()
+        {
+            var joining = peers.Where(peer => peer is { IsJoining: true, Status: GossipStatus.Alive }).Select(peer => peer.Node);
+            return configuration.Learners.Concat(joining)
+                .Where(node => Runs(node) && !configuration.IsVoter(node))
+                .Any(node => settings.MayLeadIn(peers.FirstOrDefault(peer => peer.Node == node)?.Zone ?? ""));
+        }
+    }
+}

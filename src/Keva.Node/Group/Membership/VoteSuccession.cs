@@ -1,0 +1,119 @@
+using Keva.Node.Consensus;
+using Keva.Node.Membership;
+using Keva.Node.Remoting;
+using Keva.Raft;
+using Keva.Raft.Membership;
+
+namespace Keva.Node.Group.Membership;
+
+/// <summary>
+/// Gives the votes of group 0 to the nodes that run. A ready learner takes the vote of a voter that stops or is silent, and that voter
+/// becomes a learner. Both happen in one joint change, because the cluster could lose its majority between two changes.
+/// </summary>
+/// <param name="self">The leader.</param>
+internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
+{
+    /// <summary>With fewer voters, a cluster survives no failure.</summary>
+    public const int MinVoters = 3;
+
+    /// <summary>A voter that has announced no stop keeps its vote for this long. That is longer than an election or a reconnect.</summary>
+    public static readonly TimeSpan MaxAbsence = TimeSpan.FromSeconds(3);
+
+    private readonly Dictionary<NodeId, TimeSpan> absentSince = [];
+
+    /// <summary>Whether all running members have a release that moves votes. An older leader would remove a demoted voter.</summary>
+    public static bool IsSupported(ClusterConfiguration configuration, IReadOnlyDictionary<NodeId, PeerConnected> connected) =>
+        connected.Values.All(peer => peer.Abilities.HasFlag(NodeAbilities.VoteHandover) || configuration.Find(peer.Peer) is null);
+
+    /// <summary>Whether a cluster with so many voters survives as many failures with one voter less.</summary>
+    public static bool HasNeedlessVote(int voters) => voters > MinVoters && voters % 2 == 0;
+
+    public void Reset() => absentSince.Clear();
+
+    public void TrackAbsences(AutopilotState state)
+    {
+        var absent = state.Configuration.Voters.Where(voter => voter != self && !state.Answers(voter)).ToArray();
+        foreach (var back in absentSince.Keys.Except(absent).ToArray())
+        {
+            absentSince.Remove(back);
+        }
+
+        foreach (var voter in absent)
+        {
+            absentSince.TryAdd(voter, state.Now);
+        }
+    }
+
+    public bool IsAnyVoterAway(AutopilotState state) => absentSince.Count > 0 || state.Configuration.Voters.Any(state.IsStopping);
+
+    /// <summary>The next change of votes; null if there is none.</summary>
+    /// <param name="ready">The learners that have caught up.</param>
+    public ConfigurationChange? Next(AutopilotState state, IReadOnlyList<NodeId> ready)
+    {
+        var voters = state.Configuration.Voters.ToList();
+        var gone = FindGone(state);
+        var successors = ready.Where(learner => settings.MayLeadIn(state.ZoneOf(learner))).ToList();
+        while (FindSwap(state, voters, gone, successors) is { } swap)
+        {
+            voters.Remove(swap.Voter);
+            gone.Remove(swap.Voter);
+            voters.Add(swap.Learner);
+            successors.Remove(swap.Learner);
+        }
+
+        if (gone.Count > 0 && HasNeedlessVote(voters.Count))
+        {
+            voters.Remove(gone[0]);
+        }
+
+        var demoted = state.Configuration.Voters.Except(voters).ToArray();
+        if (demoted.Length == 0 || !CanCommit(state, voters))
+        {
+            return null;
+        }
+
+        return new ConfigurationChange([], [.. voters.Except(state.Configuration.Voters)], []) { Demote = [.. demoted] };
+    }
+
+    private static int VotersIn(AutopilotState state, List<NodeId> voters, string zone) =>
+        zone.Length == 0 ? 0 : voters.Count(voter => state.ZoneOf(voter) == zone);
+
+    private static bool IsInSameZone(AutopilotState state, Swap swap) => state.ZoneOf(swap.Voter) == state.ZoneOf(swap.Learner);
+
+    /// <summary>Whether the cluster survives the loss of the learner's zone now, but would not after the swap.</summary>
+    private static bool MakesZoneCritical(AutopilotState state, List<NodeId> voters, Swap swap)
+    {
+        var zone = state.ZoneOf(swap.Learner);
+        var spare = (voters.Count - 1) / 2;
+        return zone.Length > 0 && !IsInSameZone(state, swap) && VotersIn(state, voters, zone) == spare;
+    }
+
+    /// <summary>The voters that should lose their votes. Those that still answer come last.</summary>
+    private List<NodeId> FindGone(AutopilotState state)
+    {
+        // Once a stopping voter has ended, the cluster may lack the majority for any change. So a stop ends the wait for absent voters.
+        var voters = state.Configuration.Voters;
+        var patience = voters.Any(state.IsStopping) ? TimeSpan.Zero : MaxAbsence;
+        return [.. voters.Where(IsOverdue).Union(voters.Where(state.IsStopping))];
+
+        bool IsOverdue(NodeId voter) => absentSince.TryGetValue(voter, out var since) && state.Now - since >= patience;
+    }
+
+    private Swap? FindSwap(AutopilotState state, List<NodeId> voters, List<NodeId> gone, List<NodeId> learners)
+    {
+        // With a vacancy, the learner would get a vote anyway, and a returning voter gets its vote back.
+        var hasVacancy = voters.Count < settings.Voters;
+        var losesMajority = voters.Count - gone.Count <= voters.Count / 2;
+        return gone.SelectMany(voter => learners.Select(learner => new Swap(voter, learner)))
+            .Where(swap => hasVacancy || losesMajority || !MakesZoneCritical(state, voters, swap))
+            .OrderByDescending(swap => IsInSameZone(state, swap))
+            .ThenBy(swap => VotersIn(state, voters, state.ZoneOf(swap.Learner)))
+            .FirstOrDefault();
+    }
+
+    // A change that cannot commit would block all later entries.
+    private bool CanCommit(AutopilotState state, List<NodeId> voters) =>
+        voters.Count(voter => voter == self || (state.Answers(voter) && state.Followers[voter].CanPersist)) > voters.Count / 2;
+
+    private sealed record Swap(NodeId Voter, NodeId Learner);
+}

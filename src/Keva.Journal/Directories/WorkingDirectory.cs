@@ -71,7 +71,7 @@ public sealed class WorkingDirectory : IDisposable
     // The file that must exist once the node belongs to a cluster.
     private string EssentialJournalPath => Identity.Journal == JournalKind.Sql ? JournalTailPath : JournalPath;
 
-    private string IdentityPath => Path.Combine(DirectoryPath, "node.json");
+    private string IdentityPath => IdentityPathIn(DirectoryPath);
 
     /// <summary>Creates the directory if needed, locks it, and reads or creates the node's identity.</summary>
     /// <param name="name">The name of the node that is starting. The directory must belong to it.</param>
@@ -233,6 +233,15 @@ public sealed class WorkingDirectory : IDisposable
             throw new WorkingDirectoryException($"{fullPath} is not the working directory of a node: it contains no node.json.");
         }
     }
+
+    /// <summary>Reads the identity without opening the directory, so the node may be running. Returns null if there is none yet.</summary>
+    internal static NodeIdentity? PeekIdentity(string path)
+    {
+        var file = IdentityPathIn(path);
+        return File.Exists(file) ? NodeIdentityFile.Decode(File.ReadAllBytes(file), file) : null;
+    }
+
+    private static string IdentityPathIn(string path) => Path.Combine(path, "node.json");
 
     private static bool HasContent(string path) => File.Exists(path) && new FileInfo(path).Length > 0;
 

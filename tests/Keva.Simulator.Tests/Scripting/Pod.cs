@@ -2,6 +2,7 @@ using System.Text;
 using Keva.Api;
 using Keva.Node.Configuration;
 using Keva.Node.Offline;
+using Keva.Node.Placement.Stops;
 using Keva.Node.Recovery.Repairs.Offline;
 using Keva.Node.Recovery.Unattended;
 using Keva.Node.Service.Reconciling;
@@ -69,7 +70,7 @@ internal sealed class Pod(ScriptedNode node) : IRecoveryDirectory
         if (terminating == process && asking != process)
         {
             asking = process;
-            process.TryOperate(operations => operations.Stops.AskAsync(isTerminating: true), permit => OnPermit(process, permit));
+            process.TryOperate(operations => operations.Stops.AskAsync(StopKind.Termination), permit => OnPermit(process, permit));
         }
     }
 

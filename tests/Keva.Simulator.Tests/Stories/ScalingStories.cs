@@ -1,3 +1,4 @@
+using Keva.Node.Placement.Stops;
 using Keva.Simulator.Tests.Scripting;
 
 namespace Keva.Simulator.Tests.Stories;
@@ -52,7 +53,7 @@ public sealed class ScalingStories
     [Fact]
     public void No_running_member_is_removed_while_another_one_has_the_permit() => StatefulSet.Run(3, set =>
     {
-        Assert.True(set.Pods[1].Node.Call("a permit", services => services.Operations.Stops.AskAsync(isTerminating: false)).Granted);
+        Assert.True(set.Pods[1].Node.Call("a permit", services => services.Operations.Stops.AskAsync(StopKind.Restart)).Granted);
         set.Desire(1);
         set.Scale(2);
 

@@ -17,7 +17,7 @@ public sealed class StopStories
         List<StopPermitModel> permits = [];
 
         cluster.Do(() => Array.ForEach(
-            cluster.Nodes, node => node.Process.TryOperate(operations => operations.Stops.AskAsync(isTerminating: false), permits.Add)));
+            cluster.Nodes, node => node.Process.TryOperate(operations => operations.Stops.AskAsync(StopKind.Restart), permits.Add)));
 
         cluster.WaitUntil("all have answered", () => permits.Count == 3);
         Assert.Single(permits, permit => permit.Granted);
@@ -43,7 +43,7 @@ public sealed class StopStories
     public void A_restart_gets_none_of_the_exceptions_of_a_termination() => Story.Run(new ClusterShape(Nodes: 2), cluster =>
     {
         Assert.False(Ask(cluster.Follower).Granted);
-        Assert.True(Ask(cluster.Follower, isTerminating: true).Granted);
+        Assert.True(Ask(cluster.Follower, StopKind.Termination).Granted);
     });
 
     [Fact]
@@ -134,6 +134,6 @@ public sealed class StopStories
         Assert.All(set.Pods, pod => Assert.Equal("1", pod.Node.GetWhenServed("a")));
     });
 
-    private static StopPermitModel Ask(ScriptedNode node, bool isTerminating = false) =>
-        node.Call("a permit", services => services.Operations.Stops.AskAsync(isTerminating));
+    private static StopPermitModel Ask(ScriptedNode node, StopKind kind = StopKind.Restart) =>
+        node.Call("a permit", services => services.Operations.Stops.AskAsync(kind));
 }

@@ -14,8 +14,9 @@ internal static class ClusterAwaitStopCommand
         Waits until the cluster can spare the node. This is for a supervisor that must stop the node in any case, such as Kubernetes. One
         member at a time gets the permit to stop, and should stop within half a minute. The command itself stops nothing.
 
-        The command also ends if waiting cannot help: the node has no data or no majority, all running members wait to stop, or the
-        cluster is meant to have fewer than three voters. It needs the right 'operate', or --working-directory.
+        The command also ends if waiting cannot help: the node has no data or no majority, or the cluster is meant to have fewer than three
+        voters. It needs the right 'operate', or --working-directory. Run it only for a node that will stop; 'keva cluster status' shows
+        why a node waits.
 
         Example:
           keva cluster await-stop --working-directory ./workdir1
@@ -40,8 +41,12 @@ internal static class ClusterAwaitStopCommand
             Description = "how long to wait first, so that a load balancer stops sending requests",
             DefaultValueFactory = _ => "0s",
         };
+        var shutdown = new Option<bool>("--shutdown")
+        {
+            Description = "the whole cluster is to stop: once all running members ask with this option, all may stop at once",
+        };
         var node = new NodeOptions { IsAboutOneNode = true };
-        var command = new Command("await-stop", Description) { directory, delay };
+        var command = new Command("await-stop", Description) { directory, delay, shutdown };
         node.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -54,8 +59,13 @@ internal static class ClusterAwaitStopCommand
                 return ExitCode.Usage;
             }
 
+            byte[] request = parsed.GetValue(shutdown) ? [.. """{"shutdown":true}"""u8] : [.. """{"terminating":true}"""u8];
             await Task.Delay(TimeOf(parsed.GetRequiredValue(delay)), cancellation);
-            return await node.RunAsync(parsed, (connection, output) => WaitAsync(connection, output, cancellation), RequestTimeout, secret);
+            return await node.RunAsync(
+                parsed,
+                (connection, output) => WaitAsync(new StoppingNode(connection.Node, path), request, output, cancellation),
+                RequestTimeout,
+                secret);
         });
         return command;
     }
@@ -65,7 +75,7 @@ internal static class ClusterAwaitStopCommand
             ? time
             : throw new InputException($"--delay is a time of up to an hour, such as 3s, not '{text}'");
 
-    private static async Task<int> WaitAsync(NodeConnection connection, CommandOutput output, CancellationToken cancellation)
+    private static async Task<int> WaitAsync(StoppingNode node, byte[] request, CommandOutput output, CancellationToken cancellation)
     {
         var silence = Stopwatch.StartNew();
         for (string? told = null; ; await Task.Delay(Interval, cancellation))
@@ -73,8 +83,8 @@ internal static class ClusterAwaitStopCommand
             string reason;
             try
             {
-                var permit = await connection.PostAsync(
-                    StopPermitEndpoint.Path, [.. """{"terminating":true}"""u8], ApiJson.Default.StopPermitModel, cancellation);
+                using var connection = new NodeConnection(await node.FindAsync(cancellation), RequestTimeout);
+                var permit = await connection.PostAsync(StopPermitEndpoint.Path, request, ApiJson.Default.StopPermitModel, cancellation);
                 if (permit.Granted)
                 {
                     output.Print(permit, CliJson.Default.StopPermitModel, $"the node may stop: {permit.Reason}");
@@ -92,7 +102,8 @@ internal static class ClusterAwaitStopCommand
 
             if (reason != told)
             {
-                Terminal.Error($"waiting: {told = reason}");
+                told = reason;
+                Terminal.Error($"waiting: {reason}");
             }
         }
     }

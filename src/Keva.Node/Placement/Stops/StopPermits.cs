@@ -24,10 +24,14 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     // A caller repeats its request every second.
     private static readonly TimeSpan RequestLifetime = TimeSpan.FromSeconds(20);
 
+    // A request takes several seconds while the cluster has no leader.
+    private static readonly TimeSpan RefusalLifetime = TimeSpan.FromSeconds(8);
+
     // Longer than an election.
     private static readonly TimeSpan MaxOutage = TimeSpan.FromSeconds(10);
 
     private volatile Termination? termination;
+    private volatile Refusal? lastRefusal;
     private volatile bool wasAsked;
 
     /// <summary>Whether the desired state has no place for this node. The node then stops only after the leader has removed it.</summary>
@@ -36,32 +40,19 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     /// <summary>The number in the desired state; 0 if there is none.</summary>
     public int DesiredMembers { get; set; }
 
-    /// <param name="isTerminating">Whether the node must stop in any case. It then waits only if waiting can help.</param>
-    public async Task<StopPermitModel> AskAsync(bool isTerminating)
+    /// <summary>Whether the node follows a desired state. The chart's pods cannot tell an uninstall from any other termination.</summary>
+    public bool HasDesiredState { get; set; }
+
+    /// <summary>Why this node's supervisor is kept waiting; null if no supervisor waits.</summary>
+    public string? WaitReason =>
+        lastRefusal is { } refusal && clock.GetElapsedTime(0) - refusal.At < RefusalLifetime ? refusal.Reason : null;
+
+    public async Task<StopPermitModel> AskAsync(StopKind kind)
     {
         wasAsked = true;
-        if (isTerminating && FindReasonNotToWait() is { } reason)
-        {
-            return new StopPermitModel(Granted: true, reason);
-        }
-
-        var self = views.Current.SelfName;
-        var failure = isTerminating ? (await main.TransactAsync(Transaction.Of(Set(KeyOf(self), [], RequestLifetime)))).Error : null;
-        if (failure is not null || await ReadAsync(ReadConsistency.Linearizable) is not { } records)
-        {
-            return StopRules.NeedsNoPermit(views.Current)
-                ? new StopPermitModel(Granted: true, $"the disk of {self} takes no writes, and the cluster serves without it")
-                : new StopPermitModel(Granted: false, failure?.Message ?? "the cluster does not answer");
-        }
-
-        if (isTerminating && StopRules.IsShutdown(views.Current, records))
-        {
-            return new StopPermitModel(Granted: true, "all running members are stopping");
-        }
-
-        return isTerminating && IsSurplus
-            ? new StopPermitModel(Granted: false, $"the leader has yet to remove {self}; see keva cluster status")
-            : StopRules.FindObstacle(views.Current, records) ?? await TakeAsync(self, records);
+        var answer = await DecideAsync(kind == StopKind.Termination && HasDesiredState ? StopKind.Shutdown : kind);
+        lastRefusal = answer.Granted ? null : new Refusal(answer.Reason, clock.GetElapsedTime(0));
+        return answer;
     }
 
     /// <summary>Returns what this node has held before its restart. Returns false if the caller must try again.</summary>
@@ -79,9 +70,14 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     }
 
     /// <summary>The node will not stop after all.</summary>
-    public async Task<KevaFailure?> ReturnAsync() => await ReadAsync(ReadConsistency.Linearizable) is { } records
-        ? await DeleteOwnAsync(records)
-        : new KevaFailure(KevaError.NoLeader, "The cluster does not answer. The permit expires within a minute.");
+    public async Task<KevaFailure?> ReturnAsync()
+    {
+        lastRefusal = null;
+        var records = await ReadAsync(ReadConsistency.Linearizable);
+        return records is null
+            ? new KevaFailure(KevaError.NoLeader, "The cluster does not answer. The permit expires within a minute.")
+            : await DeleteOwnAsync(records);
+    }
 
     /// <summary>
     /// Removes a running member while that member has the permit. Otherwise another member could stop at the same moment, and the smaller
@@ -126,22 +122,82 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     private static TransactionStep Set(ReadOnlyMemory<byte> key, byte[] value, TimeSpan lifetime) =>
         TransactionStep.Set(key, value) with { TimeToLive = (long)lifetime.TotalMilliseconds };
 
+    private async Task<StopPermitModel> DecideAsync(StopKind kind)
+    {
+        if (kind != StopKind.Restart && FindReasonNotToWait() is { } reason)
+        {
+            return new StopPermitModel(Granted: true, reason);
+        }
+
+        var self = views.Current.SelfName;
+        if (kind == StopKind.Shutdown)
+        {
+            var recorded = await main.TransactAsync(Transaction.Of(Set(KeyOf(self), [], RequestLifetime)));
+            if (recorded.Error is { } failure)
+            {
+                return RefuseUnlessDiskFails(failure.Message);
+            }
+        }
+
+        var records = await ReadAsync(ReadConsistency.Linearizable);
+        if (records is null)
+        {
+            return RefuseUnlessDiskFails("the cluster does not answer");
+        }
+
+        if (kind == StopKind.Shutdown && StopRules.IsShutdown(views.Current, records))
+        {
+            return new StopPermitModel(Granted: true, "all running members are stopping");
+        }
+
+        if (kind != StopKind.Restart && IsSurplus)
+        {
+            return new StopPermitModel(Granted: false, $"the leader has yet to remove {self}; see keva cluster status");
+        }
+
+        return StopRules.FindObstacle(views.Current, records) ?? await TakeAsync(self, records);
+    }
+
+    private StopPermitModel RefuseUnlessDiskFails(string problem)
+    {
+        var view = views.Current;
+        return StopRules.NeedsNoPermit(view)
+            ? new StopPermitModel(Granted: true, $"the disk of {view.SelfName} takes no writes, and the cluster serves without it")
+            : new StopPermitModel(Granted: false, problem);
+    }
+
     private string? FindReasonNotToWait()
     {
-        var (view, now) = (views.Current, clock.GetElapsedTime(0));
-        var current = termination is { } known && now - known.AskedAt < RequestLifetime ? known : new(now, now);
-        var serves = view.Health is { HasLeader: true, HasMajority: not false };
-        termination = current = current with { AskedAt = now, ServedAt = serves ? now : current.ServedAt };
-        return view switch
+        var view = views.Current;
+        var outage = TrackOutage(view);
+        if (!view.IsMember(view.Self) || view.Health.Voters == 0)
         {
-            _ when !view.IsMember(view.Self) || view.Health.Voters == 0 => $"{view.SelfName} takes no part in a cluster",
-            _ when now - current.ServedAt >= MaxOutage => $"{view.SelfName} belongs to no majority",
+            return $"{view.SelfName} takes no part in a cluster";
+        }
 
-            // While a cluster shrinks, this node may still see the former desired state. It must stay until it is removed.
-            _ when Math.Max(view.Health.Voters, DesiredMembers) < MinVotersToSpareOne && !IsSurplus =>
-                "a cluster with fewer than three voters can never spare one",
-            _ => null,
-        };
+        if (outage >= MaxOutage)
+        {
+            return $"{view.SelfName} belongs to no majority";
+        }
+
+        // While a cluster shrinks, this node may still see the former desired state. It must stay until it is removed.
+        var isTooSmall = Math.Max(view.Health.Voters, DesiredMembers) < MinVotersToSpareOne;
+        return isTooSmall && !IsSurplus ? "a cluster with fewer than three voters can never spare one" : null;
+    }
+
+    /// <summary>Returns for how long the waiting supervisor's requests have found this node without a majority.</summary>
+    private TimeSpan TrackOutage(ClusterView view)
+    {
+        var now = clock.GetElapsedTime(0);
+        var servedAt = now;
+        var serves = view.Health is { HasLeader: true, HasMajority: not false };
+        if (!serves && termination is { } known && now - known.AskedAt < RequestLifetime)
+        {
+            servedAt = known.ServedAt;
+        }
+
+        termination = new Termination(now, servedAt);
+        return now - servedAt;
     }
 
     private async Task<WriteOutcome> WritePermitAsync(string holder, StopRecords records) => await main.TransactAsync(new Transaction(
@@ -152,7 +208,7 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
         var outcome = await WritePermitAsync(self, records);
         return outcome is { Error: null, Transaction.Succeeded: true }
             ? new StopPermitModel(Granted: true, $"the cluster can spare {self}")
-            : new StopPermitModel(Granted: false, outcome.Error?.Message ?? "another member was faster");
+            : RefuseUnlessDiskFails(outcome.Error?.Message ?? "another member was faster");
     }
 
     private async Task<KevaFailure?> DeleteOwnAsync(StopRecords records)
@@ -167,4 +223,6 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     }
 
     private sealed record Termination(TimeSpan AskedAt, TimeSpan ServedAt);
+
+    private sealed record Refusal(string Reason, TimeSpan At);
 }

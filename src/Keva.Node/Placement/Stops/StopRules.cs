@@ -9,7 +9,7 @@ namespace Keva.Node.Placement.Stops;
 /// <summary>The records about stops in group 0.</summary>
 /// <param name="Holder">The member that has the permit; null if none has.</param>
 /// <param name="Revision">The revision of the permit; 0 if there is none.</param>
-/// <param name="Terminating">The members whose supervisors wait to stop them.</param>
+/// <param name="Terminating">The members whose supervisors have asked for a <see cref="StopKind.Shutdown"/>.</param>
 internal sealed record StopRecords(string? Holder, long Revision, IReadOnlyList<string> Terminating);
 
 /// <summary>Decides whether a node may stop.</summary>
@@ -47,7 +47,7 @@ internal static class StopRules
             one => one is not { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors })
         ?.Name;
 
-    /// <summary>Whether every running member waits to stop. Nobody would then make room for the others.</summary>
+    /// <summary>Whether every running member waits for a shutdown.</summary>
     public static bool IsShutdown(ClusterView view, StopRecords records) => !view.Leader.IsNone && view.Health.Members.All(member =>
         member.Standing == MemberStanding.Silent || records.Terminating.Contains(member.Name, StringComparer.Ordinal));
 }

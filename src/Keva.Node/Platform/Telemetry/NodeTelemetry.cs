@@ -67,6 +67,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     private volatile Func<BackupStatusModel>? backup;
     private volatile Func<Finding?>? desiredState;
     private volatile Func<string?>? formerCluster;
+    private volatile Func<string?>? stopWaitReason;
     private volatile Func<QueueMeasurements> queues = static () => QueueMeasurements.None;
     private volatile Func<IReadOnlyList<LimitUse>> limits = static () => [];
     private volatile Func<IReadOnlyList<AccessToken>> usedTokens = static () => [];
@@ -203,6 +204,9 @@ internal sealed class NodeTelemetry : IAsyncDisposable
     /// <summary>Adds the warnings about the desired state, and about the backups of a former cluster.</summary>
     public void Observe(Func<Finding?> difference, Func<string?> former) => (desiredState, formerCluster) = (difference, former);
 
+    /// <summary>Adds the warning about a supervisor that waits to stop this node.</summary>
+    public void ObserveStops(Func<string?> waitReason) => stopWaitReason = waitReason;
+
     /// <summary>Adds metrics about job queues.</summary>
     public void Observe(Func<QueueMeasurements> source) => queues = source;
 
@@ -308,6 +312,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         new BrokenLinkRule(traffic),
         new OtherClusterRule(),
         new DesiredStateRule(),
+        new DelayedStopRule(),
         new FormerBackupsRule(),
         new OpenNodeRule(),
         new AnonymousRightsRule(),
@@ -362,6 +367,7 @@ internal sealed class NodeTelemetry : IAsyncDisposable
             Backup = Backup,
             DesiredState = desiredState?.Invoke(),
             FormerCluster = formerCluster?.Invoke(),
+            StopWaitReason = stopWaitReason?.Invoke(),
         };
     }
 }

@@ -71,6 +71,7 @@ internal sealed class Reconciler(ReconcilerSetup setup)
         var view = views.Current;
         stops.IsSurplus = names?.IsSurplus(view.SelfName, desired.Members) == true;
         stops.DesiredMembers = desired.Members;
+        stops.HasDesiredState = names is not null;
         var expected = names?.Take(Math.Max(desired.Members, setup.Membership.Founders.Length)) ?? [];
         if (!view.Leader.IsNone)
         {

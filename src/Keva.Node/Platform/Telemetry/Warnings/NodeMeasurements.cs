@@ -50,6 +50,9 @@ internal sealed record NodeMeasurements(
     /// <summary>Why the desired state is not reached; null if it is.</summary>
     public Finding? DesiredState { get; init; }
 
+    /// <summary>Why this node's supervisor gets no stop permit; null if no supervisor waits.</summary>
+    public string? StopWaitReason { get; init; }
+
     /// <summary>If this process has founded its cluster: another cluster with keys in the backup directory.</summary>
     public string? FormerCluster { get; init; }
 

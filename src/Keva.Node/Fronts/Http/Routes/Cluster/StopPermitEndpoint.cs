@@ -19,14 +19,35 @@ internal sealed class StopPermitEndpoint(StopPermits permits)
     private async ValueTask<KevaFailure?> HandleAsync(HttpExchange exchange)
     {
         var body = await JsonRequest.ReadAsync(exchange, BodyRules);
-        var (isTerminating, cancels) = (body.Flag("terminating"), body.Flag("cancel"));
-        if ((body.Failure ?? (cancels ? await permits.ReturnAsync() : null)) is { } failure)
+        var kind = body.Flag("terminating") ? StopKind.Termination : StopKind.Restart;
+        if (body.Flag("shutdown"))
         {
-            return failure;
+            kind = StopKind.Shutdown;
         }
 
-        var answer = cancels ? new StopPermitModel(Granted: false, "the stop is cancelled") : await permits.AskAsync(isTerminating);
-        await exchange.SendJsonAsync(answer, ApiJson.Default.StopPermitModel);
+        var cancels = body.Flag("cancel");
+        if (body.Failure is { } mistake)
+        {
+            return mistake;
+        }
+
+        if (cancels)
+        {
+            return await CancelAsync(exchange);
+        }
+
+        await exchange.SendJsonAsync(await permits.AskAsync(kind), ApiJson.Default.StopPermitModel);
         return null;
+    }
+
+    private async ValueTask<KevaFailure?> CancelAsync(HttpExchange exchange)
+    {
+        var failure = await permits.ReturnAsync();
+        if (failure is null)
+        {
+            await exchange.SendJsonAsync(new StopPermitModel(Granted: false, "the stop is cancelled"), ApiJson.Default.StopPermitModel);
+        }
+
+        return failure;
     }
 }

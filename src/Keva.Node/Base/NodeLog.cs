@@ -190,8 +190,11 @@ internal static partial class NodeLog
         526, LogLevel.Information, "The nodes to join are in the cluster '{Cluster}', so this node uses that name for its cluster")]
     public static partial void ClusterNameAdopted(ILogger logger, string cluster);
 
-    [LoggerMessage(525, LogLevel.Warning, "This node leaves Akka.Cluster, but remains a member of the store: {Problem}")]
+    [LoggerMessage(525, LogLevel.Warning, "This node could not leave its cluster, and stops as a member: {Problem}")]
     public static partial void NotLeft(ILogger logger, string problem);
+
+    [LoggerMessage(529, LogLevel.Warning, "This node had no time to finish leaving, and may still be a member; see keva cluster status")]
+    public static partial void LeaveCutShort(ILogger logger);
 
     [LoggerMessage(527, LogLevel.Warning, "The space {Space} is rebuilt from this node's replica, with {Keys} keys")]
     public static partial void SpaceRebuilt(ILogger logger, string space, long keys);

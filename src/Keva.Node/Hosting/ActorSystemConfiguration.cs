@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Configuration;
 using Keva.Node.Configuration;
+using Keva.Node.Placement.Stops;
 
 namespace Keva.Node.Hosting;
 
@@ -14,7 +15,10 @@ internal static class ActorSystemConfiguration
         CultureInfo.InvariantCulture,
         $"""
         akka.actor.default-dispatcher.throughput = {settings.Actors.Throughput}
-        akka.coordinated-shutdown.phases.before-service-unbind.timeout = {settings.Actors.ShutdownTimeout.TotalMilliseconds}ms
+        akka.coordinated-shutdown.phases.before-service-unbind.timeout = {StopTimeOf(settings).TotalMilliseconds}ms
         {settings.Akka.Hocon}
         """));
+
+    /// <summary>How long Akka's shutdown waits for the node. Any node may have to leave its cluster first, after Cluster.Leave.</summary>
+    public static TimeSpan StopTimeOf(NodeSettings settings) => Departure.TimeLimitFor(settings.Actors) + settings.Actors.ShutdownTimeout;
 }

@@ -36,6 +36,9 @@ public sealed record GreetingReceived(PeerHello Remote);
 public sealed record LeaveCluster
 {
     public static readonly LeaveCluster Instance = new();
+
+    /// <summary>The leader refuses if the node votes, and fewer voters than this would remain.</summary>
+    internal int MinVoters { get; init; }
 }
 
 /// <param name="Problem">Why the node is still a member; null if it has left.</param>

@@ -88,6 +88,12 @@ public sealed record PrepareToStop
     public static readonly PrepareToStop Instance = new();
 }
 
+/// <summary>Tell the leader that this node will stop, so that the leader can give its vote to another member. There is no answer.</summary>
+internal sealed record AnnounceStop
+{
+    public static readonly AnnounceStop Instance = new();
+}
+
 /// <summary>The handover has ended. Either another node now leads and serves this node's clients, or no node took over in time.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeadershipHandedOver

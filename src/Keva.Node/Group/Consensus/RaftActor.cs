@@ -196,6 +196,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case BeginChange message: OnBeginChange(message); break;
             case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
             case Campaign: driver.Core.Campaign(); break;
+            case AnnounceStop: stop.Announce(); break;
             case PrepareToStop: OnPrepareToStop(); break;
             case CopyLog: Sender.Tell(Raft.Driver.Recovery.LogOf(driver.Core)); break;
             default: Unhandled(input); break;

@@ -106,7 +106,10 @@ internal sealed class ApplicationActorSystem(NodeFoundation foundation) : Setup
                 "With WithKeva, the store decides which nodes are down: remove the split brain resolver.");
     }
 
-    private static Config StopTimeOf(NodeSettings settings) => ConfigurationFactory.ParseString(string.Create(
-        System.Globalization.CultureInfo.InvariantCulture,
-        $"akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout = {settings.Actors.ShutdownTimeout.TotalMilliseconds}ms"));
+    private static Config StopTimeOf(NodeSettings settings)
+    {
+        var milliseconds = ActorSystemConfiguration.StopTimeOf(settings).TotalMilliseconds;
+        return ConfigurationFactory.ParseString(
+            FormattableString.Invariant($"akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout = {milliseconds}ms"));
+    }
 }

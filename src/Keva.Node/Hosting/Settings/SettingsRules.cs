@@ -28,6 +28,7 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
         CheckGossip(settings.Gossip);
         CheckTags(settings);
         CheckDesiredState(settings);
+        CheckLeaveOnStop(settings);
         CheckSizes(settings);
         CheckDatabase(settings.SqlJournal);
         CheckSecurity(settings.Security, settings.Gossip);
@@ -71,6 +72,20 @@ internal sealed class SettingsRules(Func<string, ConfigurationOrigin> originOf, 
                 "membership.desired-state",
                 "membership.desired-state needs --join, the default journal, and membership.founders with names that end in consecutive "
                 + "numbers, such as db1,db2,db3");
+        }
+    }
+
+    private void CheckLeaveOnStop(NodeSettings settings)
+    {
+        const string Path = "membership.leave-on-stop";
+        if (settings.Membership.LeaveOnStop && settings.JoinAddresses.IsEmpty)
+        {
+            Report(Path, $"{Path} needs --join: without it, a node that has left could not start again");
+        }
+
+        if (settings.Membership is { LeaveOnStop: true, DesiredStateFile.Length: > 0 })
+        {
+            Report(Path, $"{Path} cannot be used with membership.desired-state, which decides itself which members leave");
         }
     }
 

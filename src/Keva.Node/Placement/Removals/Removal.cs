@@ -74,7 +74,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             return new RemovalStep.Wait();
         }
 
-        if ((ValidateFailed(member) ?? ValidateQuorum(view, member, request.Force)) is { } refusal)
+        if ((ValidateFailed(member) ?? ValidateQuorum(view, member, request.Force || request.IsStopping)) is { } refusal)
         {
             return new RemovalStep.Refuse(refusal);
         }

@@ -86,7 +86,7 @@ internal sealed class RemovalActor : ReceiveActor, IWithTimers
                 setup.Gateway.Tell(new ClientWrite(write.Change, WriteRouting.Forward));
                 break;
             case RemovalStep.Remove when request.Name is null:
-                setup.Membership.Tell(LeaveCluster.Instance);
+                setup.Membership.Tell(new LeaveCluster { MinVoters = request.MinVoters });
                 break;
             case RemovalStep.Remove remove:
                 spacesAtStake = remove.SpacesAtStake;

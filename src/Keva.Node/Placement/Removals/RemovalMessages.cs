@@ -16,6 +16,12 @@ internal sealed record RemoveMember(string? Name, bool OnlyIfFailed, bool Force)
 
     /// <summary>Only move the member's replicas away, so that the member can be stopped and then removed.</summary>
     public bool OnlyDrains { get; init; }
+
+    /// <summary>The member stops in any case, so keeping it would not help the main group. Its replicas must still move first.</summary>
+    public bool IsStopping { get; init; }
+
+    /// <summary>If this node leaves: it keeps its vote if fewer voters than this would remain.</summary>
+    public int MinVoters { get; init; }
 }
 
 /// <param name="Failure">Why the member was not removed; null if it was.</param>

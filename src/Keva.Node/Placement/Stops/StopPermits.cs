@@ -83,11 +83,25 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     /// Removes a running member while that member has the permit. Otherwise another member could stop at the same moment, and the smaller
     /// cluster could lack its majority. Returns null if another member has the permit.
     /// </summary>
-    public async Task<RemovalEnded?> GuardRemovalAsync(string member, Func<Task<RemovalEnded?>> remove)
+    /// <param name="isStopping">
+    /// Whether the member will stop soon in any case. It then does not wait for a holder that is down already, and may never return.
+    /// </param>
+    public async Task<RemovalEnded?> GuardRemovalAsync(string member, Func<Task<RemovalEnded?>> remove, bool isStopping = false)
     {
-        if (await ReadAsync(ReadConsistency.Linearizable) is not { } records
-            || StopRules.FindOtherHolder(views.Current, records, member) is not null
-            || await WritePermitAsync(member, records) is not { Error: null, Transaction.Succeeded: true } taken)
+        var records = await ReadAsync(ReadConsistency.Linearizable);
+        if (records is null)
+        {
+            return null;
+        }
+
+        var holder = StopRules.FindOtherHolder(views.Current, records, member);
+        if (holder is not null && !(isStopping && holder.Standing == MemberStanding.Silent))
+        {
+            return null;
+        }
+
+        var taken = await WritePermitAsync(member, records);
+        if (taken is not { Error: null, Transaction.Succeeded: true })
         {
             return null;
         }

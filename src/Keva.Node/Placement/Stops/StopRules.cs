@@ -20,7 +20,7 @@ internal static class StopRules
     {
         if (FindOtherHolder(view, records, view.SelfName) is { } holder)
         {
-            return new StopPermitModel(Granted: false, $"{holder} is restarting", holder);
+            return new StopPermitModel(Granted: false, $"{holder.Name} is restarting", holder.Name);
         }
 
         // The leader's report may still count a member that it has just removed.
@@ -41,11 +41,10 @@ internal static class StopRules
         .Any(member => member.Id == view.Self && member.Standing is MemberStanding.DiskFull or MemberStanding.DiskStalls);
 
     /// <summary>A holder that has gone back to release 1.1 does not count once it serves, because it never returns its permit.</summary>
-    public static string? FindOtherHolder(ClusterView view, StopRecords records, string asking) => view.Members
+    public static MemberView? FindOtherHolder(ClusterView view, StopRecords records, string asking) => view.Members
         .Where(member => member.Name == records.Holder && member.Name != asking)
         .FirstOrDefault(
-            one => one is not { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors })
-        ?.Name;
+            one => one is not { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors });
 
     /// <summary>Whether every running member waits for a shutdown.</summary>
     public static bool IsShutdown(ClusterView view, StopRecords records) => !view.Leader.IsNone && view.Health.Members.All(member =>

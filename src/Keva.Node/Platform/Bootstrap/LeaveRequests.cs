@@ -27,7 +27,8 @@ internal sealed class LeaveRequests(NodeId self, IActorRef serf, ILogger logger)
     /// <param name="consensus">
     /// The consensus actor, which removes the node from the Raft configuration; null if that configuration does not contain the node.
     /// </param>
-    public void Add(IActorRef requester, IActorRef? consensus)
+    /// <param name="minVoters">See <see cref="LeaveCluster.MinVoters"/>.</param>
+    public void Add(IActorRef requester, IActorRef? consensus, int minVoters = 0)
     {
         requesters.Add(requester);
         if (requesters.Count > 1)
@@ -41,7 +42,7 @@ internal sealed class LeaveRequests(NodeId self, IActorRef serf, ILogger logger)
         }
         else
         {
-            consensus.Tell(new ChangeConfiguration(ConfigurationChange.ToRemove(self)));
+            consensus.Tell(new ChangeConfiguration(ConfigurationChange.ToRemove(self) with { MinVoters = minVoters }));
         }
     }
 

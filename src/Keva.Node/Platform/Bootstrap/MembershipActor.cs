@@ -89,7 +89,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<AdmissionSaved>(message => message.Require());
         Receive<RemovalDue>(_ => OnRemovalDue());
         Receive<MembershipHasEnded>(_ => OnMembershipEnded());
-        Receive<LeaveCluster>(_ => leaving.Add(Sender, members.IsInConfiguration ? consensus : null));
+        Receive<LeaveCluster>(message => leaving.Add(Sender, members.IsInConfiguration ? consensus : null, message.MinVoters));
         Receive<ConfigurationChangeEnded>(leaving.OnRemovalEnded);
         Receive<GossipLeft>(_ => leaving.OnLeft());
 

@@ -42,6 +42,9 @@ public sealed record MembershipSettings
     /// <summary>The file with the desired state; empty for none.</summary>
     internal string DesiredStateFile { get; init; } = "";
 
+    /// <summary>Whether the node leaves its cluster when it stops.</summary>
+    internal bool LeaveOnStop { get; init; }
+
     internal bool IsInOtherZone => !MayLeadIn(Zone);
 
     internal bool MayLeadIn(string zone) => LeaderZones.IsEmpty || LeaderZones.Contains(zone, StringComparer.Ordinal);
@@ -53,6 +56,7 @@ public sealed record MembershipSettings
         Founders = section.Names("founders", max: 9),
         DesiredStateFile = section.Text("desired-state"),
         DeadServerCleanup = section.Duration("dead-server-cleanup", "0s", "365d"),
+        LeaveOnStop = section.Switch("leave-on-stop"),
         FixedAddresses = section.Switch("fixed-addresses"),
         Zone = section.OptionalName("zone"),
         LeaderZones = section.Names("leader-zones"),

@@ -64,6 +64,7 @@ internal sealed class OperatorServices
         Changes = new ChangeSource(setup.Feeds, groups, Directory, Views, actors, clock);
         Followers = new FollowerRegistry(groups.Main, clock);
         Stops = new StopPermits(groups.Main, Views, setup.Readiness, clock);
+        Departure = new Departure(setup.NodeActor, Stops, Views, clock);
         Restore = new SpreadRestore(keys, groups, Layouts, Directory, clock);
         MissingKeys = new MissingKeysRestorer(keys, Directory, clock);
         Versions = new VersionRuleService(groups.Main, Directory, () => barrier.WaitAsync());
@@ -81,6 +82,8 @@ internal sealed class OperatorServices
     public FollowerRegistry Followers { get; }
 
     public StopPermits Stops { get; }
+
+    public Departure Departure { get; }
 
     /// <summary>Group 0, past the rules and the router.</summary>
     public IKeyValueStore Main => groups.Main;

@@ -1,0 +1,136 @@
+using Akka.Actor;
+using Keva.Node.Consensus;
+using Keva.Node.Contracts;
+using Keva.Node.Dispatch;
+using Keva.Node.Gateway;
+using Keva.Node.Placement.Removals;
+using Keva.Node.Remoting;
+
+namespace Keva.Node.Placement.Stops;
+
+/// <summary>
+/// Lets a stopping node leave its cluster. The node takes the stop permit, moves its replicas away, and has itself removed. If it cannot,
+/// it stays a member, so that it can start again with its data.
+/// </summary>
+/// <param name="node">The parent of the node's actors.</param>
+internal sealed class Departure(IActorRef node, StopPermits permits, ClusterViewHolder views, TimeProvider clock)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+
+    // An election, or the start of a successor, removes an obstacle within this time.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    // A removal waits up to five seconds for replicas, and marks the node as leaving meanwhile. Afterwards the mark must be taken back.
+    private static readonly TimeSpan TimeToGiveUp = TimeSpan.FromSeconds(6);
+
+    /// <summary>How long a node may take to leave, before its ordinary stop begins.</summary>
+    public static TimeSpan TimeLimitFor(ActorSettings settings) => 2 * settings.ShutdownTimeout;
+
+    /// <summary>Returns why the node stays a member; null if it has left.</summary>
+    /// <param name="minVoters">The node stays if it votes, and fewer voters than this would remain.</param>
+    public async Task<string?> RunAsync(int minVoters, TimeSpan timeLimit)
+    {
+        var began = clock.GetTimestamp();
+        var hopefulAt = began;
+        var mayHaveLeft = false;
+        var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: false) { IsStopping = true, MinVoters = minVoters };
+        var wasMarked = views.Current.IsLeaving(views.Current.Self);
+        node.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
+        while (true)
+        {
+            var obstacle = await TryAsync(request, timeLimit);
+            if (obstacle is null)
+            {
+                return null;
+            }
+
+            mayHaveLeft |= obstacle.MayHaveLeft;
+            if (obstacle.Outlook == Outlook.Passes)
+            {
+                hopefulAt = clock.GetTimestamp();
+            }
+
+            var isHopeless = obstacle.Outlook == Outlook.Stays || clock.GetElapsedTime(hopefulAt) >= Patience;
+            if (isHopeless || clock.GetElapsedTime(began) >= timeLimit - TimeToGiveUp)
+            {
+                await UnmarkAsync(wasMarked, request);
+                return mayHaveLeft ? $"{obstacle.Reason.TrimEnd('.')}; but its removal may still take effect" : obstacle.Reason;
+            }
+
+            await Task.Delay(Interval, clock);
+        }
+    }
+
+    private static Obstacle? FindObstacle(ClusterView view, int minVoters)
+    {
+        if (view.Leader.IsNone)
+        {
+            return new Obstacle("this node knows no leader", Outlook.MayPass);
+        }
+
+        if (minVoters > 0 && !LocalCapabilities.IsCommon(NodeAbilities.VoteHandover, view))
+        {
+            return new Obstacle("some members run a release that cannot count the remaining voters", Outlook.Stays);
+        }
+
+        // The leader decides. This check only spares the node a useless move of its replicas.
+        var voters = view.Members.Where(member => member.Role != MemberRole.Learner).ToArray();
+        if (voters.Length <= Math.Max(minVoters, 1) && voters.Any(voter => voter.Id == view.Self))
+        {
+            var mayGetSuccessor = view.Members.Any(member => member is { Role: MemberRole.Learner, Status: not MemberStatus.Failed });
+            return new Obstacle("too few voters would remain", mayGetSuccessor ? Outlook.MayPass : Outlook.Stays);
+        }
+
+        return null;
+    }
+
+    private async Task<Obstacle?> TryAsync(RemoveMember request, TimeSpan timeLimit)
+    {
+        var view = views.Current;
+        if (!views.WasReady)
+        {
+            return new Obstacle("this node has not caught up since its start", Outlook.Stays);
+        }
+
+        // An operator, or an earlier attempt with an unknown outcome, has removed the node. It must still leave the gossip pool.
+        if (!view.IsMember(view.Self))
+        {
+            return ObstacleOf(await RemoveAsync());
+        }
+
+        return FindObstacle(view, request.MinVoters)
+            ?? ObstacleOf(await permits.GuardRemovalAsync(view.SelfName, RemoveAsync, isStopping: true));
+
+        Task<RemovalEnded?> RemoveAsync() => node.AskWithinAsync<RemovalEnded>(request, timeLimit, clock);
+    }
+
+    private static Obstacle? ObstacleOf(RemovalEnded? ended) => ended switch
+    {
+        null => new Obstacle("this node got no stop permit in time", Outlook.Passes),
+        { Failure: null } => null,
+        { Failure: { Error: KevaError.ChangeUnderWay } failure } => new Obstacle(failure.Progress ?? failure.Message, Outlook.Passes),
+        { Failure: { } failure } => new Obstacle(failure.Message, Outlook.MayPass, failure.Error == KevaError.OutcomeUnknown),
+    };
+
+    // A member that stays must get replicas again when it returns, unless an operator has marked it.
+    private async Task UnmarkAsync(bool wasMarked, RemoveMember request)
+    {
+        var view = views.Current;
+        if (!wasMarked && view.IsLeaving(view.Self) && !view.Leader.IsNone)
+        {
+            await node.AskWithinAsync<RemovalEnded>(request with { Cancels = true }, Patience, clock);
+        }
+    }
+
+    private enum Outlook
+    {
+        /// <summary>The cluster is at work, so waiting helps.</summary>
+        Passes,
+
+        /// <summary>Waiting helps only for a few seconds.</summary>
+        MayPass,
+        Stays,
+    }
+
+    private sealed record Obstacle(string Reason, Outlook Outlook, bool MayHaveLeft = false);
+}

@@ -18,7 +18,7 @@ internal sealed class StatefulSet
     {
         Cluster = cluster;
         Pods = [.. cluster.Joiners.Select(node => new Pod(node))];
-        cluster.Simulated.JoinsAll = true;
+        cluster.Simulated.SeedList = () => cluster.Simulated.Machines;
         cluster.Do(Tick);
     }
 

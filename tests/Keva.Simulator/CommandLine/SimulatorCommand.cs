@@ -28,6 +28,7 @@ internal static class SimulatorCommand
         var backups = new Option<bool>("--backups") { Description = "Take only seeds with scheduled backups and their changes." };
         var versions = new Option<bool>("--versions") { Description = "Take only seeds with backups and versions of keys." };
         var applications = new Option<bool>("--applications") { Description = "Let applications use the real client and its recipes." };
+        var operations = new Option<bool>("--operations") { Description = "Let a supervisor restart, replace and scale the nodes." };
         var replay = new Option<bool>("--replay") { Description = "With --applications: compare each trace with another process's." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
@@ -55,7 +56,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            stalls, rollbacks, transactions, backups, versions, applications, replay, awake,
+            stalls, rollbacks, transactions, backups, versions, applications, operations, replay, awake,
         };
         root.SetAction(result =>
         {
@@ -75,7 +76,7 @@ internal static class SimulatorCommand
             all = result.GetValue(backups) ? BackupPlan.SeedsFrom(from) : all;
             all = result.GetValue(versions) ? BackupPlan.SeedsFrom(from).Where(BackupPlan.HasVersions) : all;
             int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
-            var kind = new SeedKind(result.GetValue(applications), result.GetValue(replay));
+            var kind = new SeedKind(result.GetValue(applications), result.GetValue(replay), result.GetValue(operations));
             if (result.GetValue(awake) is { Length: > 0 } names)
             {
                 return BugActivator.Run(names, chosen, result.GetValue(threads), kind);
@@ -93,7 +94,12 @@ internal static class SimulatorCommand
         using var output = new StreamWriter(Console.OpenStandardOutput(), bufferSize: 1 << 16);
         var clock = Stopwatch.StartNew();
         Action<string>? print = trace ? output.WriteLine : null;
-        var result = kind.HasApplications ? Worker.Run(new WorkerJob(seed), print) : SeedRun.Run(seed, print);
+        var result = kind switch
+        {
+            { HasApplications: true } => Worker.Run(new WorkerJob(seed), print),
+            { HasOperations: true } => SeedRun.RunOperations(seed, print),
+            _ => SeedRun.Run(seed, print),
+        };
         var totals = new RunTotals();
         totals.Add(result);
 
@@ -133,7 +139,7 @@ internal static class SimulatorCommand
             || seeds.All(TransactionPlan.OwnsSeed)
             || seeds.All(BackupPlan.OwnsSeed)
             || seeds.All(OrderPlan.OwnsSeed);
-        var missing = isOneKind || kind.HasApplications ? [] : Report.Missing(totals);
+        var missing = isOneKind || kind.HasApplications || kind.HasOperations ? [] : Report.Missing(totals);
         foreach (var line in totals.Failures.Values.Take(ShownFailures).SelectMany(Report.Failure)
             .Concat(situations || missing.Count > 0 ? Report.Situations(totals) : [])
             .Concat(Report.Summary(totals, clock.Elapsed))

@@ -8,7 +8,8 @@ namespace Keva.Simulator.Losses;
 /// Sets and deletes keys through any running node, and notes each write. Some writes are transactions with two keys. A key has at most one
 /// write in flight.
 /// </summary>
-internal sealed class LedgerClient(SimulatedCluster cluster, LossChecker checker, SeededRandom random)
+/// <param name="checkRead">Gets each read of a key, while no write to that key is in flight.</param>
+internal sealed class LedgerClient(SimulatedCluster cluster, Action<KeyLedger, ReadOutcome> checkRead, SeededRandom random)
 {
     private static readonly TimeSpan MaxThinkTime = TimeSpan.FromMilliseconds(100);
 
@@ -60,7 +61,7 @@ internal sealed class LedgerClient(SimulatedCluster cluster, LossChecker checker
             Array.ForEach(keys, key => inFlight.Remove(key));
             foreach (var (key, read) in keys.Zip(reads).Where(one => one.Second.Error is null))
             {
-                cluster.Guard(() => checker.CheckWrites(key, read));
+                cluster.Guard(() => checkRead(key, read));
             }
 
             if (reads.All(read => read.Error is null) || random.Chance(0.2))

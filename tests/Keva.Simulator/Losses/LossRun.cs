@@ -43,7 +43,7 @@ internal sealed class LossRun
         keys = [.. names.Select((name, number) => new KeyLedger(name, number))];
         terminal = new OperatorTerminal(cluster);
         checker = new LossChecker(keys);
-        client = new LedgerClient(cluster, checker, random.Fork()) { Keys = keys };
+        client = new LedgerClient(cluster, checker.CheckWrites, random.Fork()) { Keys = keys };
     }
 
     private SimulatedProcess AnyNode => random.Pick(cluster.Running.ToArray());

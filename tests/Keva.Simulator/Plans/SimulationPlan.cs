@@ -68,6 +68,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if no node writes scheduled backups.</summary>
     public BackupPlan? Backups { get; private init; }
 
+    /// <summary>Null if no supervisor changes the cluster.</summary>
+    public OperationsPlan? Operations { get; private init; }
+
     /// <summary>Whether the nodes' counters of revisions jump and stand still.</summary>
     public bool HasErraticCounters { get; private init; }
 
@@ -97,6 +100,19 @@ internal sealed record SimulationPlan
         return TransactionPlan.OwnsSeed(seed) ? plan.With(TransactionPlan.Draw(new SeededRandom(seed ^ 0x2bc))) : plan;
     }
 
+    /// <summary>The plan that a seed stands for with <c>--operations</c>.</summary>
+    public static SimulationPlan OfOperations(int seed)
+    {
+        var random = new SeededRandom(seed ^ 0x0b5);
+        var plan = Draw(random.Fork(), random.Fork()).WithHealthy(OperationsPlan.Machines, int.MaxValue);
+        return plan with
+        {
+            Operations = OperationsPlan.Draw(random),
+            Membership = plan.Membership with { Founders = 0 },
+            Network = NetworkPlan.Lan with { MaximumDelay = TimeSpan.FromMilliseconds(random.Pick([1, 5, 20])) },
+        };
+    }
+
     /// <summary>Healthy machines on a quiet network. The seed then varies only delays, ids and the order in which actors run.</summary>
     public static SimulationPlan OfScript(int founders, int joiners, NodeSettings settings)
     {
@@ -114,7 +130,7 @@ internal sealed record SimulationPlan
     /// <summary>Whether all values of this key are unique numbers, so that the rules can check the key's history.</summary>
     public bool HasNumberedValue(ReadOnlyMemory<byte> key) => IsScripted
         ? ClientHistory.IsOf(key.Span)
-        : this is { Cache: null, Ranges: null, Order: null, Stalls: null, Transactions: null, Backups: null };
+        : this is { Cache: null, Ranges: null, Order: null, Stalls: null, Transactions: null, Backups: null, Operations: null };
 
     /// <param name="random">The random generator for the parts that the plan has always had.</param>
     /// <param name="laterRandom">A separate generator for later additions, so that known seeds still give the same runs.</param>

@@ -19,7 +19,12 @@ internal static class Report
             yield return line.Length <= 300 ? line : line[..300] + "...";
         }
 
-        var kind = result.HasApplications ? "--applications " : "";
+        var kind = result switch
+        {
+            { HasApplications: true } => "--applications ",
+            { HasOperations: true } => "--operations ",
+            _ => "",
+        };
         yield return $"replay it:  scripts/simulate {kind}--seed {result.Seed}            (every step: add --trace)";
     }
 
@@ -42,6 +47,13 @@ internal static class Report
             $"{counts.Crashes:N0} crashes, {counts.Stops:N0} orderly stops, {counts.Partitions:N0} partitions, "
             + $"{counts.Pauses:N0} pauses, {counts.DiskFaults:N0} disk faults, {counts.Losses:N0} nodes that lost their data, "
             + $"{counts.Snapshots:N0} snapshots installed");
+        if (counts.Replacements > 0)
+        {
+            yield return string.Create(
+                CultureInfo.InvariantCulture,
+                $"{counts.Replacements:N0} nodes replaced under new names, {counts.Revivals:N0} nodes started again by the operator");
+        }
+
         yield return string.Create(
             CultureInfo.InvariantCulture,
             $"{counts.SkippedChecks} seeds skipped the checks of a space"

@@ -23,5 +23,7 @@ internal sealed record SeedResult(
 {
     public bool HasApplications { get; init; }
 
+    public bool HasOperations { get; init; }
+
     public bool IsFailure => Failure is not null;
 }

@@ -3,6 +3,7 @@ using Keva.Simulator.Backups;
 using Keva.Simulator.Caches;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
+using Keva.Simulator.Operations;
 using Keva.Simulator.Orders;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Ranges;
@@ -23,6 +24,10 @@ internal static class SeedRun
     /// <param name="seed">The seed, which determines the whole run.</param>
     /// <param name="trace">Receives a line for each step; null for no trace.</param>
     public static SeedResult Run(int seed, Action<string>? trace = null) => Run(new SimulatedCluster(seed, trace), RunPlan);
+
+    /// <summary>Like <see cref="Run(int, Action{string})"/>, for the run that the seed stands for with <c>--operations</c>.</summary>
+    public static SeedResult RunOperations(int seed, Action<string>? trace = null) =>
+        Run(new SimulatedCluster(seed, trace, SimulationPlan.OfOperations(seed)), RunPlan) with { HasOperations = true };
 
     /// <summary>Runs a script on a new cluster, and turns a broken rule or an exception into a result.</summary>
     public static SeedResult Run(SimulatedCluster cluster, Action<SimulatedCluster> script)
@@ -63,7 +68,12 @@ internal static class SeedRun
     {
         var random = cluster.Random.Fork();
         cluster.Log(cluster.Plan.ToString());
-        if (cluster.Plan.Loss is { } loss)
+        if (cluster.Plan.Operations is { } operations)
+        {
+            cluster.Log(operations.ToString());
+            new OperationsRun(cluster, operations, random).Run();
+        }
+        else if (cluster.Plan.Loss is { } loss)
         {
             new LossRun(cluster, loss, random).Run();
         }

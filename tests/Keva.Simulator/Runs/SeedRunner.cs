@@ -5,7 +5,7 @@ namespace Keva.Simulator.Runs;
 
 /// <summary>Which kind of run a seed stands for.</summary>
 /// <param name="Replays">Whether each seed with applications runs again in another process, which must give the same trace.</param>
-internal readonly record struct SeedKind(bool HasApplications, bool Replays = false);
+internal readonly record struct SeedKind(bool HasApplications, bool Replays = false, bool HasOperations = false);
 
 /// <summary>Runs one seed after the other, on the calling thread or in a worker process.</summary>
 internal sealed class SeedRunner(SeedKind kind) : IDisposable
@@ -20,7 +20,7 @@ internal sealed class SeedRunner(SeedKind kind) : IDisposable
     {
         if (!kind.HasApplications)
         {
-            return BugActivator.With(bug, () => SeedRun.Run(seed));
+            return BugActivator.With(bug, () => kind.HasOperations ? SeedRun.RunOperations(seed) : SeedRun.Run(seed));
         }
 
         var job = new WorkerJob(seed) { Bug = bug, HashesTrace = kind.Replays };

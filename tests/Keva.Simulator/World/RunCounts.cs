@@ -28,6 +28,12 @@ internal sealed class RunCounts
     /// <summary>The HTTP requests of applications.</summary>
     public long Requests { get; set; }
 
+    /// <summary>The nodes that a supervisor has replaced by nodes with new names.</summary>
+    public long Replacements { get; set; }
+
+    /// <summary>The replaced nodes that an operator had to start again, because faults had left a group without its majority.</summary>
+    public long Revivals { get; set; }
+
     public long Steps { get; set; }
 
     /// <summary>The number of runs that could not check a space, because the faults had destroyed most of its replicas.</summary>
@@ -49,6 +55,8 @@ internal sealed class RunCounts
         Elections += other.Elections;
         Operations += other.Operations;
         Requests += other.Requests;
+        Replacements += other.Replacements;
+        Revivals += other.Revivals;
         Steps += other.Steps;
         SkippedChecks += other.SkippedChecks;
         SimulatedTime += other.SimulatedTime;

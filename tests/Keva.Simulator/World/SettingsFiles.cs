@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Keva.Node.Configuration;
+using Keva.Node.Membership;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Store.Commands;
@@ -34,9 +35,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             Clustering = plan.IsScripted
                 ? plan.Settings.Clustering
                 : plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
-            Membership = plan.Stalls is { HasZones: true } stalls
-                ? plan.Settings.Membership with { Zone = stalls.ZoneOf(machine), LeaderZones = [StallPlan.LeaderZone] }
-                : plan.Settings.Membership,
+            Membership = MembershipOf(machine),
             Raft = plan.Settings.Raft with
             {
                 SnapshotChunkBytes = plan.Settings.Raft.SnapshotChunkBytes + (machine.Number * plan.ChunkBytesStep),
@@ -45,9 +44,19 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
         };
     }
 
-    // On Kubernetes, one name stands for all pods.
+    private MembershipSettings MembershipOf(SimulatedMachine machine)
+    {
+        var settings = cluster.Plan.Settings.Membership;
+        if (cluster.Plan.Stalls is { HasZones: true } stalls)
+        {
+            return settings with { Zone = stalls.ZoneOf(machine), LeaderZones = [StallPlan.LeaderZone] };
+        }
+
+        return cluster.Plan.Operations?.ApplyTo(settings, machine) ?? settings;
+    }
+
     private IEnumerable<SimulatedMachine> SeedsFor(SimulatedMachine machine) =>
-        cluster.JoinsAll ? cluster.Machines : [cluster.JoinTarget ?? JoinTargetFor(machine)];
+        cluster.SeedList?.Invoke() ?? [cluster.JoinTarget ?? JoinTargetFor(machine)];
 
     // Of five seeds, two have a new cluster, one has founders that disagree, and two have a cluster that was never upgraded.
     private int VersionWantedBy(SimulatedMachine machine) => (cluster.Seed % 5) switch

@@ -86,7 +86,7 @@ internal sealed class SimulatedCluster
                     }
                 },
                 OnOverwritten = (_, _) => detector.OnOverwritten(),
-                Configurations = new ConfigurationRules { OnBegun = detector.OnChangeBegun },
+                Configurations = new ConfigurationRules { OnBegun = OnChangeBegun },
             },
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
             new StoreRules(watches, locks, applier)
@@ -181,8 +181,11 @@ internal sealed class SimulatedCluster
     /// <summary>The machine that nodes are told to join; null for any member.</summary>
     public SimulatedMachine? JoinTarget { get; set; }
 
-    /// <summary>Whether nodes that join get the addresses of all machines.</summary>
-    public bool JoinsAll { get; set; }
+    /// <summary>The machines that a starting node is told to join, as by one name for all pods; null for a single machine.</summary>
+    public Func<IEnumerable<SimulatedMachine>>? SeedList { get; set; }
+
+    /// <summary>Called when a leader of group 0 appends a configuration.</summary>
+    public Action<BegunChange>? ChangeBegun { get; set; }
 
     /// <summary>Whether the nodes run their HTTP application. That needs a captured thread pool.</summary>
     public bool ServesHttp { get; set; }
@@ -428,6 +431,12 @@ internal sealed class SimulatedCluster
         {
             failure ??= broken;
         }
+    }
+
+    private void OnChangeBegun(BegunChange change)
+    {
+        detector.OnChangeBegun(change);
+        ChangeBegun?.Invoke(change);
     }
 
     private void OnEnded(SimulatedProcess process)

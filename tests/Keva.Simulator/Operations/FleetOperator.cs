@@ -1,0 +1,126 @@
+using System.Text.RegularExpressions;
+using Keva.Node.Gateway;
+using Keva.Node.Health;
+using Keva.Node.Placement.Removals;
+using Keva.Simulator.World;
+
+namespace Keva.Simulator.Operations;
+
+/// <summary>An operator who reads <c>keva cluster status</c>, and runs only the commands that it names.</summary>
+internal sealed partial class FleetOperator(SimulatedCluster cluster, Fleet fleet, SeededRandom random)
+{
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>The nodes whose removal the operator has asked for.</summary>
+    public HashSet<SupervisedNode> Removed { get; } = [];
+
+    /// <summary>Whether exactly the wanted nodes are members, all of them serve, and every group survives a failure.</summary>
+    public bool IsHealthy => fleet.Wanted.All(node => node.IsAvailable && IsHealthyFor(node.Machine.Process!.Views.Current));
+
+    /// <summary>Whether status lists the node under <c>may_stop</c>.</summary>
+    public bool MayStop(SupervisedNode node) => AskAnyNode() is { IsReady: true } process
+        && ReadStatus(process).MayStop.Any(member => member.Id == node.Machine.Node);
+
+    /// <summary>Returns whether the status has named a command that the operator could run.</summary>
+    public bool FollowAdvice()
+    {
+        if (AskAnyNode() is not { } process)
+        {
+            return false;
+        }
+
+        var steps = new HealthAdvice(ReadStatus(process)).Steps.ToArray();
+        cluster.Log($"the operator reads the status of {process}: {string.Join(" | ", steps)}");
+        var hasActed = false;
+        foreach (var step in steps)
+        {
+            foreach (var node in NodesIn(step))
+            {
+                hasActed |= Follow(step, node, process);
+            }
+        }
+
+        return hasActed;
+    }
+
+    /// <summary>Sends one request to remove a member. Returns the refusal; null if the request was carried out.</summary>
+    public KevaFailure? Ask(SimulatedProcess process, RemoveMember request)
+    {
+        var answers = new List<RemovalEnded>();
+        cluster.World.Execute(() => process.Remove(request, answers.Add));
+        cluster.World.RunUntil(() => answers.Count > 0 || process.IsEnded, CommandTimeout);
+        var failure = answers.Count > 0 ? answers[0].Failure : new KevaFailure(KevaError.OutcomeUnknown, "no answer");
+        cluster.Log($"{process} was asked to {request}: {failure?.Message ?? "done"}");
+        return failure;
+    }
+
+    public string Describe() => $"wanted: {Fleet.NamesOf(fleet.Wanted)}; " + string.Join("; ", cluster.Running.Select(process =>
+    {
+        var advice = new HealthAdvice(ReadStatus(process));
+        return $"{process} ({process.Views.Current.NotReadyReason ?? "ready"}): {advice.Summary}; {string.Join("; ", advice.Steps)}";
+    }));
+
+    [GeneratedRegex(@"\bn(\d+)\b")]
+    private static partial Regex NodeName();
+
+    // The command asks each member directly, too.
+    private OverallHealth ReadStatus(SimulatedProcess process)
+    {
+        var health = process.Views.Current.EvaluateAll();
+        var main = health.Main.WithMembers(member => member with { Answered = cluster.Running.Any(other => other.Id == member.Id) });
+        return health with { Main = main };
+    }
+
+    private SimulatedProcess? AskAnyNode()
+    {
+        var processes = fleet.Wanted.Select(node => node.Machine.Process).OfType<SimulatedProcess>()
+            .Where(process => process is { Gateway: not null, Views.Current.Health.Voters: > 0 })
+            .ToArray();
+        var ready = Array.FindAll(processes, process => process.IsReady);
+        return processes.Length == 0 ? null : random.Pick(ready.Length > 0 ? ready : processes);
+    }
+
+    private IEnumerable<SupervisedNode> NodesIn(string step) =>
+        NodeName().Matches(step).Select(name => fleet.All.Single(node => node.Machine.Name == name.Value)).Distinct();
+
+    private bool Follow(string step, SupervisedNode node, SimulatedProcess process)
+    {
+        var name = node.Machine.Name;
+        if (node.IsWanted)
+        {
+            return step.Contains("--cancel", StringComparison.Ordinal) && node.IsAvailable
+                && Ask(process, new RemoveMember(name, OnlyIfFailed: false, Force: false) { Cancels = true }) is null;
+        }
+
+        if (node.Machine.IsRunning)
+        {
+            return false;
+        }
+
+        if (step.Contains("keva cluster down", StringComparison.Ordinal))
+        {
+            Removed.Add(node);
+            if (Ask(process, new RemoveMember(name, OnlyIfFailed: true, Force: false)) is not { Error: KevaError.QuorumAtRisk })
+            {
+                return true;
+            }
+        }
+
+        if (!step.StartsWith("start ", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        cluster.Log($"the operator starts {name} again");
+        cluster.Counts.Revivals++;
+        node.IsWanted = true;
+        return true;
+    }
+
+    private bool IsHealthyFor(ClusterView view)
+    {
+        var health = view.EvaluateAll();
+        return view.Members.Count == fleet.Wanted.Length && health is { Spare: > 0, Spaces.Leaving.Count: 0 }
+            && !new HealthAdvice(health).Problems.Any();
+    }
+}

@@ -1,0 +1,100 @@
+using System.Text;
+using Keva.Api;
+using Keva.Node.Placement.Stops;
+using Keva.Node.Recovery.Unattended;
+using Keva.Node.Service.Reconciling;
+using Keva.Simulator.World;
+
+namespace Keva.Simulator.Operations;
+
+/// <summary>A node under systemd or a kubelet, with its real reconciler and its real stop permits.</summary>
+internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine)
+{
+    private SimulatedProcess? reconciled;
+    private SimulatedProcess? terminating;
+    private SimulatedProcess? asking;
+    private StopKind kind;
+    private Reconciler? reconciler;
+    private string mounted = "";
+
+    public SimulatedMachine Machine => machine;
+
+    /// <summary>Whether the node starts again after it has ended.</summary>
+    public bool IsWanted { get; set; }
+
+    /// <summary>The node does not start before this time.</summary>
+    public TimeSpan HeldUntil { get; set; }
+
+    /// <summary>The file with the desired state. A terminating pod does not see its changes.</summary>
+    public string DesiredState { get; set; } = "";
+
+    /// <summary>The text of the warning <c>desired_state</c>.</summary>
+    public string Warning => machine.IsRunning && reconciler?.Finding is { } finding ? $"{finding.Text} {finding.Hint}" : "";
+
+    public bool IsTerminating => terminating is { IsEnded: false };
+
+    /// <summary>Whether the node is ready, and nobody has begun to stop it.</summary>
+    public bool IsAvailable => !IsTerminating && machine.Process is { IsReady: true, IsStopping: false };
+
+    /// <summary>Called when the node has got leave to stop, with the reason.</summary>
+    public Action<StopPermitModel>? Permitted { get; set; }
+
+    protected virtual BackupSurvey Survey => new([], long.MaxValue);
+
+    /// <summary>Runs <c>keva cluster await-stop</c>, and then stops the node.</summary>
+    public void Terminate(StopKind request = StopKind.Termination)
+    {
+        terminating = machine.Process;
+        kind = request;
+    }
+
+    /// <summary>What the supervisor does regularly.</summary>
+    public void Tick()
+    {
+        if (IsWanted && cluster.World.Now >= HeldUntil)
+        {
+            cluster.Start(machine);
+        }
+
+        if (machine.Process is not { Gateway: not null, Host.IsPaused: false } process)
+        {
+            return;
+        }
+
+        if (!IsTerminating)
+        {
+            mounted = DesiredState;
+        }
+
+        if (reconciled != process)
+        {
+            reconciled = process;
+            reconciler = process.StartReconciler(() => Encoding.UTF8.GetBytes(mounted), Survey, step => Recover(process, step));
+        }
+
+        if (terminating == process && asking != process)
+        {
+            asking = process;
+            process.TryOperate(operations => operations.Stops.AskAsync(kind), permit => OnPermit(process, permit));
+        }
+    }
+
+    public override string ToString() => machine.Name;
+
+    protected virtual void Recover(SimulatedProcess process, RecoveryStep step) =>
+        cluster.Guard(() => Rules.Rule.Require(false, "no recovery without a loss", $"{process} {step}"));
+
+    private void OnPermit(SimulatedProcess process, StopPermitModel permit)
+    {
+        cluster.Log($"{process} asks to stop: {permit.Reason}");
+        if (permit.Granted && !process.IsEnded)
+        {
+            Permitted?.Invoke(permit);
+            cluster.Stop(machine);
+        }
+        else
+        {
+            cluster.After(TimeSpan.FromSeconds(1), () => asking = null);
+        }
+    }
+}

@@ -19,6 +19,9 @@ internal sealed class OrderlyStop(
     /// <summary>A voter waits at most this long for a new node to catch up.</summary>
     public static readonly TimeSpan MaxWaitForSuccessor = TimeSpan.FromSeconds(4);
 
+    // The leader may give a learner a vote just before it hears of that learner's stop. The learner learns of that within this time.
+    private static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(250);
+
     private TimeSpan begunAt;
     private bool hasLed;
     private int ticksLeft;
@@ -56,7 +59,7 @@ internal sealed class OrderlyStop(
     private void StopUnlessVoteMoves(IReadOnlyList<GossipPeer> peers, TimeSpan now)
     {
         hasLed |= driver.IsLeader;
-        if (IsAnnounced && now - begunAt < MaxWaitForSuccessor && ExpectsChangeOfVotes(Core.Configuration, peers))
+        if (IsAnnounced && now - begunAt < MaxWaitForSuccessor && ExpectsChangeOfVotes(Core.Configuration, peers, now))
         {
             return;
         }
@@ -67,7 +70,7 @@ internal sealed class OrderlyStop(
         driver.BeginStop();
     }
 
-    private bool ExpectsChangeOfVotes(ClusterConfiguration configuration, IReadOnlyList<GossipPeer> peers)
+    private bool ExpectsChangeOfVotes(ClusterConfiguration configuration, IReadOnlyList<GossipPeer> peers, TimeSpan now)
     {
         var reachesMajority = configuration.Voters.Count(Runs) > configuration.Voters.Length / 2;
         var takesPart = configuration.Find(Core.Self) is not null && Core.Quarantine is null;
@@ -82,7 +85,12 @@ internal sealed class OrderlyStop(
             return true;
         }
 
-        return configuration.IsVoter(Core.Self) && (VoteSuccession.HasNeedlessVote(configuration.Voters.Length) || HasSuccessor());
+        if (!configuration.IsVoter(Core.Self))
+        {
+            return now - begunAt < RoundTrip;
+        }
+
+        return VoteSuccession.HasNeedlessVote(configuration.Voters.Length) || HasSuccessor();
 
         bool Runs(NodeId node) => node == Core.Self || connected.ContainsKey(node);
 

@@ -259,6 +259,13 @@ internal sealed class HealthAdvice(OverallHealth overall)
             yield return Advice.Step(Clause.NameFirst(
                 $"{List(running)} run, but cannot agree on a leader: "
                 + "unless one leads within seconds, look at the network between the nodes, on keva_port"));
+            if (silent.Length > 0)
+            {
+                yield return Advice.Step(
+                    $"start {List(silent)} again with {Verb(silent, "its directory", "their directories")}, "
+                    + "because an unfinished change of voters needs a majority of the former voters, too");
+            }
+
             yield return StopNoNode;
             yield break;
         }

@@ -33,6 +33,7 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     private volatile Termination? termination;
     private volatile Refusal? lastRefusal;
     private volatile bool wasAsked;
+    private long lastRequest = long.MaxValue;
 
     /// <summary>Whether the desired state has no place for this node. The node then stops only after the leader has removed it.</summary>
     public bool IsSurplus { get; set; }
@@ -50,7 +51,7 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
     public async Task<StopPermitModel> AskAsync(StopKind kind)
     {
         wasAsked = true;
-        var answer = await DecideAsync(kind == StopKind.Termination && HasDesiredState ? StopKind.Shutdown : kind);
+        var answer = await DecideAsync(kind);
         lastRefusal = answer.Granted ? null : new Refusal(answer.Reason, clock.GetElapsedTime(0));
         return answer;
     }
@@ -125,10 +126,12 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
             return null;
         }
 
-        var names = page.Keys.Select(record => Encoding.UTF8.GetString(record.Key.Span[SystemKeys.Stops.Length..])).ToArray();
-        return names is ["", .. var terminating]
-            ? new StopRecords(Encoding.UTF8.GetString(page.Keys[0].Value.Span), page.Keys[0].ModRevision, terminating)
-            : new StopRecords(Holder: null, Revision: 0, names);
+        // The permit has the key without a name, which comes first.
+        var requests = page.Keys.Where(record => record.Key.Length > SystemKeys.Stops.Length)
+            .ToDictionary(record => Encoding.UTF8.GetString(record.Key.Span[SystemKeys.Stops.Length..]), record => record.ModRevision);
+        return requests.Count < page.Keys.Count
+            ? new StopRecords(Encoding.UTF8.GetString(page.Keys[0].Value.Span), page.Keys[0].ModRevision, requests)
+            : new StopRecords(Holder: null, Revision: 0, requests);
     }
 
     private static byte[] KeyOf(string name) => [.. SystemKeys.Stops.Span, .. Encoding.UTF8.GetBytes(name)];
@@ -144,13 +147,19 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
         }
 
         var self = views.Current.SelfName;
-        if (kind == StopKind.Shutdown)
+        var mayBeShutdown = kind == StopKind.Shutdown || (kind == StopKind.Termination && HasDesiredState);
+
+        // A request outlives the restart of its pod for a moment. So a pod counts only the pods that have asked again since it last asked.
+        var since = kind == StopKind.Shutdown ? 0 : Volatile.Read(ref lastRequest);
+        if (mayBeShutdown)
         {
             var recorded = await main.TransactAsync(Transaction.Of(Set(KeyOf(self), [], RequestLifetime)));
             if (recorded.Error is { } failure)
             {
                 return RefuseUnlessDiskFails(failure.Message);
             }
+
+            Volatile.Write(ref lastRequest, recorded.Revision);
         }
 
         var records = await ReadAsync(ReadConsistency.Linearizable);
@@ -159,7 +168,7 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
             return RefuseUnlessDiskFails("the cluster does not answer");
         }
 
-        if (kind == StopKind.Shutdown && StopRules.IsShutdown(views.Current, records))
+        if (mayBeShutdown && StopRules.IsShutdown(views.Current, records, since))
         {
             return new StopPermitModel(Granted: true, "all running members are stopping");
         }
@@ -231,7 +240,7 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
         var request = TransactionStep.Delete(KeyOf(self));
         var change = records.Holder != self ? Transaction.Of(request) : new Transaction(
             [Condition.RevisionIs(SystemKeys.Stops, records.Revision)], [TransactionStep.Delete(SystemKeys.Stops), request], [request]);
-        return records.Holder == self || records.Terminating.Contains(self, StringComparer.Ordinal)
+        return records.Holder == self || records.Requests.ContainsKey(self)
             ? (await main.TransactAsync(change)).Error
             : null;
     }

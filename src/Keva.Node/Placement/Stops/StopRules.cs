@@ -9,8 +9,11 @@ namespace Keva.Node.Placement.Stops;
 /// <summary>The records about stops in group 0.</summary>
 /// <param name="Holder">The member that has the permit; null if none has.</param>
 /// <param name="Revision">The revision of the permit; 0 if there is none.</param>
-/// <param name="Terminating">The members whose supervisors have asked for a <see cref="StopKind.Shutdown"/>.</param>
-internal sealed record StopRecords(string? Holder, long Revision, IReadOnlyList<string> Terminating);
+/// <param name="Requests">The members that have asked for a <see cref="StopKind.Shutdown"/>, each with its latest revision.</param>
+internal sealed record StopRecords(string? Holder, long Revision, IReadOnlyDictionary<string, long> Requests)
+{
+    public IReadOnlyList<string> Terminating => [.. Requests.Keys];
+}
 
 /// <summary>Decides whether a node may stop.</summary>
 internal static class StopRules
@@ -47,6 +50,12 @@ internal static class StopRules
             one => one is not { Standing: MemberStanding.Serves, CommandVersion: > CommandVersions.First and < CommandVersions.Authors });
 
     /// <summary>Whether every running member waits for a shutdown.</summary>
-    public static bool IsShutdown(ClusterView view, StopRecords records) => !view.Leader.IsNone && view.Health.Members.All(member =>
-        member.Standing == MemberStanding.Silent || records.Terminating.Contains(member.Name, StringComparer.Ordinal));
+    /// <param name="since">Requests below this revision do not count.</param>
+    public static bool IsShutdown(ClusterView view, StopRecords records, long since)
+    {
+        return !view.Leader.IsNone && view.Health.Members.All(member => member.Id == view.Self || IsGone(member));
+
+        bool IsGone(MemberHealth member) =>
+            member.Standing == MemberStanding.Silent || (records.Requests.TryGetValue(member.Name, out var revision) && revision >= since);
+    }
 }

@@ -88,7 +88,10 @@ public sealed record PrepareToStop
     public static readonly PrepareToStop Instance = new();
 }
 
-/// <summary>Tell the leader that this node will stop, so that the leader can give its vote to another member. There is no answer.</summary>
+/// <summary>
+/// Tell the leader that this node will stop, so that the leader can give its vote to another member. Repeat the message every few seconds
+/// until the node stops. There is no answer.
+/// </summary>
 internal sealed record AnnounceStop
 {
     public static readonly AnnounceStop Instance = new();

@@ -196,7 +196,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case BeginChange message: OnBeginChange(message); break;
             case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
             case Campaign: driver.Core.Campaign(); break;
-            case AnnounceStop: stop.Announce(); break;
+            case AnnounceStop: stop.Announce(setup.Now()); break;
             case PrepareToStop: OnPrepareToStop(); break;
             case CopyLog: Sender.Tell(Raft.Driver.Recovery.LogOf(driver.Core)); break;
             default: Unhandled(input); break;
@@ -206,7 +206,8 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     // A new leader takes its time from its own clock, and keys expire by that time.
     private bool IsLastResort(NodeId member) => health.IsClockOff(member) || handover.HasFitterRival(member) || IsStopping(member);
 
-    private bool IsStopping(NodeId member) => member == setup.Self ? stop.IsAnnounced : health.IsStopping(member, setup.Now());
+    private bool IsStopping(NodeId member) =>
+        member == setup.Self ? stop.IsAnnounced(setup.Now()) : health.IsStopping(member, setup.Now());
 
     private bool HoldsReads() => admission.IsExpiring;
 
@@ -543,7 +544,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             LogTime = driver.IsLeader ? admission.Clock.NowIn(core.Term) : 0,
             WallClock = setup.Clock.GetUtcNow(),
             FitnessOf = setup.Fitness.Of,
-            IsStopping = stop.IsAnnounced,
+            IsStopping = stop.IsAnnounced(setup.Now()),
             AddCapacity = admission.Capacity.AddTo,
         };
         admission.Capacity.OnLeader(core.Leader, measurements.Now);

@@ -22,22 +22,26 @@ internal sealed class OrderlyStop(
     // The leader may give a learner a vote just before it hears of that learner's stop. The learner learns of that within this time.
     private static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(250);
 
+    // The supervisor of a node that has only announced its stop may change its mind.
+    private static readonly TimeSpan AnnouncementLifetime = TimeSpan.FromSeconds(15);
+
+    private TimeSpan announcedUntil = TimeSpan.MinValue;
     private TimeSpan begunAt;
     private bool hasLed;
     private int ticksLeft;
 
-    /// <summary>Whether the leader of group 0 should know that this node stops.</summary>
-    public bool IsAnnounced { get; private set; }
-
     private RaftCore Core => driver.Core;
 
-    public void Announce() => IsAnnounced = Core.DemotesVoters;
+    /// <summary>Whether the leader of group 0 should know that this node stops.</summary>
+    public bool IsAnnounced(TimeSpan now) => Core.DemotesVoters && (driver.IsStopping || now < announcedUntil);
+
+    public void Announce(TimeSpan now) => announcedUntil = now + AnnouncementLifetime;
 
     /// <param name="peers">The nodes of this cluster known through gossip.</param>
     public void Begin(IReadOnlyList<GossipPeer> peers, TimeSpan now)
     {
         begunAt = now;
-        Announce();
+        Announce(now);
         StopUnlessVoteMoves(peers, now);
     }
 
@@ -59,7 +63,7 @@ internal sealed class OrderlyStop(
     private void StopUnlessVoteMoves(IReadOnlyList<GossipPeer> peers, TimeSpan now)
     {
         hasLed |= driver.IsLeader;
-        if (IsAnnounced && now - begunAt < MaxWaitForSuccessor && ExpectsChangeOfVotes(Core.Configuration, peers, now))
+        if (IsAnnounced(now) && now - begunAt < MaxWaitForSuccessor && ExpectsChangeOfVotes(Core.Configuration, peers, now))
         {
             return;
         }

@@ -35,9 +35,9 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         var mayHaveLeft = false;
         var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: false) { IsStopping = true, MinVoters = minVoters };
         var wasMarked = views.Current.IsLeaving(views.Current.Self);
-        node.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
         while (true)
         {
+            node.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
             var obstacle = await TryAsync(request, timeLimit);
             if (obstacle is null)
             {

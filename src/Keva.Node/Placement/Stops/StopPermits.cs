@@ -1,5 +1,7 @@
 using System.Text;
+using Akka.Actor;
 using Keva.Api;
+using Keva.Node.Consensus;
 using Keva.Node.Gateway;
 using Keva.Node.Placement.Removals;
 using Keva.Node.Routing;
@@ -15,7 +17,9 @@ namespace Keva.Node.Placement.Stops;
 /// cluster's health shows that the node is down.
 /// </summary>
 /// <param name="main">Group 0.</param>
-internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, SpaceReadiness readiness, TimeProvider clock)
+/// <param name="node">The parent of the node's actors.</param>
+internal sealed class StopPermits(
+    IKeyValueStore main, IActorRef node, ClusterViewHolder views, SpaceReadiness readiness, TimeProvider clock)
 {
     public static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
 
@@ -175,6 +179,8 @@ internal sealed class StopPermits(IKeyValueStore main, ClusterViewHolder views, 
 
         if (kind != StopKind.Restart && IsSurplus)
         {
+            // The leader may be able to remove this node only after a learner has taken its vote.
+            node.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
             return new StopPermitModel(Granted: false, $"the leader has yet to remove {self}; see keva cluster status");
         }
 

@@ -51,11 +51,11 @@ internal sealed class ServerChanges(SimulatedCluster cluster, OperationsPlan pla
         }
     }
 
-    // The operator repeats keva cluster leave until it succeeds.
+    // The operator repeats keva cluster leave until it succeeds. One of three voters needs --yes, although a learner will get its vote.
     private void Leave(SupervisedNode node)
     {
         fleet.Operator.Removed.Add(node);
-        var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: false);
+        var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: plan.Voters == MinNodes);
         fleet.WaitUntil($"{node} leaves", () => node.IsAvailable && fleet.Operator.Ask(node.Machine.Process!, request) is null);
         node.IsWanted = false;
         if (node.Machine.Process is { } process)

@@ -24,7 +24,14 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Search)]
     public Task Watches_miss_and_repeat_nothing_with_a_million_keys_on_nine_nodes_and_with_older_clients() =>
         SpreadAndBringBackAsync(
-            size: 9, keys: 1_000_000, Releases.Neighbour, Releases.Release1_0, Releases.Release0_5, WithoutOneOrder, WithoutCursors);
+            size: 9,
+            keys: 1_000_000,
+            Releases.Neighbour,
+            Releases.Release1_1,
+            Releases.Release1_0,
+            Releases.Release0_5,
+            WithoutOneOrder,
+            WithoutCursors);
 
     [FactIfCommit(WithoutCursors)]
     [Trait(Tier.Name, Tier.Release)]

@@ -69,9 +69,16 @@ public sealed class NeighbourTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(Releases.Neighbour)]
-    public async Task Each_release_restores_from_the_change_files_of_the_other()
+    public Task Each_release_restores_from_the_change_files_of_the_other() => RestoreFromEachOtherAsync(Releases.Neighbour);
+
+    [FactIfCommit(Releases.Release1_1)]
+    [Trait(Tier.Name, Tier.Release)]
+    public Task Change_files_work_in_both_directions_with_a_release_that_knows_no_end_mark() =>
+        RestoreFromEachOtherAsync(Releases.Release1_1);
+
+    private async Task RestoreFromEachOtherAsync(string release)
     {
-        string?[] programs = [await Releases.ProgramOfAsync(Releases.Neighbour), null];
+        string?[] programs = [await Releases.ProgramOfAsync(release), null];
         foreach (var (writer, reader) in programs.Zip(programs.Reverse()))
         {
             using var backups = new TemporaryDirectory();

@@ -10,10 +10,13 @@ namespace Keva.Cluster.Tests.Released;
 internal static class Releases
 {
     /// <summary>The previous release. Its nodes run in one cluster with today's.</summary>
-    public const string Neighbour = Release1_1;
+    public const string Neighbour = Release1_2;
+
+    /// <summary>The version of <see cref="Neighbour"/>, and the name of its directory.</summary>
+    public const string NeighbourVersion = "1.2.0";
 
     /// <summary>The highest command version that <see cref="Neighbour"/> reads.</summary>
-    public const int NeighbourCommandVersion = 14;
+    public const int NeighbourCommandVersion = 15;
 
     // scripts/lib/stages.sh reads these lines to learn which commits it must build.
     public const string Release0_2 = "1fd2c0e";
@@ -22,6 +25,7 @@ internal static class Releases
     public const string Release0_5 = "b57aa71";
     public const string Release1_0 = "161f1f9";
     public const string Release1_1 = "1b5065f";
+    public const string Release1_2 = "805726e";
 
     /// <summary>A directory to write the lists and the data of today's program to, for a release that is being made.</summary>
     public const string WriteVariable = "KEVA_WRITE_RELEASED";

@@ -2,6 +2,7 @@ using Keva.Benchmarks;
 using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Released;
+using Keva.Store.Commands;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Setup;
@@ -10,6 +11,7 @@ namespace Keva.Cluster.Tests.Setup;
 [Trait(Tier.Name, Tier.Systemd)]
 public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
 {
+    // The names of the archives in UPGRADES.md. Old contains the previous release, and New the program under test.
     private const string Old = "keva-1.1.0-linux-x64";
     private const string New = "keva-1.2.0-linux-x64";
     private const string Unit = "/etc/systemd/system/keva.service";
@@ -33,7 +35,7 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
     public Task The_tutorial_works_under_systemd() => new TutorialStory(servers).RunAsync();
 
     [FactUnderSystemd]
-    public async Task Three_hosts_go_from_1_1_0_to_this_release_and_back_while_a_majority_serves_and_no_write_is_lost()
+    public async Task Three_hosts_go_from_the_previous_release_to_this_one_and_back_while_a_majority_serves_and_no_write_is_lost()
     {
         await InstallOldReleaseAsync();
         await servers.RunAsync("keva space create cache/");
@@ -42,11 +44,14 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
         await RunPageAsync("operations/UPGRADES.md", "With systemd");
         await AssertRunningAsync(await KevaProcess.VersionAsync());
         await RunPageAsync("operations/UPGRADES.md", "Going back with systemd");
-        await AssertRunningAsync($"1.1.0+{Releases.Release1_1}");
+        await AssertRunningAsync($"{Releases.NeighbourVersion}+{Releases.Neighbour}");
         await RunPageAsync("operations/UPGRADES.md", "With systemd");
         await AssertRunningAsync(await KevaProcess.VersionAsync());
         await servers.RunAsync("keva cluster upgrade");
-        await AssertRefusedAsync($"{New}/keva restart {Old}.tar.gz < admin.token", 2, "command version");
+        if (Releases.NeighbourCommandVersion < CommandVersions.Latest)
+        {
+            await AssertRefusedAsync($"{New}/keva restart {Old}.tar.gz < admin.token", 2, "command version");
+        }
 
         output.WriteLine(await witness.StopAndCheckAsync());
         var search = "grep -rlFf admin.token /etc /opt /run /var/cache /var/lib /var/log /root";
@@ -152,8 +157,8 @@ public sealed class SystemdTests(ITestOutputHelper output) : IAsyncLifetime
     private async Task InstallOldReleaseAsync()
     {
         var builds = new ReleasedBuilds(Repository.Root);
-        var old = await builds.ForCommitAsync(Releases.Release1_1, prefersNative: true, CancellationToken.None);
-        TestArchive.WriteProgram(servers.Workstation, Old, old.Program, await TestArchive.UnitOfAsync(Releases.Release1_1));
+        var old = await builds.ForCommitAsync(Releases.Neighbour, prefersNative: true, CancellationToken.None);
+        TestArchive.WriteProgram(servers.Workstation, Old, old.Program, await TestArchive.UnitOfAsync(Releases.Neighbour));
         TestArchive.Write(servers.Workstation, New);
         await InstallAsync(Old, Hosts);
         await WaitUntilAllMayStopAsync();

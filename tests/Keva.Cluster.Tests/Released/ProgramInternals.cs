@@ -3,7 +3,7 @@ using Keva.Cli.Commands;
 
 namespace Keva.Cluster.Tests.Released;
 
-/// <summary>The only internals that the release lists use. The lists observe everything else from outside, as users do.</summary>
+/// <summary>The program's internals that the release lists use. Except for the log, they observe all else from outside.</summary>
 internal static class ProgramInternals
 {
     public static RootCommand CreateRootCommand() => KevaCommands.Create();

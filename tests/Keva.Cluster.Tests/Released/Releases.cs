@@ -1,4 +1,5 @@
 using Keva.Benchmarks;
+using Keva.Cluster.Tests.Released.Lists;
 
 namespace Keva.Cluster.Tests.Released;
 
@@ -15,9 +16,6 @@ internal static class Releases
     /// <summary>The version of <see cref="Neighbour"/>, and the name of its directory.</summary>
     public const string NeighbourVersion = "1.2.0";
 
-    /// <summary>The highest command version that <see cref="Neighbour"/> reads.</summary>
-    public const int NeighbourCommandVersion = 15;
-
     // scripts/lib/stages.sh reads these lines to learn which commits it must build.
     public const string Release0_2 = "1fd2c0e";
     public const string Release0_3 = "332313e";
@@ -32,6 +30,10 @@ internal static class Releases
 
     private const string Needs = " needs ";
     private const int MaxShown = 20;
+
+    /// <summary>The highest command version that <see cref="Neighbour"/> reads.</summary>
+    public static int NeighbourCommandVersion =>
+        ListsOf(LogList.FileName).Single(list => list.Release == NeighbourVersion).Lines.Max(LogList.VersionOf);
 
     /// <summary>The directory that is being written, if any.</summary>
     public static string? Written =>

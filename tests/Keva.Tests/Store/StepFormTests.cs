@@ -2,6 +2,7 @@ using Keva.Store.Commands;
 
 namespace Keva.Tests.Store;
 
+/// <summary>ReleasedLogTests in Keva.Cluster.Tests compare the steps with the record of each release.</summary>
 public sealed class StepFormTests
 {
     private static readonly ProposalOrigin Origin = new(1, 1);
@@ -15,46 +16,6 @@ public sealed class StepFormTests
         Assert.Equal(Enum.GetValues<StepKind>(), StepForm.All.Select(form => form.Kind));
         Assert.Equal(Enumerable.Range(1, StepForm.All.Length), StepForm.All.Select(form => (int)form.Kind));
     }
-
-    [Theory]
-    [InlineData(1, StepKind.Set, 2, StepTarget.Key, StepAnswer.Revision, false)]
-    [InlineData(2, StepKind.Delete, 2, StepTarget.Key, StepAnswer.DeletedValue, false)]
-    [InlineData(3, StepKind.Get, 2, StepTarget.Key, StepAnswer.Value, true)]
-    [InlineData(4, StepKind.DeletePrefix, 2, StepTarget.Prefix, StepAnswer.Revision, false)]
-    [InlineData(5, StepKind.Touch, 3, StepTarget.Key, StepAnswer.Revision, false)]
-    [InlineData(6, StepKind.Join, 3, StepTarget.Key, StepAnswer.Revision, false)]
-    [InlineData(7, StepKind.Leave, 3, StepTarget.Key, StepAnswer.Revision, false)]
-    [InlineData(8, StepKind.First, 3, StepTarget.Key, StepAnswer.Revision, true)]
-    [InlineData(9, StepKind.CreateSpace, 6, StepTarget.Space, StepAnswer.Revision, false)]
-    [InlineData(10, StepKind.DropSpace, 6, StepTarget.Space, StepAnswer.Revision, false)]
-    public void The_definition_of_a_released_step_kind_never_changes(
-        int number,
-        StepKind kind,
-        int version,
-        StepTarget target,
-        StepAnswer answer,
-        bool onlyReads)
-    {
-        var form = StepForm.Of((StepKind)number);
-
-        Assert.Equal((kind, version, target, answer, onlyReads), (form.Kind, form.Version, form.Target, form.Answer, form.OnlyReads));
-    }
-
-    [Fact]
-    public void New_step_kinds_require_an_unreleased_command_version() =>
-        Assert.All(StepForm.All.Where(form => form.Kind > StepKind.DropSpace), form => Assert.True(form.Version > 6));
-
-    [Theory]
-    [InlineData(1, CommandKind.Set, 1, false)]
-    [InlineData(2, CommandKind.Delete, 1, false)]
-    [InlineData(3, CommandKind.Transaction, 2, false)]
-    [InlineData(4, CommandKind.TimedTransaction, 3, false)]
-    [InlineData(5, CommandKind.EndDue, 3, false)]
-    [InlineData(6, CommandKind.TokenTransaction, 4, false)]
-    [InlineData(7, CommandKind.RepeatableTransaction, 5, true)]
-    [InlineData(8, CommandKind.SpaceTransaction, 6, false)]
-    public void A_released_kind_of_command_never_changes(int number, CommandKind kind, int version, bool isKeptInBrief) =>
-        Assert.Equal((number, version, isKeptInBrief), ((int)kind, CommandVersions.Of(kind), kind.IsKeptInBrief()));
 
     [Theory]
     [MemberData(nameof(Kinds))]

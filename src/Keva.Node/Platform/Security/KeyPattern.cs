@@ -10,15 +10,21 @@ internal readonly struct KeyPattern
     private const byte Star = (byte)'*';
 
     private readonly byte[] literal;
-    private readonly bool isPrefix;
 
     private KeyPattern(byte[] literal, bool isPrefix)
     {
         this.literal = literal;
-        this.isPrefix = isPrefix;
+        IsPrefix = isPrefix;
     }
 
     public static KeyPattern All { get; } = new([], isPrefix: true);
+
+    /// <summary>The key, or the prefix without its star.</summary>
+    public ReadOnlyMemory<byte> Literal => literal;
+
+    public bool IsPrefix { get; }
+
+    public static KeyPattern ForPrefix(ReadOnlySpan<byte> prefix) => new(prefix.ToArray(), isPrefix: true);
 
     /// <summary>Reads a pattern. Returns null if the text is empty.</summary>
     public static KeyPattern? Parse(string text)
@@ -32,10 +38,10 @@ internal readonly struct KeyPattern
         };
     }
 
-    public bool Includes(ReadOnlySpan<byte> key) => isPrefix ? key.StartsWith(literal) : key.SequenceEqual(literal);
+    public bool Includes(ReadOnlySpan<byte> key) => IsPrefix ? key.StartsWith(literal) : key.SequenceEqual(literal);
 
     /// <summary>Whether the pattern includes all keys that begin with <paramref name="prefix"/>.</summary>
-    public bool IncludesAllBelow(ReadOnlySpan<byte> prefix) => isPrefix && prefix.StartsWith(literal);
+    public bool IncludesAllBelow(ReadOnlySpan<byte> prefix) => IsPrefix && prefix.StartsWith(literal);
 
     /// <summary>Whether the pattern includes any key that begins with <paramref name="prefix"/>.</summary>
     public bool IncludesAnyBelow(ReadOnlySpan<byte> prefix) => IncludesAllBelow(prefix) || literal.AsSpan().StartsWith(prefix);

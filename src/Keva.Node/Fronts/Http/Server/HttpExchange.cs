@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Keva.Node.Fronts.Http.Answers;
 using Keva.Node.Fronts.Http.Connections;
+using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Fronts.Http.Server;
 using Keva.Node.Platform.Security;
 using Keva.Node.Platform.Usage;
@@ -171,6 +172,14 @@ public sealed class HttpExchange
         response = features.GetRequiredFeature<IHttpResponseFeature>();
         IsHead = request.Method == HttpMethods.Head; // methods are case-sensitive
         Target = RequestTarget.Parse(request.RawTarget);
+    }
+
+    /// <inheritdoc cref="PlusParameter.Apply"/>
+    internal KevaFailure? ApplyPlusParameter()
+    {
+        var failure = PlusParameter.Apply(Target, out var rewritten);
+        Target = rewritten;
+        return failure;
     }
 
     /// <summary>Records who sent the request, and the services with that sender's rights.</summary>

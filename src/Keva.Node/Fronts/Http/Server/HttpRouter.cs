@@ -181,6 +181,13 @@ internal sealed class HttpRouter
 
     private ValueTask ServeAsync(HttpExchange exchange, HttpRoute? route, bool isKey)
     {
+        var failure = exchange.ApplyPlusParameter();
+        if (failure is not null)
+        {
+            BodyReader.LeaveUnread(exchange);
+            return exchange.SendErrorAsync(failure);
+        }
+
         if (exchange.Method != "GET" && (isKey || route is { Access: RouteAccess.Keys }))
         {
             IdempotencyKeys.ForgetAnswered(exchange);

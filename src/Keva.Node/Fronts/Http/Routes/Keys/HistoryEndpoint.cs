@@ -68,6 +68,12 @@ internal sealed class HistoryEndpoint(KevaHttpOptions options)
             return failure;
         }
 
+        var ambiguity = await AmbiguousPlus.CheckHistoryAsync(exchange, given.Query);
+        if (ambiguity is not null)
+        {
+            return ambiguity;
+        }
+
         var page = await exchange.Services.History.ReadAsync(given.Query);
         if (page.Error is not null)
         {
@@ -125,6 +131,7 @@ internal sealed class HistoryEndpoint(KevaHttpOptions options)
             ?? WritePreconditions.CheckOthers(headers)
             ?? (headers.ContainsKey(KevaHeaders.IdempotencyKey) ? NotRepeatable : null)
             ?? (exchange.Token is { } token ? MissingRight.ForKey(token, key.Span, isWrite: true) : null);
+        failure ??= await AmbiguousPlus.CheckHistoryAsync(exchange, given.Query);
         if (failure is not null)
         {
             return failure;

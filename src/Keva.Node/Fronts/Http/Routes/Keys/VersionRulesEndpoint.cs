@@ -62,9 +62,24 @@ internal sealed class VersionRulesEndpoint(VersionRuleService versions)
             return failure;
         }
 
-        return parameters.All("prefix").ToArray() is [var prefix]
-            ? await AnswerAsync(exchange, versions.DropAsync(prefix), ApiJson.Default.PurgedVersionsModel)
-            : new KevaFailure(KevaError.BadRequest, "Name one rule, as in ?prefix=settings/. Nothing was done.");
+        if (parameters.All("prefix").ToArray() is not [var prefix])
+        {
+            return new KevaFailure(KevaError.BadRequest, "Name one rule, as in ?prefix=settings/. Nothing was done.");
+        }
+
+        failure = await CheckPlusAsync(exchange);
+        return failure ?? await AnswerAsync(exchange, versions.DropAsync(prefix), ApiJson.Default.PurgedVersionsModel);
+    }
+
+    private async ValueTask<KevaFailure?> CheckPlusAsync(HttpExchange exchange)
+    {
+        if (AmbiguousPlus.WithSpaces(exchange.Target.Query, "prefix") is null)
+        {
+            return null;
+        }
+
+        var (listed, failure) = await versions.ListAsync();
+        return failure ?? await AmbiguousPlus.CheckRuleAsync(exchange, listed!.Rules.Select(rule => rule.Prefix));
     }
 
     private async ValueTask<KevaFailure?> PurgeAsync(HttpExchange exchange)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Keva.Node.Access;
 using Keva.Node.Contracts;
 using Keva.Node.Fronts.Http.Answers;
+using Keva.Node.Fronts.Http.Requests;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
 using Keva.Node.Watching;
@@ -47,6 +48,12 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
         if (Read(exchange, out var prefix, out var since, out var followsAllGroups, out var withPrevious) is { } failure)
         {
             return failure;
+        }
+
+        var ambiguity = await AmbiguousPlus.CheckPrefixAsync(exchange);
+        if (ambiguity is not null)
+        {
+            return ambiguity;
         }
 
         if (exchange.IsHead)

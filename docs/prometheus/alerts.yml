@@ -1,5 +1,6 @@
 # Alerts for a Keva cluster. Each alert asks somebody to act. The comment above it explains the threshold. The Prometheus
-# job that scrapes the nodes must have the name keva.
+# job that scrapes the nodes must have the name keva. The labels job, namespace and service tell clusters apart, so that a
+# healthy cluster hides no fault of another one. A single cluster needs neither namespace nor service.
 groups:
   - name: keva
     rules:
@@ -14,7 +15,7 @@ groups:
 
       # Without a leader, all writes wait. An election takes a second or two, so after a minute something is wrong.
       - alert: KevaNoLeader
-        expr: max(keva_server_has_leader) == 0
+        expr: max by (job, namespace, service) (keva_server_has_leader) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -31,7 +32,7 @@ groups:
 
       # Other nodes know a leader, but this one does not. It is cut off, and its clients get errors.
       - alert: KevaNodeWithoutLeader
-        expr: keva_server_has_leader == 0 and on() max(keva_server_has_leader) == 1
+        expr: keva_server_has_leader == 0 and on (job, namespace, service) max by (job, namespace, service) (keva_server_has_leader) == 1
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -49,7 +50,9 @@ groups:
 
       # From now on, every restart stops all writes. Clusters of one or two nodes never survive a failure, so they are excluded.
       - alert: KevaNoSpareVoter
-        expr: max(keva_server_failures_tolerated) <= 0 and max(sum by (instance) (keva_server_members{role=~"leader|voter"})) >= 3
+        expr: >-
+          max by (job, namespace, service) (keva_server_failures_tolerated) <= 0
+          and max by (job, namespace, service) (sum by (job, namespace, service, instance) (keva_server_members{role=~"leader|voter"})) >= 3
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -58,7 +61,8 @@ groups:
 
       # An election in a space takes a second or two. Every node judges all spaces, so one node with a wrong view raises no alert.
       - alert: KevaSpaceDoesNotServe
-        expr: min(sum by (instance) (keva_server_spaces{health=~"no_quorum|restoring|unknown"})) > 0
+        expr: >-
+          min by (job, namespace, service) (sum by (job, namespace, service, instance) (keva_server_spaces{health=~"no_quorum|restoring|unknown"})) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -67,7 +71,7 @@ groups:
 
       # After ten minutes, the cluster replaces the replicas of a failed node. A space that still lacks one has found no other node.
       - alert: KevaSpaceLacksReplica
-        expr: min(keva_server_spaces{health="lacks_replica"}) > 0
+        expr: min by (job, namespace, service) (keva_server_spaces{health="lacks_replica"}) > 0
         for: 20m
         labels: { severity: warning }
         annotations:
@@ -86,7 +90,8 @@ groups:
 
       # Users get errors. Nodes that join or stop also return errors, but that is normal, so these reasons are excluded.
       - alert: KevaWritesFail
-        expr: sum by (instance, reason) (rate(keva_server_proposals_failed_total{reason!~"joining|stopping|not_leader"}[5m])) > 0.1
+        expr: >-
+          sum by (job, namespace, service, instance, reason) (rate(keva_server_proposals_failed_total{reason!~"joining|stopping|not_leader"}[5m])) > 0.1
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -96,7 +101,8 @@ groups:
       # Every write waits for the journal. A local SSD needs 1 ms. If one write in a hundred takes 100 ms, users notice. If writes
       # take as long as the election timeout (500 ms), leaders lose their leadership.
       - alert: KevaSlowDisk
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(keva_disk_journal_fsync_duration_seconds_bucket[5m]))) > 0.1
+        expr: >-
+          histogram_quantile(0.99, sum by (job, namespace, service, instance, le) (rate(keva_disk_journal_fsync_duration_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -213,7 +219,8 @@ groups:
       # A read waits for one round of heartbeats. If one read in a hundred waits for 100 ms, the leader or the network is
       # overloaded.
       - alert: KevaSlowReads
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(keva_server_read_index_duration_seconds_bucket[5m]))) > 0.1
+        expr: >-
+          histogram_quantile(0.99, sum by (job, namespace, service, instance, le) (rate(keva_server_read_index_duration_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -231,7 +238,9 @@ groups:
 
       # Each backup has the whole cluster, so one recent backup on any node is enough. A node without a complete backup has no age.
       - alert: KevaBackupOld
-        expr: max(keva_backup_interval_seconds) unless (min(keva_backup_age_seconds) <= 2 * max(keva_backup_interval_seconds))
+        expr: >-
+          max by (job, namespace, service) (keva_backup_interval_seconds)
+          unless (min by (job, namespace, service) (keva_backup_age_seconds) <= 2 * max by (job, namespace, service) (keva_backup_interval_seconds))
         for: 10m
         labels: { severity: critical }
         annotations:
@@ -240,7 +249,9 @@ groups:
 
       # Each node saves the changes of the whole cluster, so one node is enough. A restart interrupts a node's changes until its next backup.
       - alert: KevaChangesStopped
-        expr: max(keva_warning_active{code="changes_stopped"}) == 1 unless on () (min(keva_backup_changes_age_seconds) < 60)
+        expr: >-
+          max by (job, namespace, service) (keva_warning_active{code="changes_stopped"}) == 1
+          unless on (job, namespace, service) (min by (job, namespace, service) (keva_backup_changes_age_seconds) < 60)
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -249,7 +260,10 @@ groups:
 
       # The cluster keeps each follower's last report, also through restarts. A node that is cut off misses reports, so all must agree.
       - alert: KevaCopyStopped
-        expr: min(keva_warning_active{code="copy_stopped"} and on (instance) keva_backup_interval_seconds) == 1
+        expr: >-
+          min by (job, namespace, service) (
+            keva_warning_active{code="copy_stopped"} and on (job, namespace, service, instance) keva_backup_interval_seconds
+          ) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -258,7 +272,7 @@ groups:
 
       # Each node reports all queues, so the rules for queues take the maximum over the nodes.
       - alert: KevaDeadLetters
-        expr: max by (job, queue) (keva_queue_dead_jobs) > 0
+        expr: max by (job, namespace, service, queue) (keva_queue_dead_jobs) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -267,7 +281,9 @@ groups:
 
       # A worker claims a ready job within a second, unless it is busy with another job.
       - alert: KevaJobsNotTaken
-        expr: max by (job, queue) (keva_queue_ready_jobs) > 0 and max by (job, queue) (keva_queue_running_jobs) == 0
+        expr: >-
+          max by (job, namespace, service, queue) (keva_queue_ready_jobs) > 0
+          and max by (job, namespace, service, queue) (keva_queue_running_jobs) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -277,8 +293,9 @@ groups:
       # Workers run, but the backlog has not shrunk for an hour.
       - alert: KevaJobsPileUp
         expr: >-
-          max by (job, queue) (keva_queue_ready_jobs) >= max by (job, queue) (keva_queue_ready_jobs offset 30m) > 100
-          and max by (job, queue) (keva_queue_running_jobs) > 0
+          max by (job, namespace, service, queue) (keva_queue_ready_jobs)
+          >= max by (job, namespace, service, queue) (keva_queue_ready_jobs offset 30m) > 100
+          and max by (job, namespace, service, queue) (keva_queue_running_jobs) > 0
         for: 30m
         labels: { severity: warning }
         annotations:

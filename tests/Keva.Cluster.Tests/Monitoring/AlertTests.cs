@@ -52,10 +52,7 @@ public sealed class AlertTests(ITestOutputHelper output)
     public async Task Grafana_counts_each_key_once_before_and_after_the_keys_are_spread()
     {
         const int Keys = 100;
-        var dashboard = JsonSerializer.Deserialize<JsonElement>(
-            await File.ReadAllTextAsync(Repository.PathOf("docs", "grafana", "keva.json")));
-        var expr = dashboard.GetProperty("panels").EnumerateArray().Single(panel => panel.GetProperty("title").ValueEquals("Keys"))
-            .GetProperty("targets")[0].GetProperty("expr").GetString()!.Replace("$job", "", StringComparison.Ordinal);
+        var expr = await KeysPanelAsync(job: "", kubernetesNamespace: "", service: "");
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 4);
         var node = cluster.Nodes[0];
         await BulkLoad.RunAsync([node.UserPort], connections: 4, Keys - 1, "x"u8.ToArray());
@@ -171,6 +168,59 @@ public sealed class AlertTests(ITestOutputHelper output)
         var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
 
         Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+    }
+
+    [FactIfProgram("promtool")]
+    public async Task A_healthy_cluster_hides_no_fault_of_another_cluster_and_adds_no_keys_to_it()
+    {
+        const string Ours = "job='keva',namespace='shop',service='keva-nodes',instance='keva-0'";
+        string[] others = [Ours.Replace("shop", "blog", StringComparison.Ordinal), Ours.Replace("keva-", "b-", StringComparison.Ordinal)];
+        foreach (var other in others)
+        {
+            await AssertRulesAsync($$"""
+                  - interval: 1m
+                    input_series:
+                      - { series: "keva_server_has_leader{{{Ours}}}", values: 0+0x30 }
+                      - { series: "keva_server_has_leader{{{other}}}", values: 1+0x30 }
+                      - { series: "keva_backup_interval_seconds{{{Ours}}}", values: 600+0x30 }
+                      - { series: "keva_backup_interval_seconds{{{other}}}", values: 600+0x30 }
+                      - { series: "keva_backup_age_seconds{{{other}}}", values: 0+0x30 }
+                      - { series: "keva_store_main_keys{{{Ours}}}", values: 5+0x30 }
+                      - { series: "keva_store_main_keys{{{other}}}", values: 70+0x30 }
+                      - { series: "up{{{Ours}}}", values: 1+0x30 }
+                    promql_expr_test:
+                      - expr: group by (alertname, namespace, service) (ALERTS{alertstate="firing"})
+                        eval_time: 30m
+                        exp_samples:
+                          - { labels: '{alertname="KevaNoLeader",namespace="shop",service="keva-nodes"}', value: 1 }
+                          - { labels: '{alertname="KevaBackupOld",namespace="shop",service="keva-nodes"}', value: 1 }
+                      - expr: '{{await KeysPanelAsync("keva", "shop", "keva-nodes")}}'
+                        eval_time: 30m
+                        exp_samples: [{ labels: '{}', value: 5 }]
+                """);
+        }
+    }
+
+    private static async Task AssertRulesAsync(string tests)
+    {
+        using var directory = new TemporaryDirectory();
+        var file = directory.Sub("test.yml");
+        await File.WriteAllTextAsync(file, $"rule_files: ['{Repository.PathOf("docs", "prometheus", "alerts.yml")}']\ntests:\n{tests}");
+        var result = await KevaProcess.RunAsync(["test", "rules", file], program: "promtool");
+
+        Assert.True(result.ExitCode == 0, result.Output + result.Errors);
+    }
+
+    /// <summary>Returns the query of Grafana's panel "Keys", with these values for its variables.</summary>
+    private static async Task<string> KeysPanelAsync(string job, string kubernetesNamespace, string service)
+    {
+        var dashboard = JsonSerializer.Deserialize<JsonElement>(
+            await File.ReadAllTextAsync(Repository.PathOf("docs", "grafana", "keva.json")));
+        return dashboard.GetProperty("panels").EnumerateArray().Single(panel => panel.GetProperty("title").ValueEquals("Keys"))
+            .GetProperty("targets")[0].GetProperty("expr").GetString()!
+            .Replace("$job", job, StringComparison.Ordinal)
+            .Replace("$namespace", kubernetesNamespace, StringComparison.Ordinal)
+            .Replace("$service", service, StringComparison.Ordinal);
     }
 
     private static string? LeaderOf(JsonElement space) => space.TryGetProperty("leader", out var leader) ? leader.GetString() : null;

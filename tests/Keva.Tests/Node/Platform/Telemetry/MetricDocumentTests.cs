@@ -120,6 +120,18 @@ public sealed partial class MetricDocumentTests : IDisposable
         Assert.True(alerts >= 15);
     }
 
+    [Fact]
+    public async Task No_alert_and_no_panel_mixes_the_metrics_of_two_clusters()
+    {
+        var alerts = await File.ReadAllTextAsync(Repository.PathOf("docs", "prometheus", "alerts.yml"));
+        var dashboard = await File.ReadAllTextAsync(Repository.PathOf("docs", "grafana", "keva.json"));
+
+        Assert.DoesNotMatch(@"\b(sum|min|max|avg|count|group|by|on) ?\((?!job, namespace, service\b)", alerts);
+        Assert.All(
+            dashboard.Split('\n').Where(line => line.Contains("\"expr\"", StringComparison.Ordinal)),
+            line => Assert.DoesNotMatch(@"\b(keva|dotnet)_\w+\b(?!\{job=..\$job..,namespace=..\$namespace..,service=..\$service)", line));
+    }
+
     [GeneratedRegex(@"\b(keva|dotnet)_[a-z_]+\b", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Name();
 

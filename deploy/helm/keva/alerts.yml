@@ -13,6 +13,24 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           action: "Check whether its process runs, and read the end of its log. Then start it again: it catches up by itself."
 
+      # The other critical alerts need the metrics of a running node. A minute allows for the restart of a cluster with one node.
+      - alert: KevaClusterDown
+        expr: max by (job, namespace, service) (up{job="keva"}) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node of the cluster answers Prometheus"
+          action: "Start the nodes with their directories. If they run, Prometheus' page of targets names the error, such as an expired token."
+
+      # Without targets, no other alert can fire. Kubernetes removes a target with its pod, so a new pod gets two minutes.
+      - alert: KevaNoTargets
+        expr: absent(up{job="keva"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus knows no node of the cluster"
+          action: "Check that the nodes or their pods exist, and that the job keva finds them. If you have removed the cluster, remove its alerts."
+
       # Without a leader, all writes wait. An election takes a second or two, so after a minute something is wrong.
       - alert: KevaNoLeader
         expr: max by (job, namespace, service) (keva_server_has_leader) == 0

@@ -92,7 +92,7 @@ public sealed class AlertTests(ITestOutputHelper output)
                   - expr: group by (alertname) (ALERTS{alertname=~"KevaBackup.*",alertstate="firing"})
                     eval_time: 20m
                     exp_samples: [{ labels: '{alertname="KevaBackupFailing"}', value: 1 }]
-                  - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
+                  - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing",alertname!="KevaNoTargets"})
                     eval_time: 40m
                     exp_samples: [{ labels: '{alertname="KevaBackupOld"}', value: 1 }]
               - name: one node's changes are enough
@@ -104,7 +104,7 @@ public sealed class AlertTests(ITestOutputHelper output)
                   - expr: ALERTS{alertname="KevaChangesStopped"}
                     eval_time: 20m
                     exp_samples: []
-                  - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
+                  - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing",alertname!="KevaNoTargets"})
                     eval_time: 25m
                     exp_samples: [{ labels: '{alertname="KevaChangesStopped"}', value: 1 }]
               - name: a copy has stopped if all nodes with backups say so
@@ -200,6 +200,25 @@ public sealed class AlertTests(ITestOutputHelper output)
                 """);
         }
     }
+
+    [FactIfProgram("promtool")]
+    public Task A_critical_alert_fires_if_all_nodes_are_down_and_if_the_targets_vanish() => AssertRulesAsync("""
+          - interval: 1m
+            input_series:
+              - { series: 'up{job="keva",instance="a"}', values: 0+0x20 stale }
+              - { series: 'up{job="keva",instance="b"}', values: 1+0x10 0+0x9 stale }
+              - { series: 'up{job="other",instance="c"}', values: 1+0x30 }
+            promql_expr_test:
+              - expr: ALERTS{severity="critical"}
+                eval_time: 10m
+                exp_samples: []
+              - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
+                eval_time: 12m
+                exp_samples: [{ labels: '{alertname="KevaClusterDown"}', value: 1 }]
+              - expr: group by (alertname) (ALERTS{severity="critical",alertstate="firing"})
+                eval_time: 23m
+                exp_samples: [{ labels: '{alertname="KevaNoTargets"}', value: 1 }]
+        """);
 
     private static async Task AssertRulesAsync(string tests)
     {

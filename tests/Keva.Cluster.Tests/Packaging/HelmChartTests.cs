@@ -85,11 +85,7 @@ public sealed class HelmChartTests : IDisposable
     [FactIfProgram("helm")]
     public async Task The_alerts_are_those_of_the_manual_and_look_only_at_the_release()
     {
-        var rules = (await RenderAsync("PrometheusRule", AllOptions))["spec"];
-        await using (var file = File.CreateText(directory.Sub("rules.yml")))
-        {
-            new YamlStream(new YamlDocument(rules)).Save(file, assignAnchors: false);
-        }
+        var rules = await WriteRulesAsync("rules.yml", AllOptions);
 
         await OutputOfAsync("promtool check rules rules.yml");
         Assert.All(
@@ -98,6 +94,39 @@ public sealed class HelmChartTests : IDisposable
         Assert.Equal(
             await File.ReadAllTextAsync(Repository.PathOf("docs", "prometheus", "alerts.yml")),
             await File.ReadAllTextAsync(DeploymentFiles.PathOf("helm/keva/alerts.yml")));
+    }
+
+    [FactIfProgram("helm")]
+    public async Task A_healthy_release_hides_neither_the_outage_nor_the_lost_targets_of_another_release()
+    {
+        await WriteRulesAsync("shop.yml", $"{AllOptions} --namespace shop");
+        await WriteRulesAsync("blog.yml", $"{AllOptions} --namespace blog");
+        await File.WriteAllTextAsync(directory.Sub("test.yml"), """
+            rule_files: [shop.yml, blog.yml]
+            tests:
+              - interval: 1m
+                input_series:
+                  - { series: 'up{job="keva",namespace="shop",service="keva-nodes",instance="keva-0"}', values: 0+0x10 stale }
+                  - { series: 'up{job="keva",namespace="shop",service="other-keva-nodes",instance="other-keva-0"}', values: 1+0x20 }
+                  - { series: 'up{job="keva",namespace="blog",service="keva-nodes",instance="keva-0"}', values: 1+0x20 }
+                promql_expr_test:
+                  - expr: count by (alertname, namespace, release) (ALERTS{severity="critical",alertstate="firing"})
+                    eval_time: 10m
+                    exp_samples: [{ labels: '{alertname="KevaClusterDown",namespace="shop",release="keva"}', value: 1 }]
+                  - expr: count by (alertname, namespace, release) (ALERTS{severity="critical",alertstate="firing"})
+                    eval_time: 20m
+                    exp_samples: [{ labels: '{alertname="KevaNoTargets",namespace="shop",release="keva"}', value: 1 }]
+            """);
+
+        await OutputOfAsync("promtool test rules test.yml");
+    }
+
+    private async Task<YamlNode> WriteRulesAsync(string name, string options)
+    {
+        var rules = (await RenderAsync("PrometheusRule", options))["spec"];
+        await using var file = File.CreateText(directory.Sub(name));
+        new YamlStream(new YamlDocument(rules)).Save(file, assignAnchors: false);
+        return rules;
     }
 
     private async Task<YamlNode> RenderAsync(string kind, string options)

@@ -138,7 +138,7 @@ public enum NodeAbilities : ulong
     /// <summary>The node tells other nodes what its clients use, and how large the folders of its replicas are.</summary>
     Usage = 2097152,
 
-    /// <summary>The node gives votes to the members that run. As a leader, it can read that a member stops, or leaves on its stop.</summary>
+    /// <summary>The node gives votes to the members that run. As a leader, it can read that a member stops.</summary>
     VoteHandover = 4194304,
 
     /// <summary>The capabilities of the first release that had this enum. Later capabilities are not included.</summary>

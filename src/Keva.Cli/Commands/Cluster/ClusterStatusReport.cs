@@ -87,7 +87,7 @@ internal sealed class ClusterStatusReport
         Members = [.. basis.Members.Select(member => LineOf(member, answers.FirstOrDefault(answer => answer.Name == member.Name)) with
         {
             // A node that has started since the change may not know it.
-            LostVote = member.IsVoter ? null : views.Select(view => view.Find(member.Name)?.LostVote).FirstOrDefault(why => why is not null),
+            LostVote = member.IsVoter ? null : views.Select(view => view.Find(member.Name)?.LostVote).OfType<string>().FirstOrDefault(),
         })];
         Warnings = [.. answers.SelectMany(answer => answer.Warnings.Select(warning =>
             new NodeWarning(answer.Name, warning.Code, warning.Since, warning.Text, warning.Hint, warning.Detours)))];

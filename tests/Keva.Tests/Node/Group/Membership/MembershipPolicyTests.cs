@@ -143,6 +143,7 @@ public sealed class MembershipPolicyTests
     [Fact]
     public void A_learner_from_a_zone_without_voters_is_promoted_first()
     {
+        Follow(2, match: 1000);
         Follow(3, match: 1000);
         Follow(4, match: 1000);
         GossipPeer[] peers = [.. "abac".Select((zone, i) => Peer(i + 1) with { Zone = $"{zone}" })];
@@ -156,6 +157,7 @@ public sealed class MembershipPolicyTests
     public void A_learner_near_the_leaders_is_promoted_first_unless_a_far_one_lets_the_cluster_survive_a_zone(string zones, int promoted)
     {
         policy = new MembershipPolicy(Settings with { LeaderZones = ["a"] }, Id(1));
+        Follow(2, match: 1000);
         Follow(3, match: 1000);
         Follow(4, match: 1000);
         GossipPeer[] peers = [.. zones.Select((zone, i) => Peer(i + 1) with { Zone = $"{zone}" })];

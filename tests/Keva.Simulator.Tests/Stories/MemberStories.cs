@@ -178,11 +178,14 @@ public sealed class MemberStories
 
     [Fact]
     public void A_removal_that_takes_effect_after_a_lost_quorum_is_not_reported_as_refused() => Story.Run(
-        new(Nodes: 4) { Settings = [Story.NotUpgraded] },
+        new(Joiners: 1) { Settings = [Story.NotUpgraded, "membership.voters=3"] },
         cluster =>
         {
             var leader = cluster.Leader;
-            var (removed, paused) = (cluster.AllBut(leader)[0], cluster.AllBut(leader)[1..]);
+            var removed = cluster.Joiners[0];
+            removed.Join(leader);
+            removed.WaitUntilReady();
+            var paused = cluster.AllBut(leader, removed);
 
             Array.ForEach(paused, node => node.Pause());
             var answer = leader.TryRemove(removed);

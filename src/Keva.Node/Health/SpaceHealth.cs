@@ -37,6 +37,9 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     /// </summary>
     public bool HasUnknownVoters { get; init; }
 
+    /// <summary>Whether a node answers in the main Raft group. A replica may still count as silent after its node has restarted.</summary>
+    public Func<NodeId, bool> IsRunning { get; init; } = static _ => false;
+
     public string? Leader { get; init; }
 
     /// <summary>The number of keys; null unless a replica is known to be up to date.</summary>
@@ -63,7 +66,8 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
         (Possible?.SelectMany(voters => voters.Members) ?? Voters.Concat(Planned?.Members ?? [])).DistinctBy(member => member.Id);
 
     /// <summary>The nodes that may be running, and that an operator must not stop.</summary>
-    public IEnumerable<MemberHealth> Needed => Holders.Where(member => member.Standing != MemberStanding.Silent && Needs(member.Id));
+    public IEnumerable<MemberHealth> Needed =>
+        Holders.Where(member => (member.Standing != MemberStanding.Silent || IsRunning(member.Id)) && Needs(member.Id));
 
     /// <summary>The voters that are still members of the cluster, but do not answer.</summary>
     public IEnumerable<MemberHealth> Missing => Voters.Where(member => member.Standing == MemberStanding.Silent).Except(Removed);

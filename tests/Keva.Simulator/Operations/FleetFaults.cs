@@ -54,7 +54,7 @@ internal sealed class FleetFaults(SimulatedCluster cluster, Fleet fleet, SeededR
             switch (random.Below(4))
             {
                 case 0: Cut(victim.Machine, cluster.Machines); break;
-                case 1: Cut(victim.Machine, [random.Pick(running).Machine]); break;
+                case 1 when running.Length > 1: Cut(victim.Machine, [random.Pick([.. running.Except([victim])]).Machine]); break;
                 default: Crash(victim); break;
             }
         }

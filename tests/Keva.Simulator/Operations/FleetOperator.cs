@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Placement.Removals;
+using Keva.Raft.Messages;
 using Keva.Simulator.World;
 
 namespace Keva.Simulator.Operations;
@@ -17,9 +18,9 @@ internal sealed partial class FleetOperator(SimulatedCluster cluster, Fleet flee
     /// <summary>Whether exactly the wanted nodes are members, all of them serve, and every group survives a failure.</summary>
     public bool IsHealthy => fleet.Wanted.All(node => node.IsAvailable && IsHealthyFor(node.Machine.Process!.Views.Current));
 
-    /// <summary>Whether status lists the node under <c>may_stop</c>.</summary>
+    /// <summary>Whether status shows that the node serves, and lists it under <c>may_stop</c>.</summary>
     public bool MayStop(SupervisedNode node) => AskAnyNode() is { IsReady: true } process
-        && ReadStatus(process).MayStop.Any(member => member.Id == node.Machine.Node);
+        && ReadStatus(process).MayStop.Any(member => member.Id == node.Machine.Node && member.Standing == MemberStanding.Serves);
 
     /// <summary>Returns whether the status has named a command that the operator could run.</summary>
     public bool FollowAdvice()

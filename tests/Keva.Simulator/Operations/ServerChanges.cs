@@ -77,7 +77,7 @@ internal sealed class ServerChanges(SimulatedCluster cluster, OperationsPlan pla
         var added = 0;
         while (old.Count > 0 || added < size)
         {
-            while (added < size && fleet.Wanted.Length < size + surge)
+            while (added < size && old.Count + added < size + surge)
             {
                 fleet.AddNode();
                 added++;
@@ -86,7 +86,7 @@ internal sealed class ServerChanges(SimulatedCluster cluster, OperationsPlan pla
             fleet.WaitUntil("the new nodes are ready", () => fleet.Wanted.All(node => node.IsAvailable));
 
             // The manual shrinks a cluster one node at a time.
-            var surplus = added < size ? fleet.Wanted.Length - size : old.Count;
+            var surplus = old.Count + added - size;
             var waitsForExit = hasSpaces || surplus > surge;
             for (var count = 0; count < Math.Min(surplus, waitsForExit ? 1 : surge) && old.Count > 0; count++)
             {

@@ -10,8 +10,7 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
     private const int MinPods = 3;
     private const int MaxPods = 6;
 
-    public void Desire(int members) =>
-        Array.ForEach(fleet.All, pod => pod.DesiredState = string.Create(CultureInfo.InvariantCulture, $"members = {members}"));
+    public void Desire(int members) => Array.ForEach(fleet.All, pod => pod.DesiredState = FileFor(members));
 
     public void MakeOne()
     {
@@ -19,6 +18,8 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
         cluster.Log($"the supervisor begins: {change.Method.Name}");
         change();
     }
+
+    private static string FileFor(int members) => string.Create(CultureInfo.InvariantCulture, $"members = {members}");
 
     private void Update()
     {
@@ -41,7 +42,8 @@ internal sealed class StatefulSetChanges(SimulatedCluster cluster, Fleet fleet, 
         Array.ForEach(fleet.All, pod => pod.IsWanted = pod.Machine.Number <= replicas);
         Array.ForEach(fleet.All[replicas..], pod => pod.Terminate());
 
-        // The kubelet updates a mounted file only after a while.
+        // The kubelet updates the file of a running pod only after a while.
+        Array.ForEach(fleet.All, pod => pod.DesiredStateAtStart = FileFor(replicas));
         var arrivesAt = cluster.World.Now + random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(15));
         cluster.After(arrivesAt - cluster.World.Now, () => Desire(replicas));
         meanwhile();

@@ -28,6 +28,9 @@ internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine
     /// <summary>The file with the desired state. A terminating pod does not see its changes.</summary>
     public string DesiredState { get; set; } = "";
 
+    /// <summary>The file that a new process gets at once, although it has not reached the running pods yet; null for none.</summary>
+    public string? DesiredStateAtStart { get; set; }
+
     /// <summary>The text of the warning <c>desired_state</c>.</summary>
     public string Warning => machine.IsRunning && reconciler?.Finding is { } finding ? $"{finding.Text} {finding.Hint}" : "";
 
@@ -59,6 +62,11 @@ internal class SupervisedNode(SimulatedCluster cluster, SimulatedMachine machine
         if (machine.Process is not { Gateway: not null, Host.IsPaused: false } process)
         {
             return;
+        }
+
+        if (reconciled != process)
+        {
+            DesiredState = DesiredStateAtStart ?? DesiredState;
         }
 
         if (!IsTerminating)

@@ -68,6 +68,16 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.True(totals.Counts.Crashes > Seeds, "things go wrong in the runs");
     }
 
+    [Fact]
+    public void A_supervisor_restarts_replaces_and_scales_nodes_and_breaks_no_rule()
+    {
+        const int Seeds = 8;
+        var totals = Run([.. Enumerable.Range(1, Seeds)], new SeedKind(HasApplications: false, HasOperations: true));
+
+        Assert.True(totals.Counts.Replacements > Seeds, "nodes are replaced in the runs");
+        Assert.True(totals.Counts.Crashes > 0, "things go wrong in the runs");
+    }
+
     /// <summary>Any change of the product can change a seed's run. So a pinned seed must prove that it still tests its case.</summary>
     private static void RunPinned(int seed, Situation situation) => Assert.True(
         Run([seed]).Situations[situation] > 0, $"Seed {seed} no longer reaches {situation}. Pin another seed, or write a story.");

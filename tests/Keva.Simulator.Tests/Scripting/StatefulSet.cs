@@ -28,15 +28,17 @@ internal sealed class StatefulSet
 
     public Pod[] Wanted => Array.FindAll(Pods, pod => pod.IsWanted);
 
+    private int Voters => Cluster.Simulated.Plan.Settings.Membership.Voters;
+
     public ScriptedNode First => Pods[0].Node;
 
     /// <summary>The steps with which nodes have founded a successor.</summary>
     public RecoveryAction[] Foundations =>
         [.. Pods.SelectMany(pod => pod.Steps).Where(step => step is not (RecoveryAction.Join or RecoveryAction.SetAside))];
 
-    public static void Run(int replicas, Action<StatefulSet> script, bool hasDesiredState = true)
+    public static void Run(int replicas, Action<StatefulSet> script, bool hasDesiredState = true, int voters = 5)
     {
-        var settings = DefaultSettings.With(ChartSettings);
+        var settings = DefaultSettings.With([.. ChartSettings, $"membership.voters={voters}"]);
         settings = settings with { Membership = settings.Membership with { DesiredStateFile = hasDesiredState ? "desired.toml" : "" } };
         Story.RunPlan(SimulationPlan.OfScript(0, 6, settings), cluster =>
         {
@@ -61,7 +63,7 @@ internal sealed class StatefulSet
     /// <summary>Waits until exactly the wanted pods run, serve, and are members.</summary>
     public void WaitUntilWhole() => Cluster.WaitUntil("the wanted pods are the cluster", () => Pods.All(pod => pod.IsWanted
         ? pod is { IsTerminating: false, Node: { IsReady: true, View.Health: var health } }
-            && health.Members.Count == Wanted.Length && health.Serving == Math.Min(Wanted.Length, 5)
+            && health.Members.Count == Wanted.Length && health.Serving == Math.Min(Wanted.Length, Voters)
         : !pod.Node.IsRunning));
 
     public void WaitForWarning(string part) =>

@@ -64,6 +64,21 @@ public sealed class ScalingStories
     });
 
     [Fact]
+    public void A_surplus_pod_that_has_got_one_of_three_votes_is_removed() => StatefulSet.Run(
+        4,
+        set =>
+        {
+            set.Pods[0].Terminate();
+            set.WaitUntilWhole();
+            Assert.True(set.First.Process.Core.Configuration.IsVoter(set.Pods[3].Node.Machine.Node));
+            set.Desire(3);
+            set.Cluster.Wait(TimeSpan.FromSeconds(2));
+
+            ScaleWhileWriting(set, 3, secondsLate: 0);
+        },
+        voters: 3);
+
+    [Fact]
     public void A_desired_state_alone_removes_no_running_member() => StatefulSet.Run(5, set =>
     {
         set.Desire(3);

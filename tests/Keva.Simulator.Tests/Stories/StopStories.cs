@@ -24,6 +24,41 @@ public sealed class StopStories
         Assert.Equal(before, cluster.Leader.View.CommandVersion);
     });
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Supervisors_that_ask_at_once_restart_their_nodes_one_at_a_time(int replicas) => StatefulSet.Run(
+        replicas,
+        set =>
+        {
+            Array.ForEach(set.Wanted, pod => pod.Terminate());
+
+            set.Cluster.WaitUntil("all have restarted", () =>
+            {
+                var serving = set.Cluster.Running.Count(node => node.Process is { Views.WasReady: true, IsStopping: false });
+                Assert.InRange(serving, replicas - 1, replicas);
+                return !set.Pods.Any(pod => pod.IsTerminating);
+            });
+        },
+        hasDesiredState: false);
+
+    [Fact]
+    public void A_shutdown_releases_all_nodes_only_if_all_ask_for_it() => Story.Run(cluster =>
+    {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
+        Assert.True(Ask(cluster.Nodes[0], StopKind.Shutdown).Granted);
+        Assert.False(Ask(cluster.Nodes[1], StopKind.Termination).Granted);
+        Assert.False(Ask(cluster.Nodes[2], StopKind.Shutdown).Granted);
+        Assert.Contains("n1", WaitReasonOf(cluster.Nodes[2]), StringComparison.Ordinal);
+
+        Assert.True(Ask(cluster.Nodes[1], StopKind.Shutdown).Granted);
+        Assert.True(Ask(cluster.Nodes[2], StopKind.Shutdown).Granted);
+        Assert.Null(WaitReasonOf(cluster.Nodes[2]));
+
+        static string? WaitReasonOf(ScriptedNode node) =>
+            node.Call("the reason", services => Task.FromResult(services.Operations.Stops.WaitReason));
+    });
+
     [Fact]
     public void A_permit_survives_an_election_and_expires() => Story.Run(new ClusterShape(Nodes: 5), cluster =>
     {
@@ -71,6 +106,27 @@ public sealed class StopStories
     });
 
     [Fact]
+    public void Status_never_lets_a_restarted_node_stop_that_a_space_needs() => Story.Run(new ClusterShape(Nodes: 5), cluster =>
+    {
+        cluster.Leader.CreateSpace("s/");
+        cluster.Leader.WaitForWholeSpaces();
+        var replicas = cluster.ReplicasOf("s/");
+        var witness = cluster.AllBut(replicas)[0];
+        var restarted = replicas[1];
+        cluster.CrashAndDetect(replicas[..2]);
+        cluster.Wait(TimeSpan.FromSeconds(3));
+
+        restarted.Start();
+
+        for (var step = 0; step < 200; step++)
+        {
+            cluster.Wait(TimeSpan.FromMilliseconds(25));
+            Assert.DoesNotContain(
+                witness.View.EvaluateAll().MayStop, member => member.Name == restarted.Name && member.Standing == MemberStanding.Serves);
+        }
+    });
+
+    [Fact]
     public void Pods_that_are_deleted_together_stop_in_turn() => StatefulSet.Run(3, set =>
     {
         var began = set.Cluster.Now;
@@ -83,6 +139,19 @@ public sealed class StopStories
             return !set.Pods.Any(pod => pod.IsTerminating);
         });
         Assert.True(set.Cluster.Now - began < StopPermits.Lifetime / 2, "the first pod has not returned its permit");
+    });
+
+    [Fact]
+    public void A_request_that_its_pod_no_longer_repeats_is_no_sign_of_an_uninstall() => StatefulSet.Run(3, set =>
+    {
+        set.Cluster.WaitUntil("any node may stop", () => set.Wanted.All(pod => pod.Node.View.Health.Spare == 1));
+        set.Cluster.Wait(TimeSpan.FromSeconds(2));
+        Assert.True(Ask(set.First, StopKind.Termination).Granted);
+
+        for (var round = 0; round < 3; round++)
+        {
+            Assert.All(set.Wanted[1..], pod => Assert.False(Ask(pod.Node, StopKind.Termination).Granted));
+        }
     });
 
     [Fact]

@@ -51,6 +51,7 @@ public sealed class ReferenceTests
             .Append("cluster.name")
             .Append("membership.founders")
             .Append("membership.desired-state")
+            .Append("membership.leave-on-stop")
             .Append("security.first-tokens")
             .Append("store.quotas");
         Assert.Equal(properties.Order(StringComparer.Ordinal), Defaults().Keys.Order(StringComparer.Ordinal));
@@ -147,8 +148,8 @@ public sealed class ReferenceTests
             }
         }
 
-        // The 30 settings without a range: 8 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 6 paths, 6 lists.
-        Assert.Equal(Defaults().Count - 30, checkedRanges);
+        // The 31 settings without a range: 9 switches, 3 choices, 3 names, a key, a hash, 2 addresses, 6 paths, 6 lists.
+        Assert.Equal(Defaults().Count - 31, checkedRanges);
     }
 
     [Fact]

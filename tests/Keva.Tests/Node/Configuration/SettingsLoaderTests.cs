@@ -42,6 +42,18 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
+    public void Leaving_on_stop_needs_a_way_back_and_no_desired_state()
+    {
+        var alone = new StartOptions { Set = ["membership.leave-on-stop=on"] };
+        var joining = alone with { Join = ["127.0.0.1:3710"], NodeIdentity = "db1" };
+        string[] desired = ["membership.founders=db1,db2,db3", "membership.desired-state=desired.toml"];
+
+        Assert.True(Good(joining).Membership.LeaveOnStop);
+        Assert.Contains("needs --join", Problem(alone), StringComparison.Ordinal);
+        Assert.Contains("desired-state", Problem(joining with { Set = [.. alone.Set, .. desired] }), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_defaults_give_a_single_node_cluster()
     {
         var settings = Good(new StartOptions());

@@ -48,7 +48,7 @@ public sealed class ActorSystemConfigurationTests : IDisposable
 
         Assert.Equal("DEBUG", config.GetString("akka.loglevel"));
         Assert.Equal(7, config.GetInt("akka.actor.default-dispatcher.throughput"));
-        Assert.Equal(TimeSpan.FromSeconds(3), config.GetTimeSpan("akka.coordinated-shutdown.phases.before-service-unbind.timeout"));
+        Assert.Equal(TimeSpan.FromSeconds(9), config.GetTimeSpan("akka.coordinated-shutdown.phases.before-service-unbind.timeout"));
     }
 
     // While it stops, Akka sends unwritten lines to this logger, whatever their level.

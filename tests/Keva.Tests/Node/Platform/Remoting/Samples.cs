@@ -70,6 +70,9 @@ internal static class Samples
             Fullest = new MemberCapacity(Host2.Id, new NodeCapacity(1000, 1024)),
         }),
         ("ConditionReport of a wrong clock", new ConditionReport(new Term(7), JournalCondition.TakesWrites, []) { IsClockOff = true }),
+        ("ConditionReport of a stopping node", new ConditionReport(new Term(7), JournalCondition.TakesWrites, []) { IsStopping = true }),
+        ("ForwardChange of a stopping node",
+            new ForwardChange(new Term(7), 5, ConfigurationChange.ToRemove(Host2.Id) with { MinVoters = 3 })),
         ("ConditionReport about eviction", new ConditionReport(new Term(7), JournalCondition.TakesWrites, [])
         {
             EvictionFloor = 500,

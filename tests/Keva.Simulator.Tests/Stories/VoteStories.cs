@@ -1,0 +1,150 @@
+using Keva.Node.Gateway;
+using Keva.Node.Group.Membership;
+using Keva.Node.Health;
+using Keva.Simulator.Tests.Scripting;
+
+namespace Keva.Simulator.Tests.Stories;
+
+/// <summary>Votes go to the nodes that run.</summary>
+public sealed class VoteStories
+{
+    private static readonly ClusterShape WithOneLearner = new(Joiners: 1) { Settings = ["membership.voters=3"] };
+
+    [Theory]
+    [InlineData("cluster.command-version=latest", false)]
+    [InlineData(Story.NotUpgraded, false)]
+    [InlineData(Story.NotUpgraded, true)]
+    public void Two_rollouts_under_new_names_need_no_operator(string version, bool kills) => Story.Run(
+        new(Joiners: 6) { Settings = [version] },
+        cluster =>
+        {
+            var before = cluster.Leader.View.CommandVersion;
+            var clients = cluster.StartClients();
+            foreach (var (old, successor) in cluster.Nodes.Concat(cluster.Joiners).Zip(cluster.Joiners))
+            {
+                successor.Join(old);
+                successor.WaitUntilReady();
+                Action end = kills ? old.Crash : old.Stop;
+                end();
+            }
+
+            cluster.WaitUntil("three nodes vote", () => cluster.Running.All(node => node.View.Health is { Voters: 3, Spare: 1 }));
+            Assert.Equal(9, cluster.Leader.View.Members.Count);
+            Assert.Equal(before, cluster.Leader.View.CommandVersion);
+            cluster.CrashAndDetect(cluster.Leader);
+            clients.AssertConsistent();
+        });
+
+    [Fact]
+    public void A_stopping_voter_waits_for_a_node_that_is_still_joining() => Story.Run(WithOneLearner, cluster =>
+    {
+        var old = cluster.Follower;
+        var successor = cluster.Joiners[0];
+        successor.Join(old);
+        cluster.WaitUntil("the old node knows the new one", () => old.StatusOf(successor) == MemberStatus.Up);
+
+        old.Stop();
+
+        var voters = cluster.Simulated.Rules.Raft.Configurations.Committed!.Voters;
+        Assert.Contains(successor.Machine.Node, voters);
+        Assert.DoesNotContain(old.Machine.Node, voters);
+    });
+
+    [Fact]
+    public void A_learner_that_stops_together_with_the_voters_is_not_left_with_a_vote() => Story.Run(
+        WithOneLearner with { Joiners = 4 },
+        cluster =>
+        {
+            ScriptedNode[] old = [.. cluster.Nodes, JoinLearner(cluster)];
+            Array.ForEach(cluster.Joiners[1..], node => node.Join(old[0]));
+            cluster.WaitUntilReady();
+
+            cluster.Do(() => Array.ForEach(old, node => cluster.Simulated.Stop(node.Machine)));
+
+            cluster.WaitUntil("the old nodes have ended", () => !old.Any(node => node.IsRunning));
+            var voters = cluster.Simulated.Rules.Raft.Configurations.Committed!.Voters;
+            Assert.Equal(cluster.Joiners[1..].Select(node => node.Machine.Node).Order(), voters);
+        });
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Restarts_without_learners_change_no_vote_and_wait_for_nothing(int nodes) => Story.Run(new(nodes), cluster =>
+    {
+        cluster.Simulated.ChangeBegun = change => Assert.False(change.After.IsJoint);
+        foreach (var node in cluster.Nodes)
+        {
+            var began = cluster.Now;
+            node.Stop();
+            Assert.True(cluster.Now - began < OrderlyStop.MaxWaitForSuccessor / 2);
+            cluster.Wait(2 * VoteSuccession.MaxAbsence);
+            node.Start();
+            node.WaitUntilReady();
+        }
+    });
+
+    [Fact]
+    public void Status_explains_a_lost_vote_and_says_how_to_remove_the_member() => Story.Run(WithOneLearner, cluster =>
+    {
+        var learner = JoinLearner(cluster);
+        var old = cluster.Follower;
+
+        old.Crash();
+
+        cluster.WaitUntil("the vote has moved", () => learner.View.Health.Spare == 1 && learner.View.Health.Serving == 3
+            && learner.View.FindMember(old.Machine.Node)!.Role == MemberRole.Learner);
+        Assert.Contains($"its vote went to {learner.Name}", learner.View.FindMember(old.Machine.Node)!.LostVote, StringComparison.Ordinal);
+        var advice = new HealthAdvice(learner.View.EvaluateAll());
+        Assert.EndsWith($"keva cluster down {old.Name}", advice.Steps.Last(), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void A_demoted_voter_stays_a_member_if_the_leader_crashes_in_mid_swap() => Story.Run(
+        new(Nodes: 5, Joiners: 1),
+        cluster =>
+        {
+            JoinLearner(cluster);
+            var leader = cluster.Leader;
+            var old = cluster.Follower;
+            old.Crash();
+
+            CrashInMidChange(cluster, leader);
+
+            cluster.WaitUntil("the swap has ended", () => cluster.Running.All(node => !node.Process.Core.Configuration.IsJoint));
+            Assert.Contains(old.Machine.Node, cluster.Leader.Process.Core.Configuration.Learners);
+        });
+
+    [Fact]
+    public void A_removal_ends_if_the_leader_crashes_in_mid_change() => Story.Run(new(Nodes: 5), cluster =>
+    {
+        var leader = cluster.Leader;
+        var asked = cluster.Follower;
+        var removed = cluster.AllBut(leader, asked)[0];
+        List<KevaFailure?> answers = [];
+        cluster.Do(() => asked.Process.Remove(new(removed.Name, OnlyIfFailed: false, Force: true), ended => answers.Add(ended.Failure)));
+
+        CrashInMidChange(cluster, leader);
+
+        cluster.WaitUntil("the removal is answered", () => answers.Count > 0);
+        Assert.Null(answers[0]);
+        Assert.Null(asked.Process.Core.Configuration.Find(removed.Machine.Node));
+    });
+
+    private static ScriptedNode JoinLearner(ScriptedCluster cluster)
+    {
+        var learner = cluster.Joiners[0];
+        learner.Join(cluster.Nodes[0]);
+        learner.WaitUntilReady();
+        return learner;
+    }
+
+    /// <summary>Crashes the leader when all running nodes have the joint configuration, and nobody has the final one.</summary>
+    private static void CrashInMidChange(ScriptedCluster cluster, ScriptedNode leader)
+    {
+        cluster.WaitUntil("the change begins", () => leader.Process.Core.Configuration.IsJoint);
+        cluster.Cut(from: cluster.AllBut(leader), to: [leader]);
+        cluster.WaitUntil("all nodes know the change", () => cluster.Running.All(node => node.Process.Core.Configuration.IsJoint));
+        leader.Crash();
+        cluster.Heal();
+    }
+}

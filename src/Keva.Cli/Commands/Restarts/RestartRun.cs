@@ -38,7 +38,7 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
         // The node's relative paths start at this directory.
         Environment.CurrentDirectory = service.WorkingDirectory;
         var program = release?.Program ?? service.Program;
-        await RequireSettingsAsync(program, service, cancellation);
+        await StartCheck.RunAsync(service, program, cancellation);
         if (isForced)
         {
             await RestartAsync(service, release, cancellation);
@@ -101,16 +101,6 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
             throw new InputException(
                 $"{service.UnitPath} was edited ({string.Join(", ", edits)}), and an upgrade replaces that file. Move your changes to the "
                 + "drop-in /etc/systemd/system/keva.service.d/override.conf, and undo them in the unit. Nothing was changed");
-        }
-    }
-
-    // Not 'config check': that command looks at the backup directory, which may hang.
-    private static async Task RequireSettingsAsync(string program, ServiceDescription service, CancellationToken cancellation)
-    {
-        var shown = await ChildProgram.RunAsync(program, ["config", "show", .. service.Options], cancellation, service.Variables);
-        if (!shown.Succeeded)
-        {
-            throw new InputException($"the node would not start again: {shown.Complaint}. Nothing was changed");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Keva.Cli.Commands.Shell;
 
 namespace Keva.Cli.Commands.Restarts;
@@ -12,7 +13,25 @@ internal sealed record ServiceDescription(
     string UnitPath, string Program, string[] Options, IReadOnlyDictionary<string, string> Variables, string WorkingDirectory)
 {
     /// <summary>The properties that <see cref="Parse"/> reads.</summary>
-    public const string Properties = "FragmentPath,ExecStart,Environment,EnvironmentFiles,WorkingDirectory";
+    public const string Properties = "FragmentPath,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,StateDirectory,"
+        + "User,Group,SupplementaryGroups,DynamicUser,ProtectHome,PrivateTmp,BindPaths,BindReadOnlyPaths";
+
+    /// <summary>Null for root, and for a user that exists only while the node runs.</summary>
+    public string? User { get; init; }
+
+    /// <summary>Null for the user's own group.</summary>
+    public string? Group { get; init; }
+
+    public string[] SupplementaryGroups { get; init; } = [];
+
+    /// <summary>The node's variables for the .NET runtime. Only a process of <see cref="User"/> may get them.</summary>
+    public IReadOnlyDictionary<string, string> RuntimeVariables { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>Before each start, systemd gives these directories to the user.</summary>
+    public string[] StateDirectories { get; init; } = [];
+
+    /// <summary>The directories that look empty to the node, each with the directive that hides it.</summary>
+    public (string Directory, string Directive)[] Hidden { get; init; } = [];
 
     /// <param name="shown">The output of <c>systemctl show</c>.</param>
     /// <param name="readFile">Returns a file's text; null if there is no such file.</param>
@@ -29,12 +48,49 @@ internal sealed record ServiceDescription(
         }
 
         var arguments = command.Split(' ').Skip(1).SelectMany(word => Expand(word, variables)).ToArray();
+        var isDynamic = properties["DynamicUser"].Contains("yes", StringComparer.Ordinal);
+
+        // Root must not unpack libraries into the node's cache directory: the node could neither read nor replace them.
+        var isForRuntime = variables.ToLookup(pair => pair.Key.StartsWith("DOTNET_", StringComparison.Ordinal));
         return new ServiceDescription(
             properties["FragmentPath"].First(),
             path["{ path=".Length..],
             arguments is ["start", .. var options] ? options : arguments,
-            variables,
-            properties["WorkingDirectory"].FirstOrDefault() is ['/', ..] directory ? directory : "/");
+            isForRuntime[false].ToDictionary(StringComparer.Ordinal),
+            properties["WorkingDirectory"].FirstOrDefault() is ['/', ..] directory ? directory : "/")
+        {
+            User = isDynamic ? null : WordsOf(properties, "User").FirstOrDefault(),
+            Group = WordsOf(properties, "Group").FirstOrDefault(),
+            SupplementaryGroups = WordsOf(properties, "SupplementaryGroups"),
+            RuntimeVariables = isForRuntime[true].ToDictionary(StringComparer.Ordinal),
+            StateDirectories = [.. WordsOf(properties, "StateDirectory").Select(name => $"/var/lib/{name}")],
+            Hidden = [.. HiddenBy(properties)],
+        };
+    }
+
+    private static string[] WordsOf(ILookup<string, string> properties, string name) =>
+        [.. properties[name].SelectMany(list => list.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+
+    private static IEnumerable<(string Directory, string Directive)> HiddenBy(ILookup<string, string> properties)
+    {
+        // A bind mount can make a part of a hidden directory visible again.
+        if (WordsOf(properties, "BindPaths").Length > 0 || WordsOf(properties, "BindReadOnlyPaths").Length > 0)
+        {
+            yield break;
+        }
+
+        if (WordsOf(properties, "ProtectHome") is ["yes" or "tmpfs"])
+        {
+            yield return ("/home", "ProtectHome");
+            yield return ("/root", "ProtectHome");
+            yield return ("/run/user", "ProtectHome");
+        }
+
+        if (WordsOf(properties, "PrivateTmp") is ["yes"])
+        {
+            yield return ("/tmp", "PrivateTmp");
+            yield return ("/var/tmp", "PrivateTmp");
+        }
     }
 
     // Files override Environment=, and later files override earlier ones (systemd.exec(5)).
@@ -46,9 +102,8 @@ internal sealed record ServiceDescription(
             .Where(line => line is not ['#' or ';', ..]);
         var ofFiles = Assignments(lines).Select(pair => (Name: pair.Name.TrimEnd(), Value: Unquote(pair.Value.TrimStart())));
 
-        // Root must not unpack libraries into the node's cache directory: the node could neither read nor replace them.
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value) in ofUnit.Concat(ofFiles).Where(pair => !pair.Name.StartsWith("DOTNET_", StringComparison.Ordinal)))
+        foreach (var (name, value) in ofUnit.Concat(ofFiles))
         {
             variables[name] = value;
         }

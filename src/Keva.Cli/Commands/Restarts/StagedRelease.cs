@@ -9,6 +9,8 @@ namespace Keva.Cli.Commands.Restarts;
 internal sealed class StagedRelease : IDisposable
 {
     private const string TemplateName = "keva.service";
+    private const UnixFileMode OpenToAll =
+        UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
     private readonly string target;
     private readonly string staging;
@@ -118,6 +120,12 @@ internal sealed class StagedRelease : IDisposable
         {
             using var handle = File.OpenHandle(file);
             FileSync.FlushIfSupported(handle, file);
+        }
+
+        // The service's user checks the settings with this program.
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(staging, File.GetUnixFileMode(staging) | OpenToAll);
         }
 
         var trial = await ChildProgram.RunAsync(Program, ["--version"], cancellation);

@@ -84,26 +84,27 @@ internal sealed class ClusterObserver(NodeAddress address) : IDisposable
     }
 
     /// <summary>Returns the obstacle; null if the node has the permit to stop, or runs a release without permits.</summary>
-    /// <param name="patience">How long to wait while no other member restarts.</param>
-    public async Task<string?> TakePermitAsync(TimeSpan patience, CancellationToken cancellation)
+    public async Task<string?> TakePermitAsync(PermitWait wait, CancellationToken cancellation)
     {
         var waited = Stopwatch.StartNew();
         for (string? holder = null; ; await Task.Delay(Interval, cancellation))
         {
             var permit = await AskForPermitAsync([.. "{}"u8], cancellation);
-            if (permit.Granted || (permit.Holder is null && waited.Elapsed >= patience))
+            if (permit.Granted)
             {
-                return permit.Granted ? null : permit.Reason;
+                return null;
             }
 
-            if (permit.Holder is not null)
+            var isOver = wait.IsOver(permit, waited.Elapsed);
+            if (isOver)
             {
-                waited.Restart();
-                if (permit.Holder != holder)
-                {
-                    holder = permit.Holder;
-                    Terminal.Line($"Waiting: {permit.Reason}");
-                }
+                return permit.Holder is null ? permit.Reason : $"{permit.Holder} still has the stop permit, and --wait has passed";
+            }
+
+            if (permit.Holder is not null && permit.Holder != holder)
+            {
+                holder = permit.Holder;
+                Terminal.Line($"Waiting: {permit.Reason}");
             }
         }
     }

@@ -29,7 +29,7 @@ internal static class RestartCommand
         var wait = new Option<string>("--wait")
         {
             HelpName = "time",
-            Description = "how long the node may take to serve again",
+            Description = "how long this node, or another node that restarts first, may take to serve again",
             DefaultValueFactory = _ => "10m",
         };
         var command = new Command("restart", Description) { archive, force, wait };

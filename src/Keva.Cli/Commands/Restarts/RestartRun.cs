@@ -10,7 +10,7 @@ namespace Keva.Cli.Commands.Restarts;
 
 /// <summary>The steps of <c>keva restart</c>. Every check comes before the first change.</summary>
 /// <param name="isForced">Whether to leave out all questions to the cluster.</param>
-/// <param name="patience">How long the restarted node may take to serve again.</param>
+/// <param name="patience">How long this node, or another node that restarts first, may take to serve again.</param>
 internal sealed class RestartRun(bool isForced, TimeSpan patience)
 {
     private const string ProgramDirectory = "/opt/keva";
@@ -125,10 +125,10 @@ internal sealed class RestartRun(bool isForced, TimeSpan patience)
             : loaded.Settings!;
     }
 
-    private static async Task<ClusterStatusReport> RequireSafeStopAsync(
+    private async Task<ClusterStatusReport> RequireSafeStopAsync(
         ClusterObserver cluster, string node, StagedRelease? release, CancellationToken cancellation)
     {
-        var refusal = await cluster.TakePermitAsync(StopPatience, cancellation);
+        var refusal = await cluster.TakePermitAsync(new PermitWait(StopPatience, patience), cancellation);
         try
         {
             // The status asks all members, so it knows more than the node, such as the others' certificates.

@@ -18,7 +18,7 @@ internal sealed class RecordedTrace : IDisposable
             ShouldListenTo = source => source.Name == KevaClient.TelemetryName,
             Sample = (ref ActivityCreationOptions<ActivityContext> options) =>
                 options.Parent.TraceId == root.TraceId ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None,
-            ActivityStopped = spans.Enqueue,
+            ActivityStopped = Record,
         };
         root.Start();
         ActivitySource.AddActivityListener(listener);
@@ -36,5 +36,14 @@ internal sealed class RecordedTrace : IDisposable
     {
         listener.Dispose();
         root.Dispose();
+    }
+
+    // A listener also gets the spans that the listeners of parallel tests have sampled.
+    private void Record(Activity span)
+    {
+        if (span.TraceId == root.TraceId)
+        {
+            spans.Enqueue(span);
+        }
     }
 }

@@ -98,6 +98,14 @@ internal sealed class NodeConnection : IDisposable
         await cluster.Members!.DiscoverAsync(cluster.Ring.Current);
     }
 
+    /// <summary>Like <see cref="CheckAsync"/>, for a command that may outlive all present nodes. Call this at most once.</summary>
+    /// <exception cref="KevaException">None of the given nodes answers.</exception>
+    public async Task FollowMembersAsync(CancellationToken cancellation)
+    {
+        await CheckAsync(cancellation);
+        cluster.FollowMembers();
+    }
+
     public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> answer, CancellationToken cancellation) =>
         AskAsync(HttpMethod.Get, path, answer, cancellation);
 

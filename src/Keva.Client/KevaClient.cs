@@ -466,6 +466,7 @@ public sealed class KevaClient : IKevaClient, IAsyncDisposable, IDisposable
         var logger = (options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<KevaClient>();
         connections = new NodeConnections(settings, logger, runtime);
         var nodes = new KnownNodes(settings.Nodes, connections, options.DiscoverMembers, resolves: true) { Log = new FailoverLog(logger) };
+        nodes.FollowMembers();
         var leaders = nodes.Members is { } members ? new LeaderDiscovery(nodes.Ring, members, connections, runtime.Clock) : null;
         return new Requester(nodes, connections, settings.Timeout, leaders)
         {

@@ -34,7 +34,7 @@ public sealed class KevaClientOptions
 
     /// <summary>
     /// Whether the client may also use the addresses that the members advertise, if <see cref="Addresses"/> fail and to reach leaders. The
-    /// default is true. Turn it off if all requests must pass a proxy.
+    /// default is true: the client then keeps asking for the members, also while it is idle. Turn it off if all requests must pass a proxy.
     /// </summary>
     public bool DiscoverMembers { get; set; } = true;
 

@@ -11,13 +11,16 @@ internal sealed class ManualTime : TimeProvider
     public int TimersSet { get; private set; }
 
     /// <summary>Whether any timer is waiting to fire.</summary>
-    public bool IsWaitedFor
+    public bool IsWaitedFor => Waiting > 0;
+
+    /// <summary>How many timers are waiting to fire.</summary>
+    public int Waiting
     {
         get
         {
             lock (gate)
             {
-                return timers.Any(timer => timer.Due is not null);
+                return timers.Count(timer => timer.Due is not null);
             }
         }
     }

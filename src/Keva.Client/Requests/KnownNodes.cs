@@ -15,6 +15,7 @@ internal sealed class KnownNodes
 
     private readonly NodeConnections connections;
     private readonly NameLookup[] names;
+    private MemberPoll? poll;
     private volatile bool isAway;
     private bool isReturning;
 
@@ -48,6 +49,17 @@ internal sealed class KnownNodes
     public NodeFailure? LatestRefusal { get; private set; }
 
     private TimeProvider Clock => connections.Runtime.Clock;
+
+    /// <summary>Keeps the members up to date from now on, if the client may use them. Call this at most once.</summary>
+    public void FollowMembers()
+    {
+        if (Members is not null)
+        {
+            // The poll lives only as long as this field refers to it.
+            poll = new MemberPoll(this, Members, Clock);
+            poll.Start(connections.Ended);
+        }
+    }
 
     /// <summary>Starts the lookups that are due. The task waits only for the first lookup of the current name.</summary>
     public Task RefreshNamesAsync(bool hasFailed, bool isBlocking)

@@ -7,6 +7,7 @@ namespace Keva.Client.Requests;
 /// <summary>
 /// Finds the other members of the cluster, and checks which of them the client can reach. It asks for the members after the client's first
 /// request, and whenever another node may be answering. If the search gets no answer, the next answered request starts another search.
+/// <see cref="MemberPoll"/> repeats the search at intervals.
 /// </summary>
 internal sealed class MemberDiscovery(NodeRing ring, NodeConnections connections)
 {
@@ -51,20 +52,17 @@ internal sealed class MemberDiscovery(NodeRing ring, NodeConnections connections
     }
 
     /// <summary>Checks the members that calls skip. That happens in the background, so an unreachable member costs no call time.</summary>
-    public void CheckSkippedMembers()
-    {
-        foreach (var node in ring.All.Where(node => node is { IsGiven: false, Reachability: not Reachability.Answers }))
-        {
-            _ = checks.GetOrAdd(node, member => new(Clock, () => CheckAsync(member))).RunAsync(MinInterval);
-        }
-    }
+    public void CheckSkippedMembers() => StartChecks(ring.Skipped);
+
+    /// <summary>Checks only the skipped members that run, so that they are usable before the client needs them.</summary>
+    public void CheckRunningMembers() => StartChecks(ring.Skipped.Where(node => node.IsAmong(ring.Running)));
 
     /// <summary>Returns null unless a node of the right cluster describes itself at this address.</summary>
     public Task<ClusterModel?> CheckAsync(NodeEndpoint node) =>
         connections.TryAskAsync(node, NodeRequest.Cluster, Timeout, static answer => answer.AsCluster());
 
     /// <summary>Asks this node for the members of the cluster. If the node does not answer, nothing changes.</summary>
-    public async Task DiscoverAsync(NodeEndpoint node)
+    public async Task<SearchResult> DiscoverAsync(NodeEndpoint node)
     {
         // The search is no part of the call that has started it.
         Activity.Current = null;
@@ -80,17 +78,41 @@ internal sealed class MemberDiscovery(NodeRing ring, NodeConnections connections
 
         // A node without members is still loading its data.
         var id = ring.Cluster.Id;
+        var result = ResultOf(hasAnswered, cluster);
         if (!hasAnswered || cluster is { Members: [] } || (id != before && id != cluster?.ClusterId))
         {
-            return;
+            return result;
         }
 
         if (cluster is { Members: { } members, ClusterId: not null })
         {
-            ring.SetMembers(members.Select(member => UrlOf(member.HttpAddress, member.Tls, ring.WasGivenHttps)).OfType<Uri>());
+            ring.SetMembers([.. members.Select(Read).OfType<AdvertisedMember>()], isUpToDate: result == SearchResult.Listed);
         }
 
         latest = new Search(node, breaks, id, Clock.GetTimestamp());
+        return result;
+    }
+
+    private static SearchResult ResultOf(bool hasAnswered, ClusterModel? cluster)
+    {
+        if (!hasAnswered || cluster is { Ready: false })
+        {
+            return SearchResult.NotReady;
+        }
+
+        return cluster is null ? SearchResult.Refused : SearchResult.Listed;
+    }
+
+    private AdvertisedMember? Read(ClusterMemberModel member) => UrlOf(member.HttpAddress, member.Tls, ring.WasGivenHttps) is { } url
+        ? new AdvertisedMember(url, IsRunning: member.Status is not ("failed" or "left"), member.IsVoter)
+        : null;
+
+    private void StartChecks(IEnumerable<NodeEndpoint> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            _ = checks.GetOrAdd(node, member => new(Clock, () => CheckAsync(member))).RunAsync(MinInterval);
+        }
     }
 
     private void Start(NodeEndpoint node)
@@ -114,4 +136,16 @@ internal sealed class MemberDiscovery(NodeRing ring, NodeConnections connections
     }
 
     private sealed record Search(NodeEndpoint Node, int Breaks, string? ClusterId, long Ended);
+}
+
+/// <summary>How a node has answered the question for the members.</summary>
+internal enum SearchResult
+{
+    Listed,
+
+    /// <summary>The node is silent, or may not know the present members.</summary>
+    NotReady,
+
+    /// <summary>The client's token may not list the members.</summary>
+    Refused,
 }

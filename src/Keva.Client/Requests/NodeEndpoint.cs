@@ -55,6 +55,8 @@ internal sealed class NodeEndpoint
     public static Uri TargetOf(Uri url, IPAddress address) =>
         new($"{url.Scheme}://{new IPEndPoint(address, url.Port)}{url.AbsolutePath.TrimEnd('/')}");
 
+    public bool IsAmong(IReadOnlyList<Uri> urls) => urls.Contains(Url) || urls.Contains(Target);
+
     public void OnBreak() => Interlocked.Increment(ref breaks);
 
     /// <summary>Limits the load that <see cref="AttemptMonitor"/> adds. After true, the caller must call <see cref="EndCopy"/>.</summary>

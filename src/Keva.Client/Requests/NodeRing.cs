@@ -10,9 +10,14 @@ internal sealed class NodeRing
 {
     private const int MaxMembers = 256;
 
+    // Replaced nodes stay members, so most failed members never return. But a node that is cut off calls the whole majority failed.
+    private const int MaxFailedMembers = 4;
+
     private readonly Lock gate = new();
     private volatile NodeEndpoint[] all;
     private volatile NodeEndpoint current;
+    private volatile Uri[] running = [];
+    private Uri[] failed = [];
     private Uri[] members = [];
 
     public NodeRing(IReadOnlyList<Uri> given, ExpectedCluster cluster)
@@ -35,6 +40,19 @@ internal sealed class NodeRing
 
     public bool HasUntriedMembers => Array.Exists(all, node => node is { IsGiven: false, Reachability: Reachability.Untried });
 
+    /// <summary>The addresses of the members that run, as far as the client knows. Another array means that they have changed.</summary>
+    public IReadOnlyList<Uri> Running => running;
+
+    /// <summary>The addresses that calls skip until they have answered a check.</summary>
+    public IEnumerable<NodeEndpoint> Skipped
+    {
+        get
+        {
+            var skipsSilent = Array.Exists(all, IsAnsweringMember);
+            return all.Where(node => !IsUsable(node, withUntried: false) || (skipsSilent && node.Reachability == Reachability.Silent));
+        }
+    }
+
     public int CountUsable(bool withUntried) => all.Count(node => IsUsable(node, withUntried));
 
     /// <summary>The next address, whether or not it is usable.</summary>
@@ -42,14 +60,25 @@ internal sealed class NodeRing
 
     /// <summary>Switches from a failed address to the next usable one, unless another request has already done that.</summary>
     /// <param name="withUntried">Whether the caller cannot wait for the checks of members.</param>
-    public void FailOver(NodeEndpoint failed, bool withUntried)
+    public void FailOver(NodeEndpoint from, bool withUntried)
     {
         lock (gate)
         {
-            if (current == failed)
+            if (current != from)
             {
-                current = all.Skip(Array.IndexOf(all, failed) + 1).FirstOrDefault(node => IsUsable(node, withUntried)) ?? all[0];
+                return;
             }
+
+            var place = Array.IndexOf(all, from);
+            var next = all[(place + 1)..].Concat(all[..place]).Where(node => IsUsable(node, withUntried));
+
+            // The given nodes may have been replaced long ago. An address without a machine would cost each failover a timeout.
+            if (!withUntried && next.Any(IsAnsweringMember))
+            {
+                next = next.Where(node => node.Reachability != Reachability.Silent);
+            }
+
+            current = next.FirstOrDefault() ?? all[0];
         }
     }
 
@@ -62,17 +91,34 @@ internal sealed class NodeRing
         }
     }
 
-    public void SetMembers(IEnumerable<Uri> advertised)
+    /// <summary>Keeps the members that run, and a few of the failed members.</summary>
+    /// <param name="isUpToDate">False if the list is from a node that is not ready. Such a list only adds members.</param>
+    public void SetMembers(IReadOnlyList<AdvertisedMember> advertised, bool isUpToDate)
     {
         lock (gate)
         {
-            members = [.. advertised.Take(MaxMembers)];
+            var listed = advertised.Where(member => member.IsRunning).Select(member => member.Url);
+            Uri[] nowRunning = [.. listed.Union(isUpToDate ? [] : running).Take(MaxMembers)];
+            Uri[] stopped = [.. running.Except(nowRunning)];
+            failed = ChooseFailed(advertised.Where(member => !nowRunning.Contains(member.Url)));
+            members = [.. nowRunning.Union(advertised.Select(member => member.Url)).Take(MaxMembers)];
+            if (!nowRunning.ToHashSet().SetEquals(running))
+            {
+                running = nowRunning;
+            }
+
             var given = Array.FindAll(all, node => node.IsGiven);
-            var others = members.Except(Given).Except(given.Select(node => node.Target))
+            var others = nowRunning.Concat(failed).Except(Given).Except(given.Select(node => node.Target))
                 .Select(url => Array.Find(all, node => node.Url == url) ?? new NodeEndpoint(url, Cluster, isGiven: false));
 
             // The current node may no longer be a member, but it serves until it fails.
             Replace([.. given.Concat(others).Union([current])]);
+
+            // If the list is wrong, the member's next check corrects it.
+            foreach (var node in all.Where(node => node.IsAmong(stopped)))
+            {
+                node.Reachability = Reachability.Silent;
+            }
         }
     }
 
@@ -97,13 +143,28 @@ internal sealed class NodeRing
     private static bool IsUsable(NodeEndpoint node, bool withUntried) =>
         node.IsGiven || node.Reachability == Reachability.Answers || (withUntried && node.Reachability == Reachability.Untried);
 
+    private static bool IsAnsweringMember(NodeEndpoint node) => node is { IsGiven: false, Reachability: Reachability.Answers };
+
+    /// <summary>Prefers voters, and then the members that have run most recently.</summary>
+    private Uri[] ChooseFailed(IEnumerable<AdvertisedMember> candidates)
+    {
+        Uri[] oldestFirst = [.. running.Concat(failed).Reverse()];
+        var best = candidates.OrderByDescending(member => member.IsVoter)
+            .ThenByDescending(member => Array.IndexOf(oldestFirst, member.Url));
+        return [.. best.Select(member => member.Url).Distinct().Take(MaxFailedMembers)];
+    }
+
     private void Replace(NodeEndpoint[] nodes)
     {
         foreach (var node in nodes)
         {
-            node.MayBeBalancer = node.IsGiven && members.Length != 1 && !members.Contains(node.Url) && !members.Contains(node.Target);
+            node.MayBeBalancer = node.IsGiven && members.Length != 1 && !node.IsAmong(members);
         }
 
         all = nodes;
     }
 }
+
+/// <summary>A member of the cluster, as a node lists it.</summary>
+/// <param name="IsRunning">Also true for a member that is joining or stopping.</param>
+internal sealed record AdvertisedMember(Uri Url, bool IsRunning, bool IsVoter);

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Keva.Simulator.Actors;
 using Keva.Simulator.Applications.Features;
 using Keva.Simulator.Applications.Wire;
@@ -37,7 +38,8 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
         var chance = new SeededRandom((int)SplitMix64.Mix((ulong)job.Seed));
         var drawn = ApplicationPlan.Draw(chance);
         var script = job.Script?.Load<Action<ApplicationWorld>>();
-        var nodes = script is null ? drawn.DrawCluster(chance) : SimulationPlan.OfScript(founders: 3, joiners: 0, DefaultSettings.Value);
+        var joiners = script?.Method.GetCustomAttribute<JoinersAttribute>()?.Count ?? 0;
+        var nodes = script is null ? drawn.DrawCluster(chance) : SimulationPlan.OfScript(founders: 3, joiners, DefaultSettings.Value);
         var cluster = new SimulatedCluster(job.Seed, trace, nodes) { World = { Pool = pool }, Trace = { KeepsSteps = false } };
         script ??= started => new ApplicationRun(started, drawn).Run();
         return SeedRun.Run(cluster, _ => script(new ApplicationWorld(cluster))) with { HasApplications = true };

@@ -1,6 +1,5 @@
 using Keva.Simulator.Actors;
 using Keva.Simulator.Applications.Wire;
-using Keva.Simulator.Faults;
 using Keva.Simulator.Losses;
 using Keva.Simulator.Plans;
 using Keva.Simulator.World;
@@ -79,8 +78,16 @@ internal sealed class ApplicationWorld
     private void Found(SimulatedCluster cluster)
     {
         cluster.ServesHttp = true;
-        var nodes = new SingleNodeFaults(cluster, Terminal, Random);
-        nodes.StartAll();
-        Terminal.Await("all nodes are ready", nodes.AreAllReady);
+        cluster.Network.MakeReliable();
+        foreach (var machine in cluster.Machines)
+        {
+            machine.RepairDisk();
+            if (!machine.MustJoin)
+            {
+                Dispatcher.Execute(() => cluster.Start(machine));
+            }
+        }
+
+        Terminal.Await("all founders are ready", () => cluster.Machines.All(one => one.MustJoin || one.Process is { IsReady: true }));
     }
 }

@@ -27,7 +27,9 @@ public sealed class AddressChoiceTests : IDisposable
             Assert.Equal("member", await WriteAsync(keva));
         }
 
+        // This handler reports no broken connection, so the latest proof of an old node lasts for its whole second.
         network.Clusters["member"] = "theirs";
+        network.Time.Advance(TimeSpan.FromSeconds(areOld ? 1 : 0));
         network.Served.Clear();
 
         Assert.Equal(KevaException.NoAnswer, (await Assert.ThrowsAsync<KevaException>(() => WriteAsync(keva))).Code);
@@ -124,7 +126,7 @@ public sealed class AddressChoiceTests : IDisposable
     });
 
     [Fact]
-    public Task After_a_long_outage_no_timer_is_left() => Task.Run(async () =>
+    public Task After_a_long_outage_only_the_poll_of_the_members_has_a_timer() => Task.Run(async () =>
     {
         await using var keva = await FailOverAsync();
         network.Clusters["member"] = null;
@@ -136,7 +138,7 @@ public sealed class AddressChoiceTests : IDisposable
         network.Clusters["given"] = "ours";
         await WriteAsync(keva);
 
-        Assert.False(network.Time.IsWaitedFor);
+        Assert.Equal(1, network.Time.Waiting);
     });
 
     private async Task<KevaClient> FailOverAsync()

@@ -62,7 +62,7 @@ internal static class KvWatchCommand
     private static async Task FollowAsync(
         NodeConnection connection, string prefix, long? since, CommandOutput output, CancellationToken cancellation)
     {
-        await connection.CheckAsync(cancellation);
+        await connection.FollowMembersAsync(cancellation);
         await using var client = new KevaClient(connection.ForCluster(Forever));
         await foreach (var change in client.WatchAsync(prefix, since, cancellation))
         {

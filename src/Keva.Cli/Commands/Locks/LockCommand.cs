@@ -97,7 +97,7 @@ internal static class LockCommand
         using var signals = new CommandSignals(cancellation);
         try
         {
-            await connection.CheckAsync(signals.Stop);
+            await connection.FollowMembersAsync(signals.Stop);
             await using var keva = new KevaClient(connection.ForCluster(RequestTimeout));
             await using var held = await AcquireAsync(keva, name, wait, signals.Stop);
             if (held is not null)

@@ -105,7 +105,7 @@ internal static class QueueWorkCommand
         bool untilEmpty,
         CancellationToken cancellation)
     {
-        await connection.CheckAsync(cancellation);
+        await connection.FollowMembersAsync(cancellation);
         await using var keva = new KevaClient(connection.ForCluster(RequestTimeout));
         keva.DeclareRight($"write:{keys.Prefix}*");
         using var cannotRun = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -55,9 +55,12 @@ if (Environment.GetEnvironmentVariable("KEVA_OUTSIDE") is not null)
 
 var options = new StartOptions
 {
-    ConfigFile = given["--config-file"].Single(),
+    ConfigFile = given["--config-file"].SingleOrDefault(),
     NodeIdentity = given["--node-identity"].Single(),
     WorkingDirectory = given["--working-directory"].Single(),
+    KevaAddress = given["--keva-address"].SingleOrDefault(),
+    UserAddress = given["--user-address"].SingleOrDefault(),
+    Join = [.. given["--join"].SelectMany(seeds => seeds.Split(','))],
     Set = [.. given["--set"]],
 };
 

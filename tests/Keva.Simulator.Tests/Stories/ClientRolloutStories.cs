@@ -1,5 +1,4 @@
 using Keva.Client;
-using Keva.Node.Placement.Removals;
 using Keva.Simulator.Applications;
 using Keva.Simulator.Applications.Wire;
 using Keva.Simulator.Tests.Scripting;
@@ -150,11 +149,6 @@ public sealed class ClientRolloutStories
                 cluster.JoinTarget = old;
                 world.Dispatcher.Execute(() => cluster.Start(successor));
                 world.Terminal.Await($"{successor.Name} is ready", () => successor.Process is { IsReady: true });
-                while (world.Terminal.Remove(old.Process!, new RemoveMember(Name: null, OnlyIfFailed: false, Force: false)) is not null)
-                {
-                    world.Wait(0.1);
-                }
-
                 world.Dispatcher.Execute(() => cluster.Stop(old));
                 world.Terminal.Await($"{old.Name} has stopped", () => !old.IsRunning);
             }

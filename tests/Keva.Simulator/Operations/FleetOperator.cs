@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Keva.Node.Gateway;
 using Keva.Node.Health;
 using Keva.Node.Placement.Removals;
@@ -8,7 +7,7 @@ using Keva.Simulator.World;
 namespace Keva.Simulator.Operations;
 
 /// <summary>An operator who reads <c>keva cluster status</c>, and runs only the commands that it names.</summary>
-internal sealed partial class FleetOperator(SimulatedCluster cluster, Fleet fleet, SeededRandom random)
+internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, SeededRandom random)
 {
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(1);
 
@@ -61,9 +60,6 @@ internal sealed partial class FleetOperator(SimulatedCluster cluster, Fleet flee
         return $"{process} ({process.Views.Current.NotReadyReason ?? "ready"}): {advice.Summary}; {string.Join("; ", advice.Steps)}";
     }));
 
-    [GeneratedRegex(@"\bn(\d+)\b")]
-    private static partial Regex NodeName();
-
     // The command asks each member directly, too.
     private OverallHealth ReadStatus(SimulatedProcess process)
     {
@@ -81,8 +77,11 @@ internal sealed partial class FleetOperator(SimulatedCluster cluster, Fleet flee
         return processes.Length == 0 ? null : random.Pick(ready.Length > 0 ? ready : processes);
     }
 
-    private IEnumerable<SupervisedNode> NodesIn(string step) =>
-        NodeName().Matches(step).Select(name => fleet.All.Single(node => node.Machine.Name == name.Value)).Distinct();
+    private SupervisedNode[] NodesIn(string step)
+    {
+        var words = step.Split([' ', ',', ';', ':']);
+        return Array.FindAll(fleet.All, node => words.Contains(node.Machine.Name, StringComparer.Ordinal));
+    }
 
     private bool Follow(string step, SupervisedNode node, SimulatedProcess process)
     {

@@ -7,7 +7,7 @@ namespace Keva.Node.Group.Membership;
 /// <summary>Remembers why each former voter is a learner now, as far as this node has seen the change in its log.</summary>
 internal sealed class LostVotes
 {
-    private Dictionary<NodeId, string> explanations = [];
+    private readonly Dictionary<NodeId, string> explanations = [];
     private ClusterConfiguration before = ClusterConfiguration.Empty;
 
     /// <summary>A sentence for operators; null unless this node has seen the learner lose its vote.</summary>
@@ -21,7 +21,11 @@ internal sealed class LostVotes
         }
 
         var successors = now.Voters.Except(before.Voters).Select(NameOf).Order(StringComparer.Ordinal).ToArray();
-        explanations = explanations.Where(known => now.Learners.Contains(known.Key)).ToDictionary();
+        foreach (var outdated in explanations.Keys.Except(now.Learners).ToArray())
+        {
+            explanations.Remove(outdated);
+        }
+
         foreach (var demoted in now.Learners.Where(before.IsVoter))
         {
             explanations[demoted] = successors.Length > 0

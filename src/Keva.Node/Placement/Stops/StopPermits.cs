@@ -132,13 +132,15 @@ internal sealed class StopPermits(
 
         // The permit has the key without a name, which comes first.
         var requests = page.Keys.Where(record => record.Key.Length > SystemKeys.Stops.Length)
-            .ToDictionary(record => Encoding.UTF8.GetString(record.Key.Span[SystemKeys.Stops.Length..]), record => record.ModRevision);
+            .ToDictionary(record => NameIn(record.Key), record => record.ModRevision, StringComparer.Ordinal);
         return requests.Count < page.Keys.Count
             ? new StopRecords(Encoding.UTF8.GetString(page.Keys[0].Value.Span), page.Keys[0].ModRevision, requests)
             : new StopRecords(Holder: null, Revision: 0, requests);
     }
 
     private static byte[] KeyOf(string name) => [.. SystemKeys.Stops.Span, .. Encoding.UTF8.GetBytes(name)];
+
+    private static string NameIn(ReadOnlyMemory<byte> key) => Encoding.UTF8.GetString(key.Span[SystemKeys.Stops.Length..]);
 
     private static TransactionStep Set(ReadOnlyMemory<byte> key, byte[] value, TimeSpan lifetime) =>
         TransactionStep.Set(key, value) with { TimeToLive = (long)lifetime.TotalMilliseconds };

@@ -7,11 +7,19 @@ using Keva.Node.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
+ActorSystem? embedding = null;
+
 // Exit when the standard input closes, so that this process ends if the tests are killed.
 new Thread(() =>
 {
     while (Console.In.ReadLine() is { } order)
     {
+        if (order == "leave" && embedding is not null)
+        {
+            var akka = Akka.Cluster.Cluster.Get(embedding);
+            akka.Leave(akka.SelfAddress);
+        }
+
         ExternalKevaMode.Execute(order);
     }
 
@@ -70,6 +78,7 @@ builder.Services.AddAkka("app", akka => akka
     .WithSingleton<WriterSingleton>("only-one", (_, _, resolver) => resolver.Props<WriterSingleton>())
     .WithActors((system, _) =>
     {
+        embedding = system;
         system.ActorOf(Props.Create<MemberList>(), "members");
         system.ActorOf(Props.Create<LargeMessageSender>(), "parcels");
     }));

@@ -148,13 +148,23 @@ internal sealed class HealthAdvice(OverallHealth overall)
         {
             // This node cannot tell whether a member is silent because its process has stopped or because the network has failed. So the
             // advice covers both cases.
-            Clause[] clauses =
+            List<Clause> clauses =
             [
                 $"start {List(gone)} again with {Verb(gone, "its directory", "their directories")}, and kill a process that hangs first",
                 $"if {Verb(gone, "it answers on its own machine", "they answer on their own machines")}, look at the network instead",
             ];
-            yield return Advice.Step(
-                spaces.WithoutQuorum > spaces.Lost ? clauses : [.. clauses, $"if a disk is lost for good, {Replacement}", Removal(gone)]);
+            if (spaces.WithoutQuorum <= spaces.Lost)
+            {
+                clauses.Add($"if a disk is lost for good, {Replacement}");
+
+                // A removal helps only if enough other nodes can vote.
+                if (health.Members.Count(IsRunning) >= MinToSurviveOne)
+                {
+                    clauses.Add(Removal(gone));
+                }
+            }
+
+            yield return Advice.Step([.. clauses]);
         }
     }
 

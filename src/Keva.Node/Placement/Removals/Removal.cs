@@ -228,8 +228,8 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         {
             return WaitOr(mayWait && marked == member.Id, new KevaFailure(
                 KevaError.QuorumAtRisk,
-                $"'{member.Name}' has a replica of {names}, and no other node can take it: without it, a space survives fewer failures. "
-                + "To remove the node anyway, add --yes (in HTTP: \"force\":true)."));
+                $"'{member.Name}' has a replica of {names}, and no other node can take it: without it, a space survives fewer failures."
+                + (request.IsStopping ? "" : " To remove the node anyway, add --yes (in HTTP: \"force\":true).")));
         }
 
         foreach (var space in orphans)

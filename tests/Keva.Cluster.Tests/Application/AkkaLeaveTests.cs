@@ -38,6 +38,8 @@ public sealed class AkkaLeaveTests(ITestOutputHelper output)
     private static async Task LeaveAsync(NodeUnderTest node)
     {
         await node.Process.WriteLineAsync("leave");
-        Assert.Equal(0, (await node.Process.WaitForEndAsync()).ExitCode);
+
+        // Akka.Hosting chooses the exit code, because the actor system ends before the host.
+        Assert.Contains("Stopped", (await node.Process.WaitForEndAsync()).Output, StringComparison.Ordinal);
     }
 }

@@ -342,9 +342,12 @@ internal sealed class LivenessChecker(SimulatedCluster cluster, SeededRandom ran
             throw new BrokenRuleException(
                 Progress,
                 $"{what} within {timeLimit.TotalSeconds:0} s: "
-                + $"{(describe is null ? $"{Describe()}; in gossip {DescribeGossip()}" : describe())}");
+                + $"{(describe is null ? $"{Describe()}; in gossip {DescribeGossip()}; {DescribeSpaces()}" : describe())}");
         }
     }
+
+    private string DescribeSpaces() =>
+        string.Join("; ", cluster.Rules.Spaces.Table.All.Select(space => new SpaceHealth(cluster, space).Describe()));
 
     private string DescribeGossip() =>
         string.Join("; ", Machines.Select(machine => machine.Process is not { } process

@@ -183,8 +183,10 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
             return known;
         }
 
+        // In mid-move, the group may have given up a voter that the table still knows. The move would then wait for that node, too.
+        var patience = space.IsSettled || replaceAfter < TargetTimeout ? replaceAfter : TargetTimeout;
         var removed = voters.FirstOrDefault(id => !view.IsMember(id));
-        var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsSilentFor(replaceAfter, id, now)) : removed;
+        var lost = removed.IsNone ? voters.FirstOrDefault(id => IsLeaving(spaces, id) || IsSilentFor(patience, id, now)) : removed;
         var needsMember = !lost.IsNone || voters.Length < space.Replicas;
         var substitute = BestByZone(
             view, voters.Remove(lost), candidates.Where(id => needsMember && id != lost && ReplicaCapacity.Fits(view, spaces, space, id)));

@@ -115,6 +115,20 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
+    public void In_mid_move_a_voter_that_is_silent_for_half_a_minute_is_replaced()
+    {
+        Enumerable.Range(1, 3).ToList().ForEach(number => Add(number));
+        Create("a/");
+        Add(4);
+        Add(5);
+        Apply(SpaceChanges.Move(Spaces.All[0], SpacePlacement.Move(View, Spaces.All[0], new NodeId(1), new NodeId(4))));
+        Add(2, MemberStatus.Failed);
+
+        Assert.Null(placement.Next(View, Spaces, now));
+        Assert.DoesNotContain(new NodeId(2), placement.Next(View, Spaces, TimeSpan.FromSeconds(30))!.Value.Wanted.Voters);
+    }
+
+    [Fact]
     public void A_space_shrinks_without_a_spare_node_and_regrows_when_a_node_joins()
     {
         Enumerable.Range(1, 3).ToList().ForEach(number => Add(number));

@@ -70,6 +70,25 @@ public sealed class LeaveOnStopStories
         Assert.Empty(cluster.Simulated.Rules.Spaces.Table.Leaving);
     });
 
+    [Theory]
+    [InlineData("cluster.command-version=latest")]
+    [InlineData(Story.NotUpgraded)]
+    public void A_node_that_was_killed_while_it_left_gets_replicas_again(string version) => Run(4, version, cluster =>
+    {
+        cluster.Leader.Operate("the space", services => services.Layouts.MoveIntoSpaceAsync("s/", replicas: 3));
+        cluster.Leader.WaitForEndOfMove();
+        cluster.Leader.WaitForWholeSpaces();
+        var node = cluster.ReplicasOf("s/")[0];
+        cluster.Do(() => cluster.Simulated.Stop(node.Machine));
+        cluster.WaitUntil("the node is leaving", () => cluster.Simulated.Rules.Spaces.Table.Leaving.Any());
+
+        node.Crash();
+        node.Start();
+
+        cluster.Wait(TimeSpan.FromSeconds(20));
+        Assert.All(cluster.Nodes, witness => Assert.Empty(witness.Process.Spaces.Table.Leaving));
+    });
+
     [Fact]
     public void A_node_without_a_majority_stops_within_seconds() => Run(5, null, cluster =>
     {

@@ -88,7 +88,7 @@ internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, Seede
         var name = node.Machine.Name;
         if (node.IsWanted)
         {
-            return step.Contains("--cancel", StringComparison.Ordinal) && node.IsAvailable
+            return step.Contains("--cancel", StringComparison.Ordinal) && node.IsAvailable && Removed.Contains(node)
                 && Ask(process, new RemoveMember(name, OnlyIfFailed: false, Force: false) { Cancels = true }) is null;
         }
 

@@ -262,6 +262,6 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         }
 
         marked = member.Id;
-        return new RemovalStep.Write(SpaceChanges.Mark(member.Id, view.CommandVersion, request.AbandonsSpaces));
+        return new RemovalStep.Write(SpaceChanges.Mark(member.Id, view.CommandVersion, request.AbandonsSpaces, request.MarkLifetime));
     }
 }

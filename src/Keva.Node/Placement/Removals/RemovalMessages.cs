@@ -22,6 +22,9 @@ internal sealed record RemoveMember(string? Name, bool OnlyIfFailed, bool Force)
 
     /// <summary>If this node leaves: it keeps its vote if fewer voters than this would remain.</summary>
     public int MinVoters { get; init; }
+
+    /// <summary>How long the member stays marked as leaving; null until it is removed, or an operator cancels.</summary>
+    public TimeSpan? MarkLifetime { get; init; }
 }
 
 /// <param name="Failure">Why the member was not removed; null if it was.</param>

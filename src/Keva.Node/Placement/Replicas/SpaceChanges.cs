@@ -140,10 +140,16 @@ internal static class SpaceChanges
         []);
 
     /// <summary>Marks a member as about to leave. Below command version 11, the mark expires if nobody renews it.</summary>
-    public static Transaction Mark(NodeId member, int commandVersion, bool abandonsSpaces = false)
+    /// <param name="lifetime">If this is not null, the mark expires after this time in any version.</param>
+    public static Transaction Mark(NodeId member, int commandVersion, bool abandonsSpaces = false, TimeSpan? lifetime = null)
     {
         byte[] value = abandonsSpaces ? [1] : [];
         var mark = TransactionStep.Set(SystemKeys.LeavingMember(member.Value), value);
+        if (lifetime is { } time)
+        {
+            return Transaction.Of(mark with { TimeToLive = (long)time.TotalMilliseconds });
+        }
+
         return Transaction.Of(PossibleVoters.AreEnabled(commandVersion) ? mark : mark with { TimeToLive = MarkMilliseconds });
     }
 

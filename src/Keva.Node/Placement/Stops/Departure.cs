@@ -20,8 +20,11 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
     // An election, or the start of a successor, removes an obstacle within this time.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    // A removal waits up to five seconds for replicas, and marks the node as leaving meanwhile. Afterwards the mark must be taken back.
-    private static readonly TimeSpan TimeToGiveUp = TimeSpan.FromSeconds(6);
+    // An attempt waits up to five seconds for replicas, so none begins later than this before the time limit.
+    private static readonly TimeSpan AttemptTime = TimeSpan.FromSeconds(6);
+
+    // Each attempt renews the node's mark. A node that returns must get replicas again, however its process has ended.
+    private static readonly TimeSpan MarkLifetime = TimeSpan.FromSeconds(12);
 
     /// <summary>How long a node may take to leave, before its ordinary stop begins.</summary>
     public static TimeSpan TimeLimitFor(ActorSettings settings) => 2 * settings.ShutdownTimeout;
@@ -33,8 +36,13 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         var began = clock.GetTimestamp();
         var hopefulAt = began;
         var mayHaveLeft = false;
-        var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: false) { IsStopping = true, MinVoters = minVoters };
-        var wasMarked = views.Current.IsLeaving(views.Current.Self);
+        var isMarkedByOperator = views.Current.IsLeaving(views.Current.Self);
+        var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: false)
+        {
+            IsStopping = true,
+            MinVoters = minVoters,
+            MarkLifetime = isMarkedByOperator ? null : MarkLifetime,
+        };
         while (true)
         {
             node.Tell(AnnounceStop.Instance, ActorRefs.NoSender);
@@ -51,9 +59,8 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
             }
 
             var isHopeless = obstacle.Outlook == Outlook.Stays || clock.GetElapsedTime(hopefulAt) >= Patience;
-            if (isHopeless || clock.GetElapsedTime(began) >= timeLimit - TimeToGiveUp)
+            if (isHopeless || clock.GetElapsedTime(began) >= timeLimit - AttemptTime)
             {
-                await UnmarkAsync(wasMarked, request);
                 return mayHaveLeft ? $"{obstacle.Reason.TrimEnd('.')}; but its removal may still take effect" : obstacle.Reason;
             }
 
@@ -111,16 +118,6 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         { Failure: { Error: KevaError.ChangeUnderWay } failure } => new Obstacle(failure.Progress ?? failure.Message, Outlook.Passes),
         { Failure: { } failure } => new Obstacle(failure.Message, Outlook.MayPass, failure.Error == KevaError.OutcomeUnknown),
     };
-
-    // A member that stays must get replicas again when it returns, unless an operator has marked it.
-    private async Task UnmarkAsync(bool wasMarked, RemoveMember request)
-    {
-        var view = views.Current;
-        if (!wasMarked && view.IsLeaving(view.Self) && !view.Leader.IsNone)
-        {
-            await node.AskWithinAsync<RemovalEnded>(request with { Cancels = true }, Patience, clock);
-        }
-    }
 
     private enum Outlook
     {

@@ -37,7 +37,7 @@ public sealed class KubernetesRestartTests(ITestOutputHelper output) : IDisposab
         await Eventually.BecomesTrueAsync(() => TakePermitAsync(other), "host1 has the permit");
 
         await using var script = Start(cluster["host3"].UserPort);
-        await WaitForLineAsync(script, "host1 is restarting");
+        await WaitForLineAsync(script, "host1 has the stop permit");
         await AskAsync(other, """{"cancel":true}""");
 
         // The script returns the permit if Kubernetes refuses the eviction.

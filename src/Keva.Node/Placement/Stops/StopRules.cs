@@ -23,7 +23,7 @@ internal static class StopRules
     {
         if (FindOtherHolder(view, records, view.SelfName) is { } holder)
         {
-            return new StopPermitModel(Granted: false, $"{holder.Name} is restarting", holder.Name);
+            return new StopPermitModel(Granted: false, $"{holder.Name} has the stop permit", holder.Name);
         }
 
         // The leader's report may still count a member that it has just removed.

@@ -15,8 +15,8 @@ internal static class ClusterAwaitStopCommand
         member at a time gets the permit to stop, and should stop within half a minute. The command itself stops nothing.
 
         The command also ends if waiting cannot help: the node has no data or no majority, or the cluster is meant to have fewer than three
-        voters. It needs the right 'operate', or --working-directory. Run it only for a node that will stop; 'keva cluster status' shows
-        why a node waits.
+        voters. It fails if the node does not answer for 15 s. It needs the right 'operate', or --working-directory. Run it only for a node
+        that will stop; 'keva cluster status' shows why a node waits.
 
         Example:
           keva cluster await-stop --working-directory ./workdir1

@@ -9,6 +9,33 @@ public sealed class UnattendedRecoveryStories
 {
     private static readonly TimeSpan AWhile = TimeSpan.FromSeconds(30);
 
+    [Theory]
+    [InlineData(4, 3)]
+    [InlineData(6, 5)]
+    public void A_voter_that_has_missed_its_demotion_blocks_no_recovery(int replicas, int voters) => StatefulSet.Run(
+        replicas,
+        set =>
+        {
+            set.First.SetWhenServed("a", "1");
+            var cluster = set.Cluster;
+            var leader = cluster.Leader;
+            var learner = set.Wanted.Single(pod => !leader.Process.Core.Configuration.IsVoter(pod.Machine.Node));
+            var stale = set.Wanted.First(pod => pod != learner && pod.Node != leader);
+            stale.HeldUntil = TimeSpan.MaxValue;
+            stale.Node.Crash();
+            cluster.WaitUntil("the vote has moved", () => cluster.Running.All(
+                node => node.Process.Core is { IsConfigurationCommitted: true } core && !core.Configuration.IsVoter(stale.Machine.Node)));
+
+            var lost = set.Lose([learner, .. set.Wanted.Except([learner, stale]).Take(voters / 2)]);
+            stale.HeldUntil = TimeSpan.Zero;
+            set.WaitForWarning($"recover={lost}");
+            set.Desire(replicas, $"recover = '{lost}'");
+
+            set.WaitUntilWhole();
+            Assert.Equal("1", set.First.GetWhenServed("a"));
+        },
+        voters: voters);
+
     [Fact]
     public void One_lost_volume_heals_without_a_recovery_even_if_one_is_desired() => StatefulSet.Run(3, set =>
     {

@@ -42,7 +42,7 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
         var logs = reports.Values.Select(report => report.Log).OfType<SurvivingLog>().ToArray();
         if (logs is [var log, ..])
         {
-            return Silent is [_, ..] || logs.Any(one => one.HasMajority) ? null : DescribeSilentVoter()
+            return Silent is [_, ..] || HasMajority() ? null : DescribeSilentVoter()
                 ?? $"the cluster {log.Cluster} has no majority, because only {NamesWith(report => report.Log is not null)} can offer its "
                     + $"data. Unless the other nodes get their data back, the cluster is lost. {WaysOn(log.Cluster)}";
         }
@@ -54,6 +54,11 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
             ({ Id: var id }, var silent) => $"there are backups of the cluster {id}, which may still run on {NameList.Join(silent)}",
         };
     }
+
+    // A node that was down may count voters that have since given up their votes. So only the newest log of each cluster decides.
+    private bool HasMajority() => reports.Values.Select(report => report.Log).OfType<SurvivingLog>()
+        .GroupBy(log => log.Cluster, StringComparer.Ordinal)
+        .Any(logs => logs.MaxBy(log => (log.Last.Term, log.Last.Index, log.HasMajority))!.HasMajority);
 
     // The number of desired members may have dropped while nobody could remove a voter.
     private string? DescribeSilentVoter() =>
@@ -80,7 +85,7 @@ internal sealed class LossJudge(DesiredState desired, IReadOnlyList<string> expe
                 + $"If you have discarded that cluster, and {lost} has your keys, move the files of {later} away";
         }
 
-        if (reports.Values.Any(report => report.Log is { HasMajority: true }))
+        if (HasMajority())
         {
             return "a majority of its voters still have their data. If they elect no leader, look at the network between them";
         }

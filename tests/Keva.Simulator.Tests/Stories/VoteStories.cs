@@ -1,6 +1,7 @@
 using Keva.Node.Gateway;
 using Keva.Node.Group.Membership;
 using Keva.Node.Health;
+using Keva.Simulator.Plans;
 using Keva.Simulator.Tests.Scripting;
 
 namespace Keva.Simulator.Tests.Stories;
@@ -34,6 +35,27 @@ public sealed class VoteStories
             cluster.CrashAndDetect(cluster.Leader);
             clients.AssertConsistent();
         });
+
+    [Theory]
+    [InlineData("abcabc", "membership.leader-zones=a")]
+    [InlineData("aabbcaabbc", "membership.leader-zones=a")]
+    [InlineData("abcbbc", "membership.dead-server-cleanup=1m")]
+    public void After_a_rollout_over_three_zones_all_new_nodes_vote(string zones, string setting)
+    {
+        var nodes = zones.Length / 2;
+        var plan = SimulationPlan.OfScript(nodes, nodes, DefaultSettings.With([setting, $"membership.voters={nodes}"]));
+        Story.RunPlan(plan with { Zones = zones }, cluster =>
+        {
+            foreach (var (old, successor) in cluster.Nodes.Zip(cluster.Joiners))
+            {
+                successor.Join(old);
+                successor.WaitUntilReady();
+                old.Stop();
+            }
+
+            cluster.WaitUntil("all new nodes vote", () => cluster.Joiners.All(node => node.View.Health.Serving == nodes));
+        });
+    }
 
     [Fact]
     public void A_stopping_voter_waits_for_a_node_that_is_still_joining() => Story.Run(WithOneLearner, cluster =>

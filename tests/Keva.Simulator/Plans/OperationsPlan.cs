@@ -64,13 +64,12 @@ internal sealed record OperationsPlan
         };
     }
 
-    public MembershipSettings ApplyTo(MembershipSettings settings, SimulatedMachine machine) => settings with
+    public MembershipSettings ApplyTo(MembershipSettings settings) => settings with
     {
         Founders = ["n1", "n2", "n3"],
         DesiredStateFile = IsStatefulSet ? "desired.toml" : "",
         Voters = Voters,
         LeaveOnStop = LeaveOnStop,
         DeadServerCleanup = DeadServerCleanup,
-        Zone = Zones.Length > 0 ? Zones.Substring(machine.Number - 1, 1) : "",
     };
 }

@@ -84,6 +84,9 @@ internal sealed record SimulationPlan
     /// <summary>Whether a script gives all steps. The run then has no random faults, and its settings apply as they are.</summary>
     public bool IsScripted { get; private init; }
 
+    /// <summary>For a story: one letter for the zone of each machine; empty for no zones.</summary>
+    public string Zones { get; init; } = "";
+
     public static SimulationPlan OfSeed(int seed, SeededRandom random)
     {
         var plan = Draw(random, new SeededRandom(~seed));

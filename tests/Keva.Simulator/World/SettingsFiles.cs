@@ -52,7 +52,9 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             return settings with { Zone = stalls.ZoneOf(machine), LeaderZones = [StallPlan.LeaderZone] };
         }
 
-        return cluster.Plan.Operations?.ApplyTo(settings, machine) ?? settings;
+        var zones = cluster.Plan.Operations?.Zones ?? cluster.Plan.Zones;
+        settings = zones.Length > 0 ? settings with { Zone = zones.Substring(machine.Number - 1, 1) } : settings;
+        return cluster.Plan.Operations?.ApplyTo(settings) ?? settings;
     }
 
     private IEnumerable<SimulatedMachine> SeedsFor(SimulatedMachine machine) =>

@@ -23,6 +23,8 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
     private readonly MembershipPolicy members = new(settings, self);
     private readonly ActorClusterPolicy actorSystems = new(downAfter);
     private readonly CommandVersionPolicy upgrade = new(self);
+    private readonly Dictionary<NodeId, string> zones = [];
+    private IReadOnlyList<GossipPeer>? knownCandidates;
 
     /// <inheritdoc cref="AutopilotState.IsNeededBySpace"/>
     public required Func<NodeId, bool> IsNeededBySpace { get; init; }
@@ -47,6 +49,7 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
         TimeSpan now)
     {
         var core = driver.Core;
+        RememberZones(candidates);
         if (!driver.IsLeader)
         {
             members.Reset();
@@ -79,6 +82,7 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
             IsNeededBySpace = IsNeededBySpace,
             HasCapacity = HasCapacity,
             IsStopping = IsStopping,
+            Zones = zones,
             CanMoveVotes = core.DemotesVoters && VoteSuccession.IsSupported(core.Configuration, connected),
         };
         if (members.Next(state) is { } change && driver.ChangeConfiguration(change, out _) == ConfigurationRefusal.None)
@@ -96,5 +100,25 @@ internal sealed class Autopilot(RaftDriver driver, MembershipSettings settings, 
         }
 
         return null;
+    }
+
+    // Gossip may forget a stopped voter before this node becomes the leader that gives its vote away.
+    private void RememberZones(IReadOnlyList<GossipPeer> candidates)
+    {
+        if (ReferenceEquals(candidates, knownCandidates))
+        {
+            return;
+        }
+
+        knownCandidates = candidates;
+        foreach (var removed in zones.Keys.Where(node => driver.Core.Configuration.Find(node) is null).ToArray())
+        {
+            zones.Remove(removed);
+        }
+
+        foreach (var peer in candidates)
+        {
+            zones[peer.Node] = peer.Zone;
+        }
     }
 }

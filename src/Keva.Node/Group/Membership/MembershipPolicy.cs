@@ -34,8 +34,14 @@ internal sealed record AutopilotState(
     /// <inheritdoc cref="VoteSuccession.IsSupported"/>
     public bool CanMoveVotes { get; init; } = true;
 
-    /// <summary>The zone of a node; empty if the node has none, or if gossip does not know the node.</summary>
-    public string ZoneOf(NodeId node) => Peers.FirstOrDefault(peer => peer.Node == node)?.Zone ?? "";
+    /// <summary>The zones that gossip has reported, also of members that it has forgotten since.</summary>
+    public IReadOnlyDictionary<NodeId, string> Zones { get; init; } = ImmutableDictionary<NodeId, string>.Empty;
+
+    /// <summary>The zone of a node; empty if the node has none, and null if its zone is not known.</summary>
+    public string? FindZone(NodeId node) => Peers.FirstOrDefault(peer => peer.Node == node)?.Zone ?? Zones.GetValueOrDefault(node);
+
+    /// <summary>The zone of a node; empty if the node has none, or if its zone is not known.</summary>
+    public string ZoneOf(NodeId node) => FindZone(node) ?? "";
 
     /// <summary>Whether a follower is connected, and answers the leader.</summary>
     public bool Answers(NodeId follower) => IsConnected(follower) && Followers.GetValueOrDefault(follower) is { IsActive: true };

@@ -103,7 +103,7 @@ internal sealed class OrderlyStop(
             var joining = peers.Where(peer => peer is { IsJoining: true, Status: GossipStatus.Alive }).Select(peer => peer.Node);
             return configuration.Learners.Concat(joining)
                 .Where(node => Runs(node) && !configuration.IsVoter(node))
-                .Any(node => settings.MayLeadIn(peers.FirstOrDefault(peer => peer.Node == node)?.Zone ?? ""));
+                .Any(node => settings.IsInOtherZone || settings.MayLeadIn(peers.FirstOrDefault(peer => peer.Node == node)?.Zone ?? ""));
         }
     }
 }

@@ -52,7 +52,7 @@ internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
     {
         var voters = state.Configuration.Voters.ToList();
         var gone = FindGone(state);
-        var successors = ready.Where(learner => settings.MayLeadIn(state.ZoneOf(learner))).ToList();
+        var successors = ready.ToList();
         while (FindSwap(state, voters, gone, successors) is { } swap)
         {
             voters.Remove(swap.Voter);
@@ -105,11 +105,23 @@ internal sealed class VoteSuccession(MembershipSettings settings, NodeId self)
         var hasVacancy = voters.Count < settings.Voters;
         var losesMajority = voters.Count - gone.Count <= voters.Count / 2;
         return gone.SelectMany(voter => learners.Select(learner => new Swap(voter, learner)))
-            .Where(swap => hasVacancy || losesMajority || !MakesZoneCritical(state, voters, swap))
+            .Where(swap => !LeavesLeaderZones(state, swap))
+            .Where(swap => hasVacancy || losesMajority || IsGivenUp(state, swap.Voter) || !MakesZoneCritical(state, voters, swap))
             .OrderByDescending(swap => IsInSameZone(state, swap))
             .ThenBy(swap => VotersIn(state, voters, state.ZoneOf(swap.Learner)))
             .FirstOrDefault();
     }
+
+    // A learner in a second region must stay a learner while a voter restarts.
+    private bool LeavesLeaderZones(AutopilotState state, Swap swap)
+    {
+        var isVoterOutside = state.FindZone(swap.Voter) is { } zone && !settings.MayLeadIn(zone);
+        return !isVoterOutside && !settings.MayLeadIn(state.ZoneOf(swap.Learner));
+    }
+
+    /// <summary>Whether the operator's setting says that the voter will not return.</summary>
+    private bool IsGivenUp(AutopilotState state, NodeId voter) => settings.DeadServerCleanup > TimeSpan.Zero
+        && absentSince.TryGetValue(voter, out var since) && state.Now - since >= settings.DeadServerCleanup;
 
     // A change that cannot commit would block all later entries.
     private bool CanCommit(AutopilotState state, List<NodeId> voters) =>

@@ -72,6 +72,15 @@ public sealed class VoteSuccessionTests
         Assert.Equal(change, Decide(members, ThreeVoters));
 
     [Fact]
+    public void The_cleanup_of_dead_members_ends_the_protection_of_zones()
+    {
+        var settings = ThreeVoters with { DeadServerCleanup = TimeSpan.FromMinutes(1) };
+
+        Assert.Null(Decide("Va Vb Vc? La", settings, after: TimeSpan.FromSeconds(59)));
+        Assert.Equal("+4 -3", Decide("Va Vb Vc? La", settings, after: TimeSpan.FromMinutes(1)));
+    }
+
+    [Fact]
     public void A_learner_that_would_get_a_vote_anyway_replaces_a_voter_of_any_zone() =>
         Assert.Equal("+4 -3", Decide("Va Vb Vc? La", FiveVoters));
 
@@ -79,7 +88,9 @@ public sealed class VoteSuccessionTests
     [InlineData("Va Va Va? Lb", null)]
     [InlineData("Va! Va! Va! Lb", null)]
     [InlineData("Va Va Va? Lb La", "+5 -3")]
-    public void A_learner_outside_the_leader_zones_takes_no_vote(string members, string? change) =>
+    [InlineData("Va Vb Vc? Lc", "+4 -3")]
+    [InlineData("Va Va? Vb Lc", null)]
+    public void No_vote_moves_out_of_the_leader_zones(string members, string? change) =>
         Assert.Equal(change, Decide(members, ThreeVoters with { LeaderZones = ["a"] }));
 
     private static string? Decide(string members, MembershipSettings settings, TimeSpan? after = null, bool canMoveVotes = true)

@@ -1,4 +1,5 @@
 using Keva.Node.Gateway;
+using Keva.Raft;
 using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Store;
@@ -32,6 +33,12 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     private long caughtUpAt;
     private volatile bool isOver;
 
+    /// <summary>
+    /// Whether this node is a new node with <c>membership.leave-on-stop</c>. A rollout stops the next old node as soon as this node is
+    /// ready. So this node waits without a limit until the replicas of the previous old node have moved.
+    /// </summary>
+    public bool IsSuccessor { get; init; }
+
     /// <param name="view">The cluster as this node sees it.</param>
     /// <returns>The same view, marked as not ready while a replica on this node is not ready, or a space is out of reach.</returns>
     public ClusterView AddTo(ClusterView view)
@@ -52,6 +59,13 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
         {
             // Clients without a token can read this reason, and a prefix says something about the keys.
             return view with { IsReady = false, NotReadyReason = "the node is catching up with one of its spaces or parts" };
+        }
+
+        if (IsSuccessor && directory.Table.All.Any(space => AwaitsReplica(space, view)))
+        {
+            const string Reason = "the node is new, and waits until the replicas of leaving or stopped members have moved; "
+                + "see keva cluster status";
+            return view with { IsReady = false, NotReadyReason = Reason };
         }
 
         if (TimeSinceFirstCall(ref caughtUpAt) <= MaxWaitForReports
@@ -97,6 +111,19 @@ internal sealed class SpaceReadiness(SpaceDirectory directory, TimeProvider cloc
     {
         Interlocked.CompareExchange(ref first, clock.GetTimestamp(), 0);
         return clock.GetElapsedTime(Volatile.Read(ref first));
+    }
+
+    private bool AwaitsReplica(Space space, ClusterView view)
+    {
+        var known = SpaceMembers.Known(space);
+        if (LacksNodes(known, view) || space.IsEnding || directory.Table.RefillOf(space) is not null)
+        {
+            return false;
+        }
+
+        return known.Voters.Count(Stays) < Math.Min(space.Replicas, view.Members.Count(member => Stays(member.Id)));
+
+        bool Stays(NodeId node) => view.FindMember(node) is { Status: MemberStatus.Up } && !view.IsLeaving(node);
     }
 
     private bool MustWaitFor(Space space, ClusterView view, bool mayStillWait)

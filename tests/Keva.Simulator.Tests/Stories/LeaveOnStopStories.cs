@@ -1,4 +1,5 @@
 using Keva.Node.Placement.Removals;
+using Keva.Node.Routing;
 using Keva.Raft.Membership;
 using Keva.Simulator.Plans;
 using Keva.Simulator.Tests.Scripting;
@@ -87,6 +88,23 @@ public sealed class LeaveOnStopStories
 
         cluster.Wait(TimeSpan.FromSeconds(20));
         Assert.All(cluster.Nodes, witness => Assert.Empty(witness.Process.Spaces.Table.Leaving));
+    });
+
+    [Fact]
+    public void A_new_node_is_not_ready_while_a_stopped_member_keeps_its_replicas() => Run(3, null, cluster =>
+    {
+        cluster.Leader.Spread("k/", parts: 2);
+        var old = cluster.Follower;
+        var successor = cluster.Joiners[0];
+        old.Stop();
+
+        successor.Join(cluster.Leader);
+        cluster.Wait(TimeSpan.FromMinutes(1));
+        Assert.False(successor.IsReady);
+
+        cluster.Leader.Down(old);
+        successor.WaitUntilReady();
+        Assert.All(successor.Process.Spaces.Table.All, part => Assert.True(SpaceMembers.Known(part).IsVoter(successor.Machine.Node)));
     });
 
     [Fact]

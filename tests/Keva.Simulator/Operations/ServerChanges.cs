@@ -87,7 +87,7 @@ internal sealed class ServerChanges(SimulatedCluster cluster, OperationsPlan pla
 
             // The manual shrinks a cluster one node at a time.
             var surplus = old.Count + added - size;
-            var waitsForExit = hasSpaces || surplus > surge;
+            var waitsForExit = surplus > surge || (hasSpaces && random.Chance(0.5));
             for (var count = 0; count < Math.Min(surplus, waitsForExit ? 1 : surge) && old.Count > 0; count++)
             {
                 Retire(old.Dequeue(), waitsForExit, asksStatus: surplus > surge);

@@ -86,6 +86,9 @@ public sealed record Campaign
 public sealed record PrepareToStop
 {
     public static readonly PrepareToStop Instance = new();
+
+    /// <summary>How long the node has for its whole stop.</summary>
+    internal TimeSpan TimeLimit { get; init; } = TimeSpan.MaxValue;
 }
 
 /// <summary>

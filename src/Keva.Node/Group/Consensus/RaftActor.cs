@@ -197,7 +197,7 @@ public sealed class RaftActor : UntypedActor, IWithTimers
             case TransferLeadership message: Sender.Tell(new TransferBegun(driver.RequestTransfer(message.Target))); break;
             case Campaign: driver.Core.Campaign(); break;
             case AnnounceStop: stop.Announce(setup.Now()); break;
-            case PrepareToStop: OnPrepareToStop(); break;
+            case PrepareToStop message: OnPrepareToStop(message); break;
             case CopyLog: Sender.Tell(Raft.Driver.Recovery.LogOf(driver.Core)); break;
             default: Unhandled(input); break;
         }
@@ -511,10 +511,10 @@ public sealed class RaftActor : UntypedActor, IWithTimers
         }
     }
 
-    private void OnPrepareToStop()
+    private void OnPrepareToStop(PrepareToStop message)
     {
         stopRequester = Sender;
-        stop.Begin(candidates, setup.Now());
+        stop.Begin(candidates, message.TimeLimit, setup.Now());
         PublishView();
     }
 

@@ -27,6 +27,7 @@ internal sealed class OrderlyStop(
 
     private TimeSpan announcedUntil = TimeSpan.MinValue;
     private TimeSpan begunAt;
+    private TimeSpan maxWait;
     private bool hasLed;
     private int ticksLeft;
 
@@ -38,9 +39,11 @@ internal sealed class OrderlyStop(
     public void Announce(TimeSpan now) => announcedUntil = now + AnnouncementLifetime;
 
     /// <param name="peers">The nodes of this cluster known through gossip.</param>
-    public void Begin(IReadOnlyList<GossipPeer> peers, TimeSpan now)
+    /// <param name="timeLimit">How long the node has for its whole stop. Half of that time is kept for the leadership.</param>
+    public void Begin(IReadOnlyList<GossipPeer> peers, TimeSpan timeLimit, TimeSpan now)
     {
         begunAt = now;
+        maxWait = timeLimit < 2 * MaxWaitForSuccessor ? timeLimit / 2 : MaxWaitForSuccessor;
         Announce(now);
         StopUnlessVoteMoves(peers, now);
     }
@@ -63,7 +66,7 @@ internal sealed class OrderlyStop(
     private void StopUnlessVoteMoves(IReadOnlyList<GossipPeer> peers, TimeSpan now)
     {
         hasLed |= driver.IsLeader;
-        if (IsAnnounced(now) && now - begunAt < MaxWaitForSuccessor && ExpectsChangeOfVotes(Core.Configuration, peers, now))
+        if (IsAnnounced(now) && now - begunAt < maxWait && ExpectsChangeOfVotes(Core.Configuration, peers, now))
         {
             return;
         }

@@ -48,6 +48,9 @@ public sealed class RaftCore : IRoleTransitions
     /// <summary>The latest configuration in the log. It is in effect, whether or not it is committed (§4.1).</summary>
     public ClusterConfiguration Configuration => state.Configuration;
 
+    /// <inheritdoc cref="ConfigurationHistory.BeforeLatest"/>
+    internal ClusterConfiguration PreviousConfiguration => state.Configurations.BeforeLatest;
+
     /// <summary>The configuration that was in effect at the start of the log.</summary>
     internal ClusterConfiguration StartConfiguration => state.Configurations.AsOf(state.Log.Start.Index);
 

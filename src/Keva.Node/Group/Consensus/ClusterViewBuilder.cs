@@ -88,7 +88,7 @@ internal sealed class ClusterViewBuilder(ClusterIdentity identity, RaftCore core
         }
 
         CountLeaderChanges();
-        lostVotes.Observe(core.Configuration);
+        lostVotes.Observe(core.Configuration, core.PreviousConfiguration);
 
         // The Raft configuration names the command version, which says which kinds of log entries all members can read. Trust that version
         // only once the configuration is committed, because until then the configuration may be undone.

@@ -13,14 +13,15 @@ internal sealed class LostVotes
     /// <summary>A sentence for operators; null unless this node has seen the learner lose its vote.</summary>
     public string? Explain(NodeId member) => explanations.GetValueOrDefault(member);
 
-    public void Observe(ClusterConfiguration now)
+    /// <param name="previous">The configuration before <paramref name="now"/> in the log. The last call may have seen an older one.</param>
+    public void Observe(ClusterConfiguration now, ClusterConfiguration previous)
     {
         if (now.IsJoint || ReferenceEquals(now, before))
         {
             return;
         }
 
-        var successors = now.Voters.Except(before.Voters).Select(NameOf).Order(StringComparer.Ordinal).ToArray();
+        var successors = now.Voters.Except(previous.OutgoingVoters).Select(NameOf).Order(StringComparer.Ordinal).ToArray();
         foreach (var outdated in explanations.Keys.Except(now.Learners).ToArray())
         {
             explanations.Remove(outdated);
@@ -28,7 +29,7 @@ internal sealed class LostVotes
 
         foreach (var demoted in now.Learners.Where(before.IsVoter))
         {
-            explanations[demoted] = successors.Length > 0
+            explanations[demoted] = successors.Length > 0 && previous.OutgoingVoters.Contains(demoted)
                 ? $"{NameOf(demoted)} was stopping or silent, so its vote went to {NameList.Join(successors, "or")}"
                 : $"{NameOf(demoted)} was stopping, leaving or silent, so it gave up its vote";
         }

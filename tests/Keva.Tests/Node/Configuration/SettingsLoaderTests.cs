@@ -45,7 +45,13 @@ public sealed class SettingsLoaderTests : IDisposable
     public void Leaving_on_stop_needs_a_way_back_and_no_desired_state()
     {
         var alone = new StartOptions { Set = ["membership.leave-on-stop=on"] };
-        var joining = alone with { Join = ["127.0.0.1:3710"], NodeIdentity = "db1" };
+        var joining = alone with
+        {
+            NodeIdentity = "db1",
+            KevaAddress = "127.0.0.1:3700",
+            UserAddress = "127.0.0.1:3800",
+            Join = ["127.0.0.1:3710"],
+        };
         string[] desired = ["membership.founders=db1,db2,db3", "membership.desired-state=desired.toml"];
 
         Assert.True(Good(joining).Membership.LeaveOnStop);

@@ -178,7 +178,10 @@ internal sealed class SpacePlacement(TimeSpan replaceAfter)
     {
         var voters = SpaceMembers.Wanted(space).Voters;
         var known = SpaceMembers.Known(space);
-        if (voters.Any(id => !known.IsVoter(id) && IsSilentFor(TargetTimeout, id, now)))
+
+        // A member that leaves as it stops can wait for its replicas only for seconds.
+        var targetTimeout = known.Voters.Any(id => IsLeaving(spaces, id)) ? TimeSpan.Zero : TargetTimeout;
+        if (voters.Any(id => !known.IsVoter(id) && IsSilentFor(targetTimeout, id, now)))
         {
             return known;
         }

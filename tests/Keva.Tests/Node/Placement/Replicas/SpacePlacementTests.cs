@@ -115,6 +115,22 @@ public sealed class SpacePlacementTests
     }
 
     [Fact]
+    public void A_leaving_member_does_not_wait_for_a_silent_target()
+    {
+        Enumerable.Range(1, 3).ToList().ForEach(number => Add(number));
+        Create("a/");
+        Add(4);
+        Add(5);
+        Apply(SpaceChanges.Move(Spaces.All[0], SpacePlacement.Move(View, Spaces.All[0], new NodeId(1), new NodeId(4))));
+        Add(4, MemberStatus.Failed);
+
+        Apply(Transaction.Of(TransactionStep.Set(SystemKeys.LeavingMember(2), default) with { TimeToLive = 60_000 }));
+        Settle();
+
+        Assert.Equal([new NodeId(1), new NodeId(3), new NodeId(5)], SpaceMembers.Wanted(Spaces.All[0]).Voters.Order());
+    }
+
+    [Fact]
     public void In_mid_move_a_voter_that_is_silent_for_half_a_minute_is_replaced()
     {
         Enumerable.Range(1, 3).ToList().ForEach(number => Add(number));

@@ -18,6 +18,12 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     /// <summary>Each set of voters that the group has or may get; null if the table of spaces does not record these sets.</summary>
     public IReadOnlyList<ClusterHealth>? Possible { get; init; }
 
+    /// <summary>
+    /// The voters before a move that a replica reports as done, and the table does not. A crash may still bring them back. Null if
+    /// <see cref="Possible"/> covers them.
+    /// </summary>
+    public ClusterHealth? Former { get; init; }
+
     /// <summary>The voters that were removed from the cluster, or whose node has lost its data and joined again.</summary>
     public IReadOnlyList<MemberHealth> Removed { get; init; } = [];
 
@@ -83,7 +89,7 @@ internal sealed record SpaceHealth(string Prefix, uint Group, ClusterHealth Repl
     {
         NodeId[] gone = [node, .. leaving];
         var survives = Replicas.SurvivesWithout(gone) && Planned?.SurvivesWithout(gone) != false
-            && (Possible ?? []).All(voters => voters.SurvivesWithout(gone));
+            && Former?.SurvivesWithout(gone) != false && (Possible ?? []).All(voters => voters.SurvivesWithout(gone));
         return HasUnknownVoters || (IsOn(node) && !survives);
     }
 }

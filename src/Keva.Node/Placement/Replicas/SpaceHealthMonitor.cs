@@ -37,9 +37,12 @@ internal sealed class SpaceHealthMonitor(SpaceDirectory directory, Func<TimeSpan
         };
         var isUpToDate = replicas is { HasLeader: true, HasMajority: true };
         var isRecorded = refill is null && PossibleVoters.AreRecorded(space, view.CommandVersion);
+        var planned = refill is null ? PlannedHealth(SpaceMembers.Wanted(space), replicas, view) : null;
+        var seemsMoved = refill is null && !space.IsSettled && planned is null;
         return new SpaceHealth(Encoding.UTF8.GetString(space.Prefix.Span), space.Group, replicas)
         {
-            Planned = refill is null ? PlannedHealth(SpaceMembers.Wanted(space), replicas, view) : null,
+            Planned = planned,
+            Former = seemsMoved && !isRecorded ? HealthOf(SpaceMembers.Known(space).Voters, replicas, view) : null,
             Possible = isRecorded ? [.. PossibleVoters.SetsOf(space).Select(voters => HealthOf(voters, replicas, view))] : null,
             Removed = [.. replicas.Members.Where(member => member.IsVoter && IsRemoved(member.Id, view))],
             WantedReplicas = Math.Min(space.Replicas, view.Health.Members.Count),

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
+using Keva.Store.Commands;
 using static Keva.Tests.Node.Health.ClusterHealthModel;
 
 namespace Keva.Tests.Node.Health;
@@ -37,6 +38,23 @@ public sealed partial class OverallHealthTests
         Assert.True(health.Spare < 1 || running.All(node => cluster.SurvivesLossOf(node)));
         Assert.True(health.Spare < 2 || running.All(node => running.All(other => cluster.SurvivesLossOf(node, other))));
     });
+
+    [Theory]
+    [InlineData(CommandVersions.Layouts)]
+    [InlineData(CommandVersions.PossibleVoters)]
+    public void The_former_voters_of_a_space_count_until_the_table_confirms_its_move(int commandVersion)
+    {
+        var cluster = new ClusterHealthModel(5) { CommandVersion = commandVersion }.With("a/", 1, 2, 3).Removing(1);
+        var space = cluster.Table.All[0];
+        var wanted = SpacePlacement.Configure(cluster.View, [Id(2), Id(3), Id(4)]);
+        var reportOfNewVoters = cluster.ReportOf(new ClusterHealthModel(5).With("a/", 2, 3, 4).Table.All[0]);
+        cluster.Apply(SpaceChanges.Move(space, wanted));
+
+        var health = SpaceHealthMonitor.Evaluate(cluster.Table.All[0], null, reportOfNewVoters, cluster.View);
+
+        Assert.True(health.Needs(Id(2)) && health.Needs(Id(3)), "a crash of the leader could leave one of the three former voters");
+        Assert.False(health.Needs(Id(5)));
+    }
 
     [Fact]
     public void Stop_advice_names_every_node_that_a_group_needs_for_its_majority() => Assert.All(RandomClusters(), one =>

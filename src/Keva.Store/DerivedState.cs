@@ -144,7 +144,7 @@ internal sealed class DerivedState
         }
         else if (SystemKeys.IsLeavingMember(key, out var node))
         {
-            var mark = new LeavingMark(node, record.ModRevision, AbandonsSpaces: !record.Value.IsEmpty);
+            var mark = new LeavingMark(node, record.ModRevision, AbandonsSpaces: !record.Value.IsEmpty, Expires: record.HasLifetime);
             Spaces = change > 0 ? Spaces.With(mark) : Spaces.Without(mark);
         }
     }

@@ -41,6 +41,9 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
     // Even with the slowest built-in profile of settings, gossip reports a failed node within this time.
     private static readonly TimeSpan MaxSuspicion = TimeSpan.FromSeconds(15);
 
+    // Longer than the pause between two requests. A member that is wanted again must get replicas again.
+    private static readonly TimeSpan UnattendedMarkLifetime = TimeSpan.FromSeconds(12);
+
     // This is enough for an election in a space, and for its result to reach this node.
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
@@ -184,21 +187,21 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         var atStake = spaces.Where(space => space.Needs(member.Id, table.Leaving.Select(id => new NodeId(id)))).ToArray();
         if (request.AbandonsSpaces)
         {
-            return MarkOr(view, member, new RemovalStep.Remove(member.Id, [.. atStake.Select(space => space.Prefix)]));
+            return MarkOr(view, table, member, new RemovalStep.Remove(member.Id, [.. atStake.Select(space => space.Prefix)]));
         }
 
         var needing = atStake.Where(space => space.IsOn(member.Id)).ToArray();
         var changing = spaces.Where(space => space.Possible is null && UnrecordedVoters.MayNeed(space, table, member)).ToArray();
         if (needing.Length == 0 && changing.Length > 0)
         {
-            return MarkOr(view, member, WaitOr(mayWait, UnderWay(
+            return MarkOr(view, table, member, WaitOr(mayWait, UnderWay(
                 $"The members of {NamesOf(changing)} are changing, or are not known",
                 "Repeat the request. If a space has no majority, repair that space first: see keva cluster status." + CancelHint(member))));
         }
 
         if (needing.Length == 0 && (held.Length == 0 || request.Force || member.Status == MemberStatus.Failed))
         {
-            return MarkOr(view, member, new RemovalStep.Remove(member.Id, []));
+            return MarkOr(view, table, member, new RemovalStep.Remove(member.Id, []));
         }
 
         var stopped = needing.Where(space => space.HasMajority == false).ToArray();
@@ -237,7 +240,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             var rest = SpacePlacement.Shrink(view, space, member.Id);
             if (rest.Voters.Count(id => view.FindMember(id)!.Standing == MemberStanding.Serves) > rest.Voters.Length / 2)
             {
-                return MarkOr(view, member, new RemovalStep.Write(SpaceChanges.Move(space, rest)));
+                return MarkOr(view, table, member, new RemovalStep.Write(SpaceChanges.Move(space, rest)));
             }
         }
 
@@ -245,7 +248,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
             ? WaitOr(mayWait, new KevaFailure(
                 KevaError.QuorumAtRisk,
                 $"Without '{member.Name}', {names} would have no majority, and no other node can take the replica. The node stays."))
-            : MarkOr(view, member, WaitOr(mayWait, UnderWay(
+            : MarkOr(view, table, member, WaitOr(mayWait, UnderWay(
                 string.Create(
                     CultureInfo.InvariantCulture, $"The replicas of '{member.Name}' are moving to other nodes; {held.Length} left"),
                 "Repeat the request until none is." + CancelHint(member))));
@@ -254,7 +257,7 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
     private static KevaFailure UnderWay(string progress, string advice) =>
         new(KevaError.ChangeUnderWay, $"{progress}. {advice}") { Progress = progress };
 
-    private RemovalStep MarkOr(ClusterView view, MemberView member, RemovalStep step)
+    private RemovalStep MarkOr(ClusterView view, SpaceTable table, MemberView member, RemovalStep step)
     {
         if (marked == member.Id)
         {
@@ -262,6 +265,8 @@ internal sealed class Removal(RemoveMember request, TimeSpan startedAt)
         }
 
         marked = member.Id;
-        return new RemovalStep.Write(SpaceChanges.Mark(member.Id, view.CommandVersion, request.AbandonsSpaces, request.MarkLifetime));
+        var isMarkedForGood = table.Marks.Any(mark => mark.Node == member.Id.Value && !mark.Expires);
+        TimeSpan? lifetime = request.IsUnattended && !isMarkedForGood ? UnattendedMarkLifetime : null;
+        return new RemovalStep.Write(SpaceChanges.Mark(member.Id, view.CommandVersion, request.AbandonsSpaces, lifetime));
     }
 }

@@ -23,8 +23,8 @@ internal sealed record RemoveMember(string? Name, bool OnlyIfFailed, bool Force)
     /// <summary>If this node leaves: it keeps its vote if fewer voters than this would remain.</summary>
     public int MinVoters { get; init; }
 
-    /// <summary>How long the member stays marked as leaving; null until it is removed, or an operator cancels.</summary>
-    public TimeSpan? MarkLifetime { get; init; }
+    /// <summary>Whether a node asks by itself. No operator would cancel, so the member's mark ends soon after the last request.</summary>
+    public bool IsUnattended { get; init; }
 }
 
 /// <param name="Failure">Why the member was not removed; null if it was.</param>

@@ -23,9 +23,6 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
     // An attempt waits up to five seconds for replicas, so none begins later than this before the time limit.
     private static readonly TimeSpan AttemptTime = TimeSpan.FromSeconds(6);
 
-    // Each attempt renews the node's mark. A node that returns must get replicas again, however its process has ended.
-    private static readonly TimeSpan MarkLifetime = TimeSpan.FromSeconds(12);
-
     /// <summary>How long a node may take to leave, before its ordinary stop begins.</summary>
     public static TimeSpan TimeLimitFor(ActorSettings settings) => 2 * settings.ShutdownTimeout;
 
@@ -36,12 +33,11 @@ internal sealed class Departure(IActorRef node, StopPermits permits, ClusterView
         var began = clock.GetTimestamp();
         var hopefulAt = began;
         var mayHaveLeft = false;
-        var isMarkedByOperator = views.Current.IsLeaving(views.Current.Self);
         var request = new RemoveMember(Name: null, OnlyIfFailed: false, Force: false)
         {
             IsStopping = true,
+            IsUnattended = true,
             MinVoters = minVoters,
-            MarkLifetime = isMarkedByOperator ? null : MarkLifetime,
         };
         while (true)
         {

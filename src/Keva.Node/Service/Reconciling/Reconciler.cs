@@ -164,7 +164,8 @@ internal sealed class Reconciler(ReconcilerSetup setup)
 
         foreach (var removal in records is null ? [] : scaling.FindRemovals(records.Terminating))
         {
-            var remove = () => setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(removal, RemovalTimeout, setup.Clock);
+            var request = removal with { IsUnattended = true };
+            var remove = () => setup.Operations.NodeActor.AskWithinAsync<RemovalEnded>(request, RemovalTimeout, setup.Clock);
             var ended = await (removal.OnlyIfFailed ? remove() : stops.GuardRemovalAsync(removal.Name!, remove));
             if (ended is { Failure: null })
             {

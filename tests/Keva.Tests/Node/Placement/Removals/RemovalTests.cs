@@ -20,6 +20,24 @@ public sealed class RemovalTests
         where isInTable || isMoving
         select (object[])[earlier, isInTable, isMoving, hasFailed];
 
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    public void The_mark_of_an_unattended_removal_expires_unless_an_operator_has_set_it(bool? earlierIsUnattended, bool expires)
+    {
+        var cluster = new ClusterHealthModel(5) { CommandVersion = CommandVersions.Latest }.With("a/", 1, 2, 3);
+        var request = new RemoveMember("host2", OnlyIfFailed: false, Force: false);
+
+        foreach (var isUnattended in new[] { earlierIsUnattended, true }.OfType<bool>())
+        {
+            var step = new Removal(request with { IsUnattended = isUnattended }, default).Next(cluster.View, cluster.Table, default);
+            cluster.Apply(Assert.IsType<RemovalStep.Write>(step).Change);
+        }
+
+        Assert.Equal(expires, Assert.Single(cluster.Table.Marks).Expires);
+    }
+
     [Fact]
     public void Even_a_forced_removal_never_breaks_the_quorum_of_a_space() => Assert.All(OverallHealthTests.RandomClusters(), one =>
     {

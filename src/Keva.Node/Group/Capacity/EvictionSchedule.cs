@@ -18,6 +18,9 @@ internal sealed class EvictionSchedule(Func<long, long> bytesToEvict)
     /// <summary>The applied index at which the last search began, if that search found no key to evict. Otherwise null.</summary>
     public LogIndex? FoundNothingAt { get; private set; }
 
+    /// <summary>Whether a search may find keys. One that has found none says nothing about the keys that were added since.</summary>
+    public bool MayFindVictims(LogIndex lastGrowth) => FoundNothingAt is not { } searched || searched < lastGrowth;
+
     /// <summary>Returns how many bytes to evict now; 0 for none. After any other result, call <see cref="OnFound"/>.</summary>
     /// <param name="shortfall">How many bytes a waiting write lacks.</param>
     public long Next(long shortfall, LogIndex applied, TimeSpan now)

@@ -18,9 +18,10 @@ internal sealed class QuotaGate(QuotaMonitor voters, NodeMemory.Account memory)
     private readonly Queue<(LogIndex Last, int Quota, long Bytes)> reservations = new();
     private readonly long[] reservedSinceFlush = new long[memory.Node.QuotaPrefixes.Length];
     private readonly long[] shortfalls = new long[memory.Node.QuotaPrefixes.Length];
+    private readonly LogIndex[] lastGrowth = new LogIndex[memory.Node.QuotaPrefixes.Length];
 
-    /// <summary>Whether evicting keys may soon make room in a quota.</summary>
-    public Func<int, bool> MayEvict { get; init; } = static _ => false;
+    /// <summary>Whether evicting keys may soon make room in a quota, given the last entry that has added to the quota.</summary>
+    public Func<int, LogIndex, bool> MayEvict { get; init; } = static (_, _) => false;
 
     private int Count => shortfalls.Length;
 
@@ -86,7 +87,7 @@ internal sealed class QuotaGate(QuotaMonitor voters, NodeMemory.Account memory)
     }
 
     /// <summary>Call this after the passed writes have entered the log.</summary>
-    public void OnFlushed(LogIndex last)
+    public void OnFlushed(LogIndex last, bool leads)
     {
         for (var quota = 0; quota < Count; quota++)
         {
@@ -94,7 +95,13 @@ internal sealed class QuotaGate(QuotaMonitor voters, NodeMemory.Account memory)
             {
                 reservations.Enqueue((last, quota, reservedSinceFlush[quota]));
                 reservedSinceFlush[quota] = 0;
+                lastGrowth[quota] = last;
             }
+        }
+
+        if (!leads)
+        {
+            Array.Clear(lastGrowth);
         }
     }
 
@@ -119,7 +126,7 @@ internal sealed class QuotaGate(QuotaMonitor voters, NodeMemory.Account memory)
     {
         var fullest = voters.Fullest(quota);
         var lacking = bytes - fullest.Capacity.FreeBytes;
-        var awaitsEviction = bytes <= fullest.Capacity.MaxBytes / 2 && MayEvict(quota);
+        var awaitsEviction = bytes <= fullest.Capacity.MaxBytes / 2 && MayEvict(quota, lastGrowth[quota]);
         shortfalls[quota] = Math.Max(shortfalls[quota], awaitsEviction ? lacking : 0);
 
         // If only reservations are in the way, they may turn out to be too high.

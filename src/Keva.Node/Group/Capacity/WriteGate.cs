@@ -139,7 +139,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
             lastGrowth = last;
         }
 
-        quotas.OnFlushed(last);
+        quotas.OnFlushed(last, leads);
         Release(leads ? applied : new LogIndex(long.MaxValue));
         if (!leads)
         {

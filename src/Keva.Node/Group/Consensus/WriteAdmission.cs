@@ -57,7 +57,7 @@ internal sealed class WriteAdmission : IGatedLog
         evictionByQuota = [.. Budgets.Quotas.Select(ScheduleFor)];
         quotas = new QuotaGate(Capacity.Quotas, setup.Memory)
         {
-            MayEvict = quota => CanEvict && evictionByQuota[quota] is { FoundNothingAt: null },
+            MayEvict = (quota, lastGrowth) => CanEvict && evictionByQuota[quota]?.MayFindVictims(lastGrowth) == true,
         };
         gate = new WriteGate(this, setup.Memory, quotas) { ElectionTimeout = setup.Options.TickInterval * setup.Options.ElectionTicks };
         Clock = new LeaderClock(setup.BootClock, setup.Now);

@@ -127,7 +127,7 @@ internal sealed class AccessRights
     public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.IncludesAnyBelow(prefix.Span));
 
     /// <summary>Patterns that together include exactly the readable keys with this prefix.</summary>
-    public IReadOnlyList<KeyPattern> ReadableBelow(ReadOnlyMemory<byte> prefix) => MayReadAllBelow(prefix.Span)
+    public IReadOnlyList<KeyPattern> PatternsToReadBelow(ReadOnlyMemory<byte> prefix) => MayReadAllBelow(prefix.Span)
         ? [KeyPattern.ForPrefix(prefix.Span)]
         : readable.FindAll(pattern => pattern.IncludesAnyBelow(prefix.Span));
 

@@ -152,7 +152,7 @@ internal static class AmbiguousPlus
     /// <summary>Searches only where the client may read, so that neither the answer nor its delay reveals another key.</summary>
     private static async Task<Finding> FindBelowAsync(HttpExchange exchange, KeyRange search, ReadConsistency consistency)
     {
-        foreach (var pattern in RightsOf(exchange).ReadableBelow(search.Prefix))
+        foreach (var pattern in RightsOf(exchange).PatternsToReadBelow(search.Prefix))
         {
             var narrowed = search with { Prefix = pattern.Literal };
             var finding = pattern.IsPrefix

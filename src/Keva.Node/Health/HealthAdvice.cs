@@ -280,7 +280,8 @@ internal sealed class HealthAdvice(OverallHealth overall)
             yield break;
         }
 
-        if (running.Length > 0)
+        var hasLearnerAnswered = health.Members.Any(member => member is { IsVoter: false, Answered: true, Quarantine: null });
+        if (running.Length > 0 || (hasLearnerAnswered && silent.Length > 0))
         {
             yield return Advice.Step(
                 $"start {List(silent)} again, with the directories they had",

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Keva.Node.Health;
 using Keva.Node.Placement.Replicas;
+using Keva.Raft.Messages;
 using Keva.Store.Commands;
 using static Keva.Tests.Node.Health.ClusterHealthModel;
 
@@ -54,6 +55,19 @@ public sealed partial class OverallHealthTests
 
         Assert.True(health.Needs(Id(2)) && health.Needs(Id(3)), "a crash of the leader could leave one of the three former voters");
         Assert.False(health.Needs(Id(5)));
+    }
+
+    [Fact]
+    public void If_only_a_learner_answers_the_advice_is_to_start_the_voters()
+    {
+        var members = Enumerable.Range(1, 4).Select(number =>
+            new MemberHealth(Id(number), $"host{number}", "", number < 4 ? VotingPart.Voter : VotingPart.None, MemberStanding.Silent)
+            {
+                Answered = number == 4,
+            });
+        var overall = new ClusterHealthModel(4).View.EvaluateAll() with { Main = new ClusterHealth([.. members], [], hasLeader: false) };
+
+        Assert.StartsWith("start host1, host2 and host3 again", new HealthAdvice(overall).Steps.First(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -60,12 +60,16 @@ internal sealed class FleetOperator(SimulatedCluster cluster, Fleet fleet, Seede
         return $"{process} ({process.Views.Current.NotReadyReason ?? "ready"}): {advice.Summary}; {string.Join("; ", advice.Steps)}";
     }));
 
-    // The command asks each member directly, too.
+    // The command asks each member directly, too, and does not count on one that gives no answer.
     private OverallHealth ReadStatus(SimulatedProcess process)
     {
         var health = process.Views.Current.EvaluateAll();
-        var main = health.Main.WithMembers(member => member with { Answered = cluster.Running.Any(other => other.Id == member.Id) });
+        var main = health.Main.WithMembers(member => cluster.Running.Any(other => other.Id == member.Id)
+            ? member with { Answered = true }
+            : member with { Answered = false, Standing = Doubt(member.Standing) });
         return health with { Main = main };
+
+        static MemberStanding Doubt(MemberStanding standing) => standing == MemberStanding.Serves ? MemberStanding.Unknown : standing;
     }
 
     private SimulatedProcess? AskAnyNode()

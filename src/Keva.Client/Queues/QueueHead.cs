@@ -70,14 +70,20 @@ internal sealed class QueueHead(QueueKeys keys, long revision)
         }
 
         var known = jobs.GetValueOrDefault(stored.Key);
-        if (!IsCopied(stored.Key) || known?.Stored.Revision >= stored.Revision)
+        if (!IsCopied(stored.Key) || known?.Stored.Revision > stored.Revision)
         {
             return null;
         }
 
+        // A deletion can have the revision of the job's last write, because one transaction empties a large job and deletes it.
         if (!change.IsSet)
         {
             jobs.Remove(stored.Key);
+            return null;
+        }
+
+        if (known?.Stored.Revision == stored.Revision)
+        {
             return null;
         }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Keva.Client;
 using Keva.Client.Queues;
 
@@ -33,6 +34,38 @@ public sealed class QueueHeadTests
         Apply("jobs/a", 15);
 
         Assert.Equal(("a", 1), (Assert.Single(head.Unclaimed).Id, head.Unclaimed.Single().NextAttempt));
+    }
+
+    [Theory]
+    [InlineData("set 11, set 12, delete 12")]
+    [InlineData("set 11, set 12, delete 12, set 13")]
+    [InlineData("set 11, delete 12, set 12")]
+    [InlineData("set 11, set 12, set 13, delete 13, set 13, set 14")]
+    [InlineData("set 11, delete 11, set 12, set 13, delete 13")]
+    public void Transactions_that_change_a_job_twice_leave_a_true_copy_whenever_the_list_was_made(string history)
+    {
+        var changes = history.Split(", ").Select(change => (IsSet: change[0] == 's', Revision: Number(change.Split(' ')[1]))).ToArray();
+        for (var listedAt = 10; listedAt <= changes[^1].Revision; listedAt++)
+        {
+            var copy = new QueueHead(Keys, revision: 10);
+            if (JobAt(listedAt) is { } listed)
+            {
+                copy.Add(Keys.Parse(listed)!);
+            }
+
+            Array.ForEach(changes, change => copy.Apply(new QueueChange(new KevaKey(Keys.Jobs + "a", change.Revision), change.IsSet)));
+
+            var (stored, copied) = (JobAt(int.MaxValue), copy.Unclaimed.SingleOrDefault()?.Stored);
+            Assert.Equal((stored?.Revision, stored?.Version), (copied?.Revision, copied?.Version));
+        }
+
+        static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+        KevaKey? JobAt(int revision)
+        {
+            var sets = changes.Where(change => change.Revision <= revision).Reverse().TakeWhile(change => change.IsSet).ToArray();
+            return sets.Length == 0 ? null : new KevaKey(Keys.Jobs + "a", sets[0].Revision) { Version = sets.Length };
+        }
     }
 
     [Fact]

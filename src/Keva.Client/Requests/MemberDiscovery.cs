@@ -95,7 +95,8 @@ internal sealed class MemberDiscovery(NodeRing ring, NodeConnections connections
 
         if (cluster is { Members: { } members, ClusterId: not null })
         {
-            ring.SetMembers([.. members.Select(Read).OfType<AdvertisedMember>()], isUpToDate: result == SearchResult.Listed);
+            AdvertisedMember[] usable = [.. members.Select(Read).OfType<AdvertisedMember>()];
+            ring.SetMembers(usable, isUpToDate: result == SearchResult.Listed, withoutAddress: members.Count - usable.Length);
         }
 
         latest = new Search(node, breaks, id, Clock.GetTimestamp());

@@ -19,6 +19,7 @@ internal sealed class NodeRing
     private volatile Uri[] running = [];
     private Uri[] failed = [];
     private Uri[] members = [];
+    private bool hasOneMember;
 
     public NodeRing(IReadOnlyList<Uri> given, ExpectedCluster cluster)
     {
@@ -97,7 +98,8 @@ internal sealed class NodeRing
 
     /// <summary>Keeps the members that run, and a few of the failed members.</summary>
     /// <param name="isUpToDate">False if the list is from a node that is not ready. Such a list only adds members.</param>
-    public void SetMembers(IReadOnlyList<AdvertisedMember> advertised, bool isUpToDate)
+    /// <param name="withoutAddress">How many further members have no address that the client may use.</param>
+    public void SetMembers(IReadOnlyList<AdvertisedMember> advertised, bool isUpToDate, int withoutAddress = 0)
     {
         lock (gate)
         {
@@ -106,6 +108,7 @@ internal sealed class NodeRing
             Uri[] stopped = [.. running.Except(nowRunning)];
             failed = ChooseFailed(advertised.Where(member => !nowRunning.Contains(member.Url)));
             members = [.. nowRunning.Union(advertised.Select(member => member.Url)).Take(MaxMembers)];
+            hasOneMember = members.Length == 1 && withoutAddress == 0;
             if (!nowRunning.ToHashSet().SetEquals(running))
             {
                 running = nowRunning;
@@ -168,7 +171,7 @@ internal sealed class NodeRing
     {
         foreach (var node in nodes)
         {
-            node.MayBeBalancer = node.IsGiven && members.Length != 1 && !node.IsAmong(members);
+            node.MayBeBalancer = node.IsGiven && !hasOneMember && !node.IsAmong(members);
         }
 
         all = nodes;

@@ -56,6 +56,18 @@ public sealed class MemberListTests
         Assert.Equal(nodes[..2], ring.Skipped);
     }
 
+    [Theory]
+    [InlineData(1, 0, false)]
+    [InlineData(1, 2, true)]
+    [InlineData(0, 3, true)]
+    [InlineData(3, 0, true)]
+    public void Only_a_cluster_of_one_member_rules_out_a_balancer(int usable, int withoutAddress, bool mayBeBalancer)
+    {
+        ring.SetMembers([.. Enumerable.Range(1, usable).Select(number => MemberOf(number, isRunning: true))], true, withoutAddress);
+
+        Assert.Equal(mayBeBalancer, ring.All[0].MayBeBalancer);
+    }
+
     [Fact]
     public Task Without_discovery_an_idle_client_sends_nothing() => Task.Run(async () =>
     {

@@ -10,7 +10,7 @@ internal sealed class LoadRules(ApplicationWorld world) : Feature
     private const int MaxTimers = 250;
     private const int MaxRequestsInWindow = 2500;
     private const int MaxIdleOpen = 12;
-    private const int MaxIdleTimers = 45;
+    private const int MaxIdleTimers = 52;
 
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 

@@ -42,7 +42,8 @@ internal sealed class TimeSearch
     public bool IsContradictory =>
         isShownTwice
         || readings.Exists(state => state.Moment.Revision > ceiling || IsDatedTooEarly(state) || FillsGap(state))
-        || (endsBefore.Count > 0 && !endsBefore.Contains(false));
+        || (endsBefore.Count > 0 && !endsBefore.Contains(false))
+        || (ChooseProven() is { } answer && IsOutdatedByAnotherClock(answer));
 
     /// <summary>The states among which the user must choose if the chains contradict each other.</summary>
     public IEnumerable<SavedState> Rivals => readings
@@ -174,6 +175,18 @@ internal sealed class TimeSearch
         readings.Exists(other => IsClose(other) && other.Moment.Revision < state.Moment.Revision)
         && chains.Any(chain => chain.End.Moment.Revision < state.Moment.Revision
             && chain.End.CurrentUntil - state.Moment.Time >= Rollbacks.MaxSkew);
+
+    /// <summary>
+    /// Whether another node had a higher revision clearly before the time. If the answer's chain ends near the time, no ceiling shows that.
+    /// </summary>
+    private bool IsOutdatedByAnotherClock(SavedState answer)
+    {
+        var rivals = readings.Where(state => state.Proves(time) && state.Moment.Revision > answer.Moment.Revision).ToList();
+        var rivalChains = chains.Where(chain => rivals.Exists(rival => rival.Node == chain.Node)).ToArray();
+        var before = time - Rollbacks.MaxSkew;
+        var earlier = new TimeSearch(rivalChains, before);
+        return earlier.readings.Exists(state => state.Proves(before) && state.Moment.Revision > answer.Moment.Revision);
+    }
 
     /// <summary>A gap looks the same after a stall and after a jump of the clock. In a stall, another chain has the time.</summary>
     private bool FillsGap(SavedState state) => IsClose(state) && afterGaps.Exists(revision => state.Moment.Revision <= revision);

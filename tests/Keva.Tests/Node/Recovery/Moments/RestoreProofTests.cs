@@ -168,6 +168,20 @@ public sealed class RestoreProofTests : IDisposable
         Assert.Equal(30, await RevisionAtAsync(30.5));
     }
 
+    [Theory]
+    [InlineData(4)]
+    [InlineData(8)]
+    [InlineData(30)]
+    public async Task A_time_is_ambiguous_if_a_fast_clocks_files_end_there_and_the_right_clocks_files_have_just_begun(int ahead)
+    {
+        Begin("host2", at: ahead, term: 1).Work(39 - ahead);
+        var right = new SampleChain(directory.Path, chain: 9) { HasProofs = true, Term = 1 };
+        right.Work(37).BackUp();
+        right.Work(2);
+
+        Assert.Equal([39 - ahead, 39], (await OffersAsync(At(40.3))).Order());
+    }
+
     [Fact]
     public async Task A_clock_that_jumps_ahead_briefly_hides_no_later_moment()
     {

@@ -9,7 +9,6 @@ namespace Keva.Benchmarks;
 internal sealed class ReleasedBuilds(string repository, string? cache = null)
 {
     private const string Project = "src/Keva.Cli/Keva.Cli.csproj";
-    private const string ClientProject = "src/Keva.Client/Keva.Client.csproj";
     private const string PublishScript = "scripts/publish";
     private const string NativeOption = "--native";
     private const int ShownDigits = 7;
@@ -61,17 +60,20 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
         return build;
     }
 
-    /// <summary>Returns a directory with the assemblies of a commit's .NET client.</summary>
-    public async Task<string> ClientOfAsync(string hash, CancellationToken cancellation)
+    /// <summary>Returns a directory with the assemblies of a commit's package, such as Keva.Client, and of its dependencies.</summary>
+    public async Task<string> PackageOfAsync(string package, string hash, CancellationToken cancellation)
     {
-        var directory = Path.Combine(cache ?? UserCache, "client", hash);
+        var directory = Path.Combine(cache ?? UserCache, package, hash);
         if (!Directory.Exists(directory))
         {
-            Console.Error.WriteLine($"Building the client of {hash[..ShownDigits]} ...");
-            await MakeAsync(await RootOfAsync(repository, hash, cancellation), hash, directory, PublishClientAsync, cancellation);
+            Console.Error.WriteLine($"Building {package} of {hash[..ShownDigits]} ...");
+            await MakeAsync(await RootOfAsync(repository, hash, cancellation), hash, directory, PublishPackageAsync, cancellation);
         }
 
         return directory;
+
+        Task PublishPackageAsync(string sources, string output, CancellationToken stop) =>
+            PublishAsync(sources, [Path.Combine(sources, "src", package), "-o", output], stop);
     }
 
     private static string NameOf(string commit, string hash) =>
@@ -136,9 +138,6 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
 
     private static Task<string> PublishOrdinaryAsync(string sources, string program, CancellationToken cancellation) =>
         PublishAsync(sources, [Path.Combine(sources, Project), "-p:AheadOfTime=true", "-o", program], cancellation);
-
-    private static Task<string> PublishClientAsync(string sources, string output, CancellationToken cancellation) =>
-        PublishAsync(sources, [Path.Combine(sources, ClientProject), "-o", output], cancellation);
 
     private static Task<string> PublishAsync(string sources, string[] arguments, CancellationToken cancellation)
     {

@@ -19,8 +19,9 @@ internal sealed class DrivenStores(BenchContext context) : IAsyncDisposable
     public async Task StartKevaAsync(KevaBuild build, int size)
     {
         var cluster = await StartAsync(new KevaCluster(build, context.Options.Directory, size));
+        var builds = new ReleasedBuilds(AppContext.BaseDirectory);
         var directory = build.Commit is { } commit
-            ? CopyDriver(cluster, await new ReleasedBuilds(AppContext.BaseDirectory).ClientOfAsync(commit, context.Cancellation))
+            ? CopyDriver(cluster, await builds.PackageOfAsync("Keva.Client", commit, context.Cancellation))
             : AppContext.BaseDirectory;
         var leader = await cluster.LeaderAsync(context.Cancellation);
         stores.Add(new DrivenStore(cluster, new GeneratorProcess(Path.Combine(directory, Driver), KevaBuild.Name, leader.Url)));

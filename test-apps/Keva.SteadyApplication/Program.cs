@@ -1,0 +1,22 @@
+using Keva.Client;
+using Keva.SteadyApplication;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+// The argument has the nodes' addresses. The program prints a line after each round, and stops when it reads a line.
+// It may use only what the previous release's packages have.
+var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+builder.Configuration.AddKeva(Rounds.Settings, args[0]);
+builder.Services.AddKevaClient(options =>
+{
+    options.Addresses = args[0];
+    options.Timeout = Rounds.Deadline;
+});
+builder.Services.AddKevaWorker<int, JobCounter>("rounds").AddSingleton<Rounds>();
+using var host = builder.Build();
+await host.StartAsync();
+
+Console.WriteLine($"client {typeof(KevaClient).Module.ModuleVersionId}");
+await host.Services.GetRequiredService<Rounds>().RunAsync(until: Task.Run(Console.ReadLine));
+await host.StopAsync();

@@ -93,6 +93,12 @@ internal static class BenchRun
             yield return $"'{build.SystemName}' is {build.Program}{version}";
         }
 
+        if (ScenariosFor(options) is [SoakScenario])
+        {
+            yield return "The nodes and their clients run on this machine, and use TLS on the loopback interface.";
+            yield break;
+        }
+
         yield return "The nodes (three, unless a workload says otherwise) and the load generator run on this machine "
             + "with default settings, and use the loopback interface.";
         yield return "Keva is driven over HTTP/1.1, with one connection for each request under way. In grpc-*, it is driven like etcd.";

@@ -6,6 +6,7 @@ using Keva.Benchmarks.Micro;
 using Keva.Benchmarks.Reports;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
+using Keva.Benchmarks.Soak;
 
 namespace Keva.Benchmarks.CommandLine;
 
@@ -58,7 +59,12 @@ internal static class BenchCommand
         DefaultValueFactory = _ => 3,
     };
     private static readonly Option<double?> Minutes =
-        new("--minutes") { Description = "How long the workloads 'soak' and 'steady-memory' take. The defaults are 30 and 5." };
+        new("--minutes") { Description = "How long the workloads 'soak' and 'steady-memory' take. The defaults are 120 and 5." };
+    private static readonly Option<DirectoryInfo?> Resume = new("--resume")
+    {
+        Description = "Continue the cluster that an earlier soak has left in this directory. A new or empty directory gets a new cluster.",
+        HelpName = "directory",
+    };
     private static readonly Option<int> Rounds = new("--rounds")
     {
         Description = "How often each measurement is repeated. Fewer than five rounds do not show how much the figures vary.",
@@ -114,7 +120,7 @@ internal static class BenchCommand
             "Measures Keva on this machine, and other stores for comparison. docs/development/BENCHMARKS.md explains how.")
         {
             Against, WithChanges, WithFollower, WithVersions, CommandVersion, EtcdUnshared,
-            Seconds, Minutes, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
+            Seconds, Minutes, Resume, Rounds, Only, ForBudgets, Json, Directory, List, CheckGenerator, Micro,
         };
         root.Validators.Add(result =>
         {
@@ -123,6 +129,11 @@ internal static class BenchCommand
                 result.AddError(
                     "--budgets needs a commit to compare with (--against COMMIT). "
                     + "It selects the workloads itself, so it does not accept --only");
+            }
+
+            if (result.GetValue(Resume) is not null && result.GetValue(Only) is not [SoakScenario.Name])
+            {
+                result.AddError($"--resume needs --only {SoakScenario.Name}");
             }
 
             if (result.GetValue(EtcdUnshared) && result.GetValue(Against)?.Contains(EtcdCluster.SystemName, StringComparer.Ordinal) != true)
@@ -221,6 +232,7 @@ internal static class BenchCommand
         {
             Seconds = result.GetValue(Seconds),
             Minutes = result.GetValue(Minutes),
+            SoakDirectory = result.GetValue(Resume)?.FullName,
             Rounds = result.GetValue(Rounds),
             Only = only is [] && isAgainstRedis ? [.. CallScenario.Plain.Workloads.Select(workload => workload.Name)] : only,
             IsWithBareServer = !result.GetValue(ForBudgets),

@@ -45,4 +45,11 @@ internal sealed record Metric(string Name, string Heading, int Decimals)
     public static readonly Metric Kills = new("kills", "kills", 0);
     public static readonly Metric Failures = new("failed_steps", "failed steps", 0);
     public static readonly Metric Growing = new("growing_resources", "growing resources", 0);
+    public static readonly Metric Replacements = new("replacements", "… with an empty directory", 0);
+    public static readonly Metric Renewals = new("certificate_renewals", "renewals of all certificates", 0);
+    public static readonly Metric SoakedMinutes = new("minutes_of_all_soaks", "minutes of all soaks", 0);
+    public static readonly Metric SoakedWrites = new("writes_of_all_soaks", "writes of all soaks", 0);
+
+    /// <summary>This metric for one of several subjects in the same table.</summary>
+    public Metric Of(string subject) => this with { Name = $"{Name}:{subject}", Heading = $"{Heading}, {subject}" };
 }

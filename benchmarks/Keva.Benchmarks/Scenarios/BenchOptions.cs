@@ -12,6 +12,9 @@ internal sealed record BenchOptions
     /// <summary>How long a workload with a steady load takes; null for that workload's default.</summary>
     public double? Minutes { get; init; }
 
+    /// <summary>Where the soak keeps its cluster for later soaks; null for a cluster that ends with the run.</summary>
+    public string? SoakDirectory { get; init; }
+
     public required int Rounds { get; init; }
 
     /// <summary>The names of the workloads to run, in which <c>*</c> stands for any text. If there are none, all workloads run.</summary>

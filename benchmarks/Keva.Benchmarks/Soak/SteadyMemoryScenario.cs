@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Keva.Benchmarks.Figures;
 using Keva.Benchmarks.Scenarios;
 using Keva.Benchmarks.Servers;
+using Keva.Client;
 
 namespace Keva.Benchmarks.Soak;
 
@@ -38,7 +39,9 @@ internal sealed class SteadyMemoryScenario : IScenario
         var duration = TimeSpan.FromMinutes(context.Options.Minutes ?? DefaultMinutes);
         await using var cluster = (KevaCluster)await context.StartAsync(new KevaCluster(build, context.Options.Directory));
         await cluster.SpaceLeadersAsync(await cluster.SpreadAsync(Parts, context.Cancellation), context.Cancellation);
-        await using var load = new SteadyLoad(cluster, hasSessionKeys: false);
+        string[] urls = [.. cluster.Nodes.Select(node => node.Url)];
+        await using var load = new PacedCallers(cluster.Name, urls, addresses => new KevaClient(addresses));
+        new SteadyLoad(load).Start(hasSessionKeys: false);
         var began = Stopwatch.GetTimestamp();
         await Task.Delay(duration * (1 - MeasuredShare), context.Cancellation);
         for (var round = 0; round < context.Options.Rounds; round++)

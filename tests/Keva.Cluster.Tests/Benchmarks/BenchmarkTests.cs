@@ -40,6 +40,33 @@ public sealed class BenchmarkTests
     }
 
     [FactOnLinux]
+    public async Task A_soak_refuses_to_resume_in_a_directory_with_other_files()
+    {
+        using var directory = new TemporaryDirectory();
+        await File.WriteAllTextAsync(directory.Sub("precious"), "");
+
+        var (exitCode, output) = await RunAsync(["--only", "soak", "--resume", directory.Path]);
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains("no soak has set up its cluster there", output, StringComparison.Ordinal);
+        Assert.Equal([directory.Sub("precious")], Directory.GetFileSystemEntries(directory.Path));
+    }
+
+    [FactOnLinux]
+    [Trait(Tier.Name, Tier.Search)]
+    public async Task A_second_soak_continues_the_cluster_of_the_first()
+    {
+        using var directory = new TemporaryDirectory();
+
+        var first = await SoakAsync(directory.Sub("cluster"), minutes: "2", directory.Sub("first.json"));
+        var second = await SoakAsync(directory.Sub("cluster"), minutes: "0.5", directory.Sub("second.json"));
+
+        Assert.NotEqual(0, first["certificate_renewals"]);
+        Assert.InRange(second["minutes_of_all_soaks"], 2.5, double.MaxValue);
+        Assert.True(second["writes_of_all_soaks"] > first["writes_of_all_soaks"]);
+    }
+
+    [FactOnLinux]
     [Trait(Tier.Name, Tier.Release)]
     public async Task The_gRPC_driver_hands_over_a_lock_and_reaches_all_watchers()
     {
@@ -127,6 +154,18 @@ public sealed class BenchmarkTests
         Assert.Contains("no workload is called nothing", output, StringComparison.Ordinal);
     }
 
+    /// <summary>Returns the soak's totals. So short a soak fails because of growing resources, but must not fail otherwise.</summary>
+    private static async Task<Dictionary<string, double>> SoakAsync(string cluster, string minutes, string json)
+    {
+        var (_, output) = await RunAsync(["--only", "soak", "--minutes", minutes, "--resume", cluster, "--json", json]);
+        using var report = JsonDocument.Parse(await File.ReadAllTextAsync(json));
+        Assert.True(report.RootElement.GetProperty("failures").GetArrayLength() == 0, output);
+        return report.RootElement.GetProperty("workloads")[0].GetProperty("figures").EnumerateArray().ToDictionary(
+            figure => figure.GetProperty("metric").GetString()!,
+            figure => figure.GetProperty("median").GetDouble(),
+            StringComparer.Ordinal);
+    }
+
     private static async Task<(int ExitCode, string Output)> RunAsync(string[] arguments, string? ordinaryProgram = null)
     {
         using var process = Process.Start(new ProcessStartInfo(Program, arguments)
@@ -138,7 +177,7 @@ public sealed class BenchmarkTests
         })!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync(new CancellationTokenSource(Eventually.Deadline * 3).Token);
+        await process.WaitForExitAsync(new CancellationTokenSource(Eventually.Deadline * 5).Token);
         return (process.ExitCode, await output + await errors);
     }
 }

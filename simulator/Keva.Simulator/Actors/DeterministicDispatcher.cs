@@ -68,6 +68,12 @@ public sealed class DeterministicDispatcher
     /// </summary>
     public long MaxStepsPerInstant { get; set; } = 10_000_000;
 
+    /// <summary>The wall clock when the machines' monotonic clocks showed zero.</summary>
+    internal DateTimeOffset BootTime { get; set; } = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    /// <summary>The machines' monotonic time at the beginning of the run.</summary>
+    internal TimeSpan Uptime { get; set; }
+
     /// <summary>If this is set, the work that a host gives to the thread pool becomes turns of that host.</summary>
     internal CapturedThreadPool? Pool { get; set; }
 
@@ -78,10 +84,11 @@ public sealed class DeterministicDispatcher
     /// Adds a simulated machine that can run actor systems (<see cref="DeterministicHost.StartSystem"/>). For a restart after a crash, add
     /// another one.
     /// </summary>
-    public DeterministicHost AddHost(string name)
+    /// <param name="atBoot">Whether the host's clock lacks the uptime until <see cref="DeterministicHost.PassUptime"/>.</param>
+    public DeterministicHost AddHost(string name, bool atBoot = false)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var host = new DeterministicHost(this, name, hosts.Count);
+        var host = new DeterministicHost(this, name, hosts.Count, atBoot ? TimeSpan.Zero : Uptime);
         hosts.Add(host);
         return host;
     }

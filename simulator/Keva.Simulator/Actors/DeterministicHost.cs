@@ -40,12 +40,12 @@ public sealed class DeterministicHost
     private readonly List<IRunnable> heldTurns = [];
     private readonly List<ScheduledEntry> heldEntries = [];
 
-    internal DeterministicHost(DeterministicDispatcher world, string name, int index)
+    internal DeterministicHost(DeterministicDispatcher world, string name, int index, TimeSpan uptime)
     {
         this.world = world;
         Name = name;
         Index = index;
-        clock = new HostClock(world, this);
+        clock = new HostClock(world, this, uptime);
     }
 
     public string Name { get; }
@@ -181,6 +181,9 @@ public sealed class DeterministicHost
 
         return !IsPaused && !IsAborted;
     }
+
+    /// <summary>For a host that was added at boot time: lets the machines' uptime pass in an instant.</summary>
+    internal void PassUptime() => clock.Leap(world.Uptime);
 
     internal static IRunnable PoolTurnOf(Action work) => new ActionRunnable(() => CapturedThreadPool.RunOnDefaultScheduler(work));
 

@@ -1,15 +1,14 @@
 namespace Keva.Simulator.Actors;
 
 /// <summary>The clock of one simulated machine. It may run faster or slower than virtual time, and its wall clock may be wrong.</summary>
-internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost host) : TimeProvider
+/// <param name="uptime">How long the machine had run at the beginning of virtual time.</param>
+internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost host, TimeSpan uptime) : TimeProvider
 {
     private const long Million = 1_000_000;
 
-    private static readonly DateTimeOffset Epoch = new(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
     // The time on both clocks when the present drift began.
     private TimeSpan worldBase = world.Now;
-    private TimeSpan localBase = world.Now;
+    private TimeSpan localBase = uptime + world.Now;
 
     public TimeSpan Offset { get; set; }
 
@@ -32,6 +31,9 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
         DriftPartsPerMillion = partsPerMillion;
     }
 
+    /// <summary>Moves both clocks ahead. Waiting timers keep their moment in virtual time, so this clock sees them fire late.</summary>
+    public void Leap(TimeSpan time) => localBase += time;
+
     /// <summary>The first moment of virtual time at which <see cref="Elapsed"/> has reached <paramref name="local"/>.</summary>
     public TimeSpan ToWorldTime(TimeSpan local)
     {
@@ -45,7 +47,7 @@ internal sealed class HostClock(DeterministicDispatcher world, DeterministicHost
         return worldBase + TimeSpan.FromTicks((long)((((Int128)(local - localBase).Ticks * Million) + rate - 1) / rate));
     }
 
-    public override DateTimeOffset GetUtcNow() => Epoch + Offset + Slept + Elapsed;
+    public override DateTimeOffset GetUtcNow() => world.BootTime + Offset + Slept + Elapsed;
 
     public override long GetTimestamp() => Elapsed.Ticks;
 

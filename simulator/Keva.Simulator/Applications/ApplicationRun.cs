@@ -41,7 +41,9 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
         var drawn = ApplicationPlan.Draw(chance);
         var script = job.Script?.Load<Action<ApplicationWorld>>();
         var joiners = script?.Method.GetCustomAttribute<JoinersAttribute>()?.Count ?? 0;
-        var nodes = script is null ? drawn.DrawCluster(chance) : SimulationPlan.OfScript(founders: 3, joiners, DefaultSettings.Value);
+        var nodes = script is null
+            ? drawn.DrawCluster(chance) with { Age = AgePlan.Of(job.Seed) }
+            : SimulationPlan.OfScript(founders: 3, joiners, DefaultSettings.Value);
         var cluster = new SimulatedCluster(job.Seed, trace, nodes) { World = { Pool = pool }, Trace = { KeepsSteps = false } };
         script ??= started => new ApplicationRun(started, drawn).Run();
         return SeedRun.Run(cluster, _ => script(new ApplicationWorld(cluster))) with { HasApplications = true };

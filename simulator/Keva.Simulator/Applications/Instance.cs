@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Keva.Client;
 using Keva.Simulator.Actors;
+using Keva.Simulator.Ages;
 using Keva.Simulator.Applications.Wire;
 using Keva.Simulator.World;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,6 +17,9 @@ internal sealed class Instance
     private readonly ServiceProvider services;
     private readonly CancellationTokenSource stopping = new();
     private readonly List<Task> loops = [];
+
+    // Null for a young process. In an old cluster, only restarted processes are young.
+    private readonly OldAge? age;
     private TimeSpan resumedAt;
 
     /// <param name="number">Stays the same after a restart.</param>
@@ -23,7 +27,9 @@ internal sealed class Instance
     {
         this.world = world;
         Number = number;
-        Host = world.Dispatcher.AddHost($"app{number}.{world.Instances.Count(other => other.Number == number) + 1}");
+        var incarnation = world.Instances.Count(other => other.Number == number) + 1;
+        age = incarnation == 1 ? world.Cluster.Age : null;
+        Host = world.Dispatcher.AddHost($"app{number}.{incarnation}", atBoot: age is not null);
         Random = world.Random.Fork();
         Clock = new InstanceClock(Host);
         Runtime = new SimulatedRuntime(world, Host, Clock, Random.ForkRandom());
@@ -70,6 +76,7 @@ internal sealed class Instance
 
     public void StartServices() => Call(async () =>
     {
+        age?.PassYears(Host, [Client]);
         foreach (var service in services.GetServices<IHostedService>())
         {
             await service.StartAsync(CancellationToken.None);

@@ -29,6 +29,7 @@ internal static class SimulatorCommand
         var versions = new Option<bool>("--versions") { Description = "Take only seeds with backups and versions of keys." };
         var applications = new Option<bool>("--applications") { Description = "Let applications use the real client and its recipes." };
         var operations = new Option<bool>("--operations") { Description = "Let a supervisor restart, replace and scale the nodes." };
+        var old = new Option<bool>("--old") { Description = "Take only seeds with an old cluster. Combines with the other choices." };
         var replay = new Option<bool>("--replay") { Description = "With --applications: compare each trace with another process's." };
         var seed = new Option<int?>("--seed") { Description = "Run this one seed and tell what came of it." };
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every step." };
@@ -56,7 +57,7 @@ internal static class SimulatorCommand
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
             seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
-            stalls, rollbacks, transactions, backups, versions, applications, operations, replay, awake,
+            stalls, rollbacks, transactions, backups, versions, applications, operations, old, replay, awake,
         };
         root.SetAction(result =>
         {
@@ -66,7 +67,7 @@ internal static class SimulatorCommand
             }
 
             var (from, count) = (result.GetValue(first), result.GetValue(seeds));
-            var all = result.GetValue(moves) ? MovePlan.SeedsFrom(from) : Enumerable.Range(from, count);
+            var all = result.GetValue(moves) ? MovePlan.SeedsFrom(from) : Enumerable.Range(from, int.MaxValue - Math.Max(from, 0));
             all = result.GetValue(repairs) ? LossPlan.SeedsFrom(from) : all;
             all = result.GetValue(stalls) ? StallPlan.SeedsFrom(from) : all;
             all = result.GetValue(rollbacks) ? RollbackPlan.SeedsFrom(from) : all;
@@ -75,7 +76,8 @@ internal static class SimulatorCommand
             all = result.GetValue(transactions) ? TransactionPlan.SeedsFrom(from) : all;
             all = result.GetValue(backups) ? BackupPlan.SeedsFrom(from) : all;
             all = result.GetValue(versions) ? BackupPlan.SeedsFrom(from).Where(BackupPlan.HasVersions) : all;
-            int[] chosen = [.. (result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all).Take(count)];
+            all = result.GetValue(caches) ? CachePlan.SeedsFrom(from) : all;
+            int[] chosen = [.. (result.GetValue(old) ? all.Where(AgePlan.OwnsSeed) : all).Take(count)];
             var kind = new SeedKind(result.GetValue(applications), result.GetValue(replay), result.GetValue(operations));
             if (result.GetValue(awake) is { Length: > 0 } names)
             {

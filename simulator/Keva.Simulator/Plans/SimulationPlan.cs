@@ -71,6 +71,9 @@ internal sealed record SimulationPlan
     /// <summary>Null if no supervisor changes the cluster.</summary>
     public OperationsPlan? Operations { get; private init; }
 
+    /// <summary>Null if the cluster forms at the beginning of the run.</summary>
+    public AgePlan? Age { get; init; }
+
     /// <summary>Whether the nodes' counters of revisions jump and stand still.</summary>
     public bool HasErraticCounters { get; private init; }
 
@@ -89,7 +92,7 @@ internal sealed record SimulationPlan
 
     public static SimulationPlan OfSeed(int seed, SeededRandom random)
     {
-        var plan = Draw(random, new SeededRandom(~seed));
+        var plan = Draw(random, new SeededRandom(~seed)) with { Age = AgePlan.Of(seed) };
         plan = MovePlan.OwnsSeed(seed) ? plan.With(MovePlan.Draw(new SeededRandom(seed ^ 0x30fe))) : plan;
         plan = LossPlan.OwnsSeed(seed) ? plan.With(LossPlan.Draw(new SeededRandom(seed ^ 0x1055))) : plan;
         plan = StallPlan.OwnsSeed(seed) ? plan.With(StallPlan.Draw(seed)) : plan;
@@ -111,6 +114,7 @@ internal sealed record SimulationPlan
         return plan with
         {
             Operations = OperationsPlan.Draw(random),
+            Age = AgePlan.Of(seed),
             Membership = plan.Membership with { Founders = 0 },
             Network = NetworkPlan.Lan with { MaximumDelay = TimeSpan.FromMilliseconds(random.Pick([1, 5, 20])) },
         };

@@ -19,13 +19,9 @@ internal sealed class ConfigurationRules
     private readonly HashSet<NodeId> removed = [];
     private ClusterConfiguration? first;
 
-    /// <summary>The rules for group 0, whose first configuration is the one that the first server uses.</summary>
-    public ConfigurationRules()
-    {
-    }
-
-    /// <summary>The rules for a space, whose log begins after <paramref name="start"/>.</summary>
-    public ConfigurationRules(EntryId start, ClusterConfiguration founders)
+    /// <param name="start">The entry after which the group's log begins.</param>
+    /// <param name="founders">Null for group 0, whose first configuration is the one that the first server uses.</param>
+    public ConfigurationRules(EntryId start, ClusterConfiguration? founders)
     {
         activeAt[start] = Initial;
         Committed = first = founders;

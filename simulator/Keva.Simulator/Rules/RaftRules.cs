@@ -31,7 +31,7 @@ internal sealed class RaftRules(Func<NodeId, EntryId, bool> holds, EntryId start
     public Action<ICheckedServer, int>? OnOverwritten { get; init; }
 
     /// <summary>The rules for members.</summary>
-    public ConfigurationRules Configurations { get; init; } = new();
+    public required ConfigurationRules Configurations { get; init; }
 
     public LogIndex Committed => start.Index + committed.Count;
 

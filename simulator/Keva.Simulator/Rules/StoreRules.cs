@@ -12,13 +12,15 @@ namespace Keva.Simulator.Rules;
 /// client. Also checks that no write takes effect twice, or after it was refused. For this, a separate state machine applies each entry
 /// once, when it is committed. The check of linearizability does not use this class.
 /// </summary>
+/// <param name="model">The separate state machine, with the state at the beginning of the run.</param>
 /// <param name="watches">Receives each change of a key.</param>
 /// <param name="locks">Receives the state after each command.</param>
 /// <param name="applier">Applies each command.</param>
-internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApplier applier)
+internal sealed class StoreRules(StateMachine model, WatchRules watches, LockRules locks, CommandApplier applier)
 {
-    private readonly StateMachine model = new();
-    private readonly List<UInt128> hashAt = [new StateMachine().StateHash];
+    private readonly Dictionary<long, UInt128> hashAt =
+        new() { [0] = new StateMachine().StateHash, [model.AppliedIndex] = model.StateHash };
+
     private readonly Dictionary<string, long> expiryOf = new(StringComparer.Ordinal);
     private readonly HashSet<ProposalOrigin> applied = [];
     private readonly Dictionary<string, List<(long Revision, long? Value)>> historyOf = new(StringComparer.Ordinal);
@@ -35,6 +37,9 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
     public required Func<ReadOnlyMemory<byte>, bool> HasNumberedValue { get; init; }
 
     public long Revision => model.Revision;
+
+    /// <summary>The highest number that a node has given to a committed write.</summary>
+    public ulong HighestWriteNumber => applied.Select(origin => origin.Sequence).DefaultIfEmpty().Max();
 
     /// <summary>The state after the last committed entry. Callers must only read it.</summary>
     public StateMachine State => model;
@@ -80,7 +85,7 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
             model.ApplyEmpty(entry.Index.Value, entry.Term.Value);
         }
 
-        hashAt.Add(model.StateHash);
+        hashAt.Add(model.AppliedIndex, model.StateHash);
     }
 
     // Uses only what the log says: the time of the write, the time to live of the key, and the time of the command that has ended the key.
@@ -112,14 +117,14 @@ internal sealed class StoreRules(WatchRules watches, LockRules locks, CommandApp
     public void CheckState(string replica, StateMachine state)
     {
         Require(
-            state.AppliedIndex < hashAt.Count,
+            hashAt.ContainsKey(state.AppliedIndex),
             "apply only what is committed",
-            $"{replica} has applied {state.AppliedIndex}, but only {hashAt.Count - 1} is committed");
+            $"{replica} has applied {state.AppliedIndex}, but only {model.AppliedIndex} is committed");
         Require(
-            state.StateHash == hashAt[(int)state.AppliedIndex]
+            state.StateHash == hashAt[state.AppliedIndex]
                 && (state.AppliedIndex < model.AppliedIndex || state.Revision == model.Revision),
             "equal states at equal indexes",
-            $"{replica} at {state.AppliedIndex} has the hash {state.StateHash} and not {hashAt[(int)state.AppliedIndex]}");
+            $"{replica} at {state.AppliedIndex} has the hash {state.StateHash} and not {hashAt[state.AppliedIndex]}");
     }
 
     /// <summary>A node told a client that its write took effect.</summary>

@@ -47,6 +47,7 @@ internal static class SeedRun
             (failure, rule) = (exception.ToString(), exception.GetType().Name);
         }
 
+        cluster.Age?.CountPassedLimits();
         var counts = cluster.Counts;
         counts.Elections = cluster.Rules.Raft.Elections;
         counts.Operations = cluster.History.Served + cluster.History.Refused + cluster.History.Open;
@@ -182,7 +183,8 @@ internal static class SeedRun
     public static void CheckHistories(SimulatedCluster cluster)
     {
         // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
-        CheckHistory(cluster.History.Operations, hasAllKeys: cluster.Plan is { HasSpace: false, Moves: null });
+        var startRevision = cluster.Plan.Age?.Revision ?? 0;
+        CheckHistory(cluster.History.Operations, startRevision, hasAllKeys: cluster.Plan is { HasSpace: false, Moves: null });
         var hasGaps = cluster.Rules.Raft.Configurations.HasOneOrder;
         foreach (var ofSpace in cluster.Spaces)
         {
@@ -243,7 +245,7 @@ internal static class SeedRun
         }
     }
 
-    private static void CheckHistory(IReadOnlyList<Operation> operations, long startRevision = 0, bool hasAllKeys = true)
+    private static void CheckHistory(IReadOnlyList<Operation> operations, long startRevision, bool hasAllKeys)
     {
         var result = LinearizabilityChecker.Check(operations);
         if (result.Verdict != Verdict.Ok)

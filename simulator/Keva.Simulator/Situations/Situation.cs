@@ -90,6 +90,15 @@ internal enum Situation
     RepairInterrupted,
     RemovalOfUnknownOutcome,
 
+    // In an old seed, a number has passed 2^31 or 2^32.
+    TermPassedLimit,
+    IndexPassedLimit,
+    RevisionPassedLimit,
+    JournalRowPassedLimit,
+    WriteNumberPassedLimit,
+    WallClockPassedLimit,
+    UptimePassedLimit,
+
     // One for each SpaceFaultPoint: the node that has taken the step crashes at that same instant.
     CrashAsSpaceIsCreated,
     CrashAsFounderStarts,

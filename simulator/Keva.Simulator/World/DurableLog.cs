@@ -37,6 +37,14 @@ internal sealed class DurableLog(string machine)
     public static bool Forgets(LogEvent next) => next is { Kind: LogEventKind.Reset, LastIndex: > 0 }
         && LogStart.TryDecode(next.Payload.Span) is { Configuration.Members.IsEmpty: true };
 
+    /// <summary>The journal already contains a trimmed log when the run begins.</summary>
+    public void BeginWith(EntryId trimmedThrough, HardState hardState)
+    {
+        start = trimmedThrough;
+        HardState = hardState;
+        HasRows = true;
+    }
+
     /// <summary>The journal has received a write.</summary>
     public void Expect(EventWrite write) => inFlight.Enqueue(write);
 

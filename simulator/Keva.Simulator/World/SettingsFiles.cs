@@ -47,6 +47,18 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
         };
     }
 
+    /// <summary>The machines that would form the cluster with these settings, and the configuration that they would agree on.</summary>
+    public (SimulatedMachine[] Machines, ClusterConfiguration Members) FirstMembers()
+    {
+        var membership = MembershipOf(cluster.Machines[0]);
+        var count = Founders > 0 ? Founders : Math.Max(membership.Founders.Length, membership.BootstrapExpect);
+        SimulatedMachine[] machines = [.. cluster.Machines.Take(count)];
+        var members = machines.Select(machine =>
+            new RaftMember(machine.Node, machine.Name, machine.PeerAddress.ToString(), new HostAndPort(machine.Name, HttpPort).ToString()));
+        var version = cluster.Plan.IsScripted ? cluster.Plan.Settings.Clustering.CommandVersion : machines.Min(VersionWantedBy);
+        return (machines, ClusterConfiguration.OfVoters(members, version));
+    }
+
     private MembershipSettings MembershipOf(SimulatedMachine machine)
     {
         var settings = cluster.Plan.Settings.Membership;

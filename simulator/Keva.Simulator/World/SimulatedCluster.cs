@@ -12,6 +12,7 @@ using Keva.Raft.Membership;
 using Keva.Raft.Messages;
 using Keva.Raft.Roles;
 using Keva.Simulator.Actors;
+using Keva.Simulator.Ages;
 using Keva.Simulator.Faults;
 using Keva.Simulator.Network;
 using Keva.Simulator.Plans;
@@ -54,6 +55,7 @@ internal sealed class SimulatedCluster
         FeatureRandom = new SeededRandom(seed ^ 0x5eed);
         World = world ?? new DeterministicDispatcher((ulong)Random.NextId()) { AfterStep = OnStep };
         Plan = plan ?? SimulationPlan.OfSeed(seed, Random);
+        var start = Plan.Age?.LastEntry ?? EntryId.Zero;
         Trace = new TraceRing(trace);
         Logger = new TraceLogger(line => Trace.Add(World.Now, line));
         TransportLimits = TransportLimits.Of(Plan.Settings.Transport);
@@ -74,7 +76,7 @@ internal sealed class SimulatedCluster
             OnHashChanged = () => Situations.Count(Situation.FastHashReplacedSha256),
         };
         Rules = new ClusterRules(
-            new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)))
+            new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)), start)
             {
                 OnCommitted = entry =>
                 {
@@ -86,10 +88,10 @@ internal sealed class SimulatedCluster
                     }
                 },
                 OnOverwritten = (_, _) => detector.OnOverwritten(),
-                Configurations = new ConfigurationRules { OnBegun = OnChangeBegun },
+                Configurations = new ConfigurationRules(start, founders: null) { OnBegun = OnChangeBegun },
             },
             new StickinessRule(Plan.Settings.Raft.ElectionTimeout),
-            new StoreRules(watches, locks, applier)
+            new StoreRules(Plan.Age is null ? new StateMachine() : OldDisks.StateOf(Plan.Age), watches, locks, applier)
             {
                 HasNumberedValue = Plan.HasNumberedValue,
                 OnEnded = key => History.RecordOpen(OperationKind.Delete, key, null, World.Now.Ticks),
@@ -110,11 +112,23 @@ internal sealed class SimulatedCluster
         {
             machine.MustJoin = true;
         }
+
+        if (Plan.Age is { } age)
+        {
+            Age = new OldAge(this, age);
+            World.BootTime = age.WallClock - age.Uptime;
+            World.Uptime = age.Uptime;
+            var (founders, members) = Files.FirstMembers();
+            OldDisks.Write(age, Plan.Settings.ClusterName, members, founders);
+        }
     }
 
     public int Seed { get; }
 
     public SimulationPlan Plan { get; }
+
+    /// <summary>Null for a young cluster.</summary>
+    public OldAge? Age { get; }
 
     public SeededRandom Random { get; }
 

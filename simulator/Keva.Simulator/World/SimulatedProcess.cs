@@ -27,6 +27,7 @@ using Keva.Raft;
 using Keva.Raft.Driver;
 using Keva.Raft.Membership;
 using Keva.Simulator.Actors;
+using Keva.Simulator.Ages;
 using Keva.Simulator.Applications.Wire;
 using Keva.Simulator.Network;
 using Keva.Simulator.Plans;
@@ -56,6 +57,7 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
     private readonly IIdentityStore identities;
     private readonly ActorRegistry actors;
     private readonly NodeStatistics statistics = new();
+    private readonly OldAge? age;
 
     // When the last message from each node arrived.
     private readonly Dictionary<NodeId, TimeSpan> lastHeardFrom = [];
@@ -75,7 +77,10 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         Machine = machine;
         Incarnation = ++machine.Incarnations;
         Id = machine.Identity.Current.Node;
-        Host = cluster.World.AddHost($"{machine.Name}.{Incarnation}");
+
+        // In an old cluster, each member's first process has run since its machine booted.
+        age = Incarnation == 1 && machine.HasData ? cluster.Age : null;
+        Host = cluster.World.AddHost($"{machine.Name}.{Incarnation}", atBoot: age is not null);
         StartedAt = RunningSince = cluster.World.Now;
         checkpoints = new SimulatedCheckpointStore(machine.Checkpoint, cluster.After, cluster.Random.ForkRandom());
         Network = new SimulatedPeerNetwork(cluster.Network, this);
@@ -468,6 +473,11 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
         var durable = Machine.Durable.HardState;
         var reached = Machine.Checkpoint.Metadata?.Applied.Term ?? Term.Zero;
         HasRestoredHardState = driver.Core.HardState == (reached > durable.Term ? new HardState(reached, NodeId.None) : durable);
+        if (age is not null)
+        {
+            // The consensus actor is still in its constructor.
+            cluster.After(TimeSpan.Zero, () => age.PassYears(Host, OldCounters.ActorsOf(node)));
+        }
     }
 
     public void OnStateMachine(StateMachine state)

@@ -32,7 +32,12 @@ internal sealed class FollowerRole : Role
 
     public override void Tick()
     {
-        ticksSinceContact++;
+        // A server that cannot campaign may stay a follower without a leader for years, so the count must not overflow.
+        if (ticksSinceContact < electionTimeout)
+        {
+            ticksSinceContact++;
+        }
+
         history.Tick();
         if (++ticksSinceReadRequest >= State.Options.HeartbeatTicks)
         {

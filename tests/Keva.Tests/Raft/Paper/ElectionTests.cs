@@ -1,3 +1,4 @@
+using System.Reflection;
 using Keva.Raft;
 using Keva.Raft.Log;
 using Keva.Raft.Messages;
@@ -134,6 +135,25 @@ public sealed class ElectionTests
         server.Persist().Tick(ServerUnderTest.Options.ElectionTicks - 1).Receive(2, new VoteResponse(server.Term, Granted: true));
 
         Assert.True(server.Driver.IsLeader);
+    }
+
+    /// <summary>With the default settings, so many ticks take 621 days.</summary>
+    [Fact]
+    public void A_follower_that_could_not_campaign_for_more_than_2_to_the_31_ticks_campaigns_as_soon_as_it_can()
+    {
+        var core = new ServerUnderTest(1).Core;
+        core.SetCanPersist(false);
+
+        // Running the ticks would take twenty seconds.
+        const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+        var follower = typeof(RaftCore).GetField("role", Private)!.GetValue(core);
+        typeof(FollowerRole).GetField("ticksSinceContact", Private)!.SetValue(follower, int.MaxValue);
+        core.Tick();
+
+        core.SetCanPersist(true);
+        core.Tick();
+
+        Assert.Equal(RoleKind.PreCandidate, core.Role);
     }
 
     /// <summary>Figure 3.1: "If votes received from majority of servers: become leader".</summary>

@@ -42,6 +42,23 @@ public abstract class CheckpointStoreContract
         Assert.Equal(default, harness.OpenSnapshot(1000));
     }
 
+    [Theory]
+    [InlineData(1L << 31)]
+    [InlineData(1L << 32)]
+    public void Revisions_and_versions_on_both_sides_of_a_limit_survive_a_restart(long limit)
+    {
+        using var harness = CreateHarness();
+        harness.Open();
+        var metadata = At(limit) with { Applied = Id(limit, limit) };
+        Assert.Null(harness.Write(metadata, Put("a", "1", limit - 1), Put("b", "2", limit)));
+        harness.Reopen();
+
+        var loaded = harness.Load();
+
+        Assert.Equal([$"a=1 1/{limit - 1}/{limit - 1}", $"b=2 1/{limit}/{limit}"], Text(loaded.Records));
+        Assert.Equal(metadata, loaded.Metadata);
+    }
+
     [Fact]
     public void Loading_returns_the_result_of_all_deltas_in_key_order()
     {

@@ -39,6 +39,25 @@ public abstract class JournalContract
         Assert.Equal(Describe(Vote(3, 9), EntryId.Zero, null, Batch(1, 7, 3).Entries.ToArray()), Describe(log));
     }
 
+    [Theory]
+    [InlineData(1L << 31)]
+    [InlineData(1L << 32)]
+    public void Terms_and_indexes_on_both_sides_of_a_limit_survive_a_restart(long limit)
+    {
+        using var harness = CreateHarness();
+        harness.OpenAndRecover(Group);
+        var start = new LogReset(Id(limit - 3, limit - 1), ConfigurationOf(1));
+        var (below, above) = (Batch(limit - 2, 4, limit - 1), Batch(limit + 2, 2, limit + 1));
+        harness.Journal.Enqueue(new JournalWrite(Group, 1, Vote(limit - 1, 9), start, below));
+        harness.Journal.Enqueue(new JournalWrite(Group, 2, Vote(limit + 1, 9), Reset: null, above));
+        harness.WaitForPersisted(Group, 2);
+
+        var log = harness.Reopen(Group);
+
+        var expected = Describe(Vote(limit + 1, 9), start.Snapshot, start.Configuration, [.. below.Entries, .. above.Entries]);
+        Assert.Equal(expected, Describe(log));
+    }
+
     [Fact]
     public void A_clean_shutdown_persists_all_queued_writes()
     {

@@ -78,6 +78,24 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.True(totals.Counts.Crashes > 0, "things go wrong in the runs");
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [Trait(Tier.Name, Tier.All)]
+    public void Old_seeds_pass_every_limit_and_break_no_rule(bool hasApplications, bool hasOperations)
+    {
+        Situation[] limits =
+        [
+            Situation.TermPassedLimit, Situation.IndexPassedLimit, Situation.RevisionPassedLimit, Situation.JournalRowPassedLimit,
+            Situation.WriteNumberPassedLimit, Situation.WallClockPassedLimit, Situation.UptimePassedLimit,
+        ];
+
+        var totals = Run([.. AgePlan.SeedsFrom(1).Take(2)], new SeedKind(hasApplications, HasOperations: hasOperations));
+
+        Assert.Empty(limits.Intersect(totals.Situations.NeverReached));
+    }
+
     /// <summary>Any change of the product can change a seed's run. So a pinned seed must prove that it still tests its case.</summary>
     private static void RunPinned(int seed, Situation situation) => Assert.True(
         Run([seed]).Situations[situation] > 0, $"Seed {seed} no longer reaches {situation}. Pin another seed, or write a story.");

@@ -177,14 +177,14 @@ internal static class SeedRun
 
         cluster.Spaces.ForEach(space => space.Stop());
         new LivenessChecker(cluster, random.Fork()).Run();
-        CheckHistories(cluster);
+
+        // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
+        CheckHistories(cluster, hasAllRevisions: cluster.Plan is { HasSpace: false, Moves: null });
     }
 
-    public static void CheckHistories(SimulatedCluster cluster)
+    public static void CheckHistories(SimulatedCluster cluster, bool hasAllRevisions)
     {
-        // Changes to the table of spaces also use revisions of group 0, so some revisions are missing in the history.
-        var startRevision = cluster.Plan.Age?.Revision ?? 0;
-        CheckHistory(cluster.History.Operations, startRevision, hasAllKeys: cluster.Plan is { HasSpace: false, Moves: null });
+        CheckHistory(cluster.History.Operations, startRevision: cluster.Plan.Age?.Revision ?? 0, hasAllRevisions);
         var hasGaps = cluster.Rules.Raft.Configurations.HasOneOrder;
         foreach (var ofSpace in cluster.Spaces)
         {

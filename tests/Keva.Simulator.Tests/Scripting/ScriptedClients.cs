@@ -41,14 +41,14 @@ internal sealed class ScriptedClients(ScriptedCluster cluster)
 
     private SimulatedCluster Simulated => cluster.Simulated;
 
-    public void Start()
+    public void Start(bool hasResidentReaders)
     {
         for (var number = 0; number < Writers; number++)
         {
             cluster.Do(Add(Mix).Start);
         }
 
-        foreach (var machine in Simulated.Machines)
+        foreach (var machine in hasResidentReaders ? Simulated.Machines : [])
         {
             cluster.Do(Add(Mix.ForResidentReader(), machine).Start);
         }
@@ -110,7 +110,8 @@ internal sealed class ScriptedClients(ScriptedCluster cluster)
     /// <summary>
     /// Call this after all faults have ended. Every running node must serve again, and one copy of the data must explain all answers.
     /// </summary>
-    public void AssertConsistent()
+    /// <param name="hasAllRevisions">False if other Raft groups take revisions, too.</param>
+    public void AssertConsistent(bool hasAllRevisions = true)
     {
         cluster.WaitUntilReady();
         WaitForWrites(50);
@@ -125,7 +126,7 @@ internal sealed class ScriptedClients(ScriptedCluster cluster)
             Assert.True(isServed, $"{node} does not serve {key}");
         }
 
-        SeedRun.CheckHistories(Simulated);
+        SeedRun.CheckHistories(Simulated, hasAllRevisions);
     }
 
     private SimulatedClient Add(WorkloadPlan plan, SimulatedMachine? home = null)

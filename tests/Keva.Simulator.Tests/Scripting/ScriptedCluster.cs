@@ -103,10 +103,11 @@ internal sealed class ScriptedCluster
     public void Heal() => Do(Simulated.Network.Restore);
 
     /// <summary>Starts clients that read and write the keys k0 to k3 through all nodes, and waits for their first writes.</summary>
-    public ScriptedClients StartClients()
+    /// <param name="hasResidentReaders">Whether each node gets a reader of its own. That is expensive in a large cluster.</param>
+    public ScriptedClients StartClients(bool hasResidentReaders = true)
     {
         var clients = new ScriptedClients(this);
-        clients.Start();
+        clients.Start(hasResidentReaders);
         return clients;
     }
 

@@ -50,7 +50,7 @@ internal static class OldCounters
         return actor.Children.SelectMany(ActorsOf).Append(own).OfType<object>();
     }
 
-    /// <summary>Raises the counters in these objects, and in the objects to which their fields lead. Returns the counters' owners.</summary>
+    /// <summary>Raises the counters that can be reached through the fields of these objects. Returns the counters' owners.</summary>
     public static IReadOnlyList<Type> Raise(IEnumerable<object> roots, long value)
     {
         var owners = new List<Type>();

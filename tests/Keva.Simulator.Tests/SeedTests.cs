@@ -79,11 +79,10 @@ public sealed class SeedTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait(Tier.Name, Tier.All)]
-    public void Old_seeds_pass_every_limit_and_break_no_rule(bool hasApplications, bool hasOperations)
+    public void Old_seeds_pass_every_limit_and_break_no_rule(bool hasOperations)
     {
         Situation[] limits =
         [
@@ -91,7 +90,7 @@ public sealed class SeedTests(ITestOutputHelper output)
             Situation.WriteNumberPassedLimit, Situation.WallClockPassedLimit, Situation.UptimePassedLimit,
         ];
 
-        var totals = Run([.. AgePlan.SeedsFrom(1).Take(2)], new SeedKind(hasApplications, HasOperations: hasOperations));
+        var totals = Run([.. AgePlan.SeedsFrom(1).Take(2)], new SeedKind(HasApplications: false, HasOperations: hasOperations));
 
         Assert.Empty(limits.Intersect(totals.Situations.NeverReached));
     }

@@ -18,8 +18,19 @@ internal sealed class OldAge(SimulatedCluster cluster, AgePlan plan)
     /// <param name="parts">The objects of the process from which its counters can be reached.</param>
     public void PassYears(DeterministicHost host, IEnumerable<object> parts)
     {
+        if (host.IsAborted)
+        {
+            return;
+        }
+
         host.PassUptime();
-        RaisedCounters.UnionWith(OldCounters.Raise(parts, plan.Counter));
+        var owners = OldCounters.Raise(parts, plan.Counter);
+        if (owners.Count == 0)
+        {
+            throw new InvalidOperationException($"no counter of {host} was found");
+        }
+
+        RaisedCounters.UnionWith(owners);
         cluster.Log($"{host} has run for {plan.Uptime.TotalDays:0} days");
     }
 

@@ -7,6 +7,9 @@ updates:
       # Akka.NET's packages must have matching versions.
       akka: { patterns: ["Akka*"] }
       others: { patterns: ["*"], update-types: [minor, patch] }
+    ignore:
+      # A node cannot run on Akka.NET 1.6.
+      - { dependency-name: "Akka*", update-types: ["version-update:semver-major", "version-update:semver-minor"] }
   - package-ecosystem: npm
     directory: /scripts/lib/lint
     schedule: { interval: monthly }

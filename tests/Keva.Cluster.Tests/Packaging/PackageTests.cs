@@ -36,6 +36,26 @@ public sealed class PackageTests(PackedPackages packed)
     }
 
     [FactOnLinux]
+    public void The_node_package_needs_an_Akka_below_1_6()
+    {
+        using var node = Open("Keva.Node");
+
+        Assert.All(
+            ["Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote"],
+            dependency => Assert.Matches(@"^\[1\.5\.\d+, 1\.6\.0\)$", node.RangeOf(dependency)));
+    }
+
+    [FactOnLinux]
+    public void The_package_for_leases_and_discovery_accepts_later_versions_of_Akka()
+    {
+        using var plugins = Open("Keva.Akka");
+
+        Assert.All(
+            ["Akka", "Akka.Coordination", "Akka.Discovery", "Akka.Hosting"],
+            dependency => Assert.Matches(@"^1\.5\.\d+$", plugins.RangeOf(dependency)));
+    }
+
+    [FactOnLinux]
     public void Each_package_has_the_required_metadata_and_a_readme()
     {
         Assert.All(packed.Files, file =>
@@ -93,4 +113,7 @@ public sealed class PackageTests(PackedPackages packed)
             }
         });
     }
+
+    private PackageFile Open(string id) =>
+        new(packed.Files.Single(file => Path.GetFileName(file).StartsWith(id + ".", StringComparison.Ordinal)));
 }

@@ -58,6 +58,12 @@ public static class SettingsLoader
 
     private static SettingsLoadResult Load(StartOptions options, KevaTomlFile? file, List<ConfigurationProblem> problems)
     {
+        // Every node gets its settings from this method, before any code that uses Akka.NET is compiled.
+        if (AkkaVersionRule.FindProblem() is { } unsupported)
+        {
+            problems.Add(unsupported);
+        }
+
         // Any problems with the file have already been reported. If there are any, do not look for this node in the file, because the file
         // may have been read only in part.
         var resolved = problems.Count > 0 ? null : NodeResolver.Resolve(options, file, problems);

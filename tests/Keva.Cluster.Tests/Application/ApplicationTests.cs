@@ -22,11 +22,11 @@ public sealed class ApplicationTests(ITestOutputHelper output)
         await using var cluster = await ApplicationCluster.StartAsync(output, settings: []);
         Assert.True((await cluster.Nodes[0].Client.SetAsync("a", "b")).IsSuccess);
         Assert.Equal("b", (await cluster.Nodes[1].Client.GetAsync("a")).Text);
-        var home = await FindSingletonAsync(cluster.Nodes);
+        var home = await SingletonRuns.FindAsync(cluster.Nodes);
         await Eventually.BecomesTrueAsync(
             async () => (await cluster.Nodes[2].Client.GetAsync("only-one")).Text == "is here", "the singleton has written");
         await home.KillAsync();
-        var next = await FindSingletonAsync(cluster.AllBut(home), MoveLimit);
+        var next = await SingletonRuns.FindAsync(cluster.AllBut(home), MoveLimit);
         output.WriteLine($"it moved from {home.Name} to {next.Name}");
         home.Start();
         await cluster.Nodes.WaitForActorClusterAsync();
@@ -34,7 +34,7 @@ public sealed class ApplicationTests(ITestOutputHelper output)
         // After a graceful stop the singleton moves at once, and the node remains a member of the store.
         var stopped = await next.StopAsync();
         Assert.Equal(0, stopped.ExitCode);
-        await FindSingletonAsync(cluster.AllBut(next));
+        await SingletonRuns.FindAsync(cluster.AllBut(next));
         Assert.Equal(3, (await home.Client.ClusterAsync()).Members.Count);
         SingletonRuns.AssertNeverTwice(cluster.Nodes);
     }
@@ -43,10 +43,10 @@ public sealed class ApplicationTests(ITestOutputHelper output)
     public async Task An_isolated_or_paused_application_exits_and_rejoins_after_a_restart()
     {
         await using var cluster = await ApplicationCluster.StartAsync(output, ShortTimeouts, canBeCut: true);
-        var cut = await FindSingletonAsync(cluster.Nodes);
+        var cut = await SingletonRuns.FindAsync(cluster.Nodes);
         cluster.Network.Isolate(cut);
         Assert.Equal(DownedExitCode, (await cut.Process.WaitForEndAsync()).ExitCode);
-        var paused = await FindSingletonAsync(cluster.AllBut(cut));
+        var paused = await SingletonRuns.FindAsync(cluster.AllBut(cut));
         cluster.Network.Heal();
         cut.Start();
         await cluster.Nodes.WaitForActorClusterAsync();
@@ -54,13 +54,10 @@ public sealed class ApplicationTests(ITestOutputHelper output)
 
         // When the paused process resumes, its singleton runs for another moment. That is unavoidable.
         paused.Pause();
-        await FindSingletonAsync(cluster.AllBut(paused));
+        await SingletonRuns.FindAsync(cluster.AllBut(paused));
         paused.Resume();
         Assert.Equal(DownedExitCode, (await paused.Process.WaitForEndAsync()).ExitCode);
         paused.Start();
         await cluster.Nodes.WaitForActorClusterAsync();
     }
-
-    private static Task<NodeUnderTest> FindSingletonAsync(IEnumerable<NodeUnderTest> nodes, TimeSpan? deadline = null) =>
-        Eventually.ResultOfAsync(() => Task.FromResult(nodes.FirstOrDefault(SingletonRuns.IsRunningOn)), "the singleton runs", deadline);
 }

@@ -13,6 +13,10 @@ internal static class SingletonRuns
     public static bool IsRunningOn(NodeUnderTest node) =>
         Timestamps(node).LastOrDefault() is var last && last > Stopwatch.GetTimestamp() - Silence;
 
+    /// <summary>Waits until the singleton runs on one of the nodes, and returns that node.</summary>
+    public static Task<NodeUnderTest> FindAsync(IEnumerable<NodeUnderTest> nodes, TimeSpan? deadline = null) =>
+        Eventually.ResultOfAsync(() => Task.FromResult(nodes.FirstOrDefault(IsRunningOn)), "the singleton runs", deadline);
+
     /// <summary>Asserts that the singleton never ran on two nodes at once.</summary>
     public static void AssertNeverTwice(IEnumerable<NodeUnderTest> nodes)
     {

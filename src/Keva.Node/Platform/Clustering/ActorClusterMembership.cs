@@ -27,6 +27,7 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
     private TimeSpan? lastContact;
     private TimeSpan? joinsItselfAt;
     private Founding founding;
+    private bool wasDownedInLog;
 
     private enum Founding
     {
@@ -60,6 +61,8 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
             }
         }
 
+        // The log lists a run only until the Akka cluster has removed that run, which can happen before the next tick.
+        wasDownedInLog |= now.Decided.Downed.Contains(cluster.Self);
         surroundings = now;
         Reconcile();
     }
@@ -79,10 +82,9 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
             FoundCluster();
         }
 
-        if (surroundings.Decided.Downed.Contains(cluster.Self)
-            || members.Contains(new ActorClusterMember(cluster.Self, ActorSystemStatus.Down)))
+        if (wasDownedInLog || View.IsRemovedByMost || members.Contains(new ActorClusterMember(cluster.Self, ActorSystemStatus.Down)))
         {
-            return "the other nodes had no contact to this node, and have given up its actors";
+            return "the other nodes have marked this node as down, and have given up its actors";
         }
 
         if (IsMember && asked.Seed != surroundings.Decided.Seed && !surroundings.Decided.Seed.IsNone)

@@ -209,10 +209,38 @@ public sealed class ActorClusterMembershipTests
         part.OnMembers([Up(1), Up(2)]);
         UpdateView(SeededBy(Run(2)) with { Downed = [Run(1)] });
         Assert.NotNull(part.OnTick(TimeSpan.Zero));
+    }
 
+    [Fact]
+    public void A_downed_node_stops_even_if_the_log_lists_it_only_between_two_ticks()
+    {
+        UpdateView(SeededBy(Run(2)), Peer(2));
+        part.OnMembers([Up(1), Up(2)]);
+        UpdateView(SeededBy(Run(2)) with { Downed = [Run(1)] });
         UpdateView(SeededBy(Run(2)));
+
+        Assert.NotNull(part.OnTick(TimeSpan.Zero));
+    }
+
+    [Fact]
+    public void A_node_stops_if_Akka_reports_it_as_down()
+    {
+        UpdateView(SeededBy(Run(2)), Peer(2));
+        part.OnMembers([Up(1), Up(2)]);
         Assert.Null(part.OnTick(TimeSpan.Zero));
+
         part.OnMembers([new ActorClusterMember(Run(1), ActorSystemStatus.Down), Up(2)]);
+        Assert.NotNull(part.OnTick(TimeSpan.Zero));
+    }
+
+    [Fact]
+    public void A_node_stops_only_when_most_other_members_have_removed_it()
+    {
+        UpdateView(SeededBy(Run(2)), Peer(2));
+        part.OnMembers([Up(2) with { HasRemovedThisNode = true }, Up(1), Up(3)]);
+        Assert.Null(part.OnTick(TimeSpan.Zero));
+
+        part.OnMembers([Up(2) with { HasRemovedThisNode = true }, Up(1), Up(3) with { HasRemovedThisNode = true }]);
         Assert.NotNull(part.OnTick(TimeSpan.Zero));
     }
 

@@ -14,10 +14,9 @@ new Thread(() =>
 {
     while (Console.In.ReadLine() is { } order)
     {
-        if (order == "leave" && embedding is not null)
+        if (embedding is not null)
         {
-            var akka = Akka.Cluster.Cluster.Get(embedding);
-            akka.Leave(akka.SelfAddress);
+            ClusterOrders.Execute(Akka.Cluster.Cluster.Get(embedding), order);
         }
 
         ExternalKevaMode.Execute(order);

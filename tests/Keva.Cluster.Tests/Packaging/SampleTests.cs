@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -15,10 +16,49 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
     public async Task The_samples_survive_the_loss_of_a_node_and_of_a_sample_instance()
     {
         using var directory = new TemporaryDirectory();
-        await BuildAsync(directory);
+        // The app host starts a cluster of its own, and needs Aspire's SDK, which the build of Keva does not restore.
+        await BuildAsync(directory, "Reports", "Shop", "Wallets");
         await RunAsync(directory, isSpread: false);
         await RunAsync(directory, isSpread: true);
     }
+
+    [FactOnLinux]
+    public async Task The_singleton_of_the_embedding_sample_runs_once_and_moves_when_its_process_stops_or_dies()
+    {
+        using var directory = new TemporaryDirectory();
+        await BuildAsync(directory, "Counter");
+        await using var cluster = new ClusterUnderTest(output, program: directory.Sub("built/Counter/Counter"));
+        cluster.StartAll();
+        await Task.WhenAll(cluster.Nodes.Select(node => node.WaitUntilReadyAsync(3 * Eventually.Deadline)));
+        await cluster.Nodes.WaitForActorClusterAsync();
+
+        var first = await FindCounterAsync(cluster.Nodes);
+        Assert.All(cluster.AllBut(first), node => Assert.Empty(CountsOf(node)));
+        Assert.Equal(0, (await first.StopAsync()).ExitCode);
+
+        var second = await FindCounterAsync(cluster.AllBut(first));
+        first.Start();
+        await first.WaitUntilReadyAsync(3 * Eventually.Deadline);
+        await cluster.Nodes.WaitForActorClusterAsync();
+        await second.KillAsync();
+
+        // The singleton moves to the oldest process.
+        var third = await FindCounterAsync(cluster.AllBut(first, second));
+
+        // If two processes had counted at once, their numbers would alternate.
+        long[] counts = [.. CountsOf(first), .. CountsOf(second), .. CountsOf(third)];
+        Assert.Equal(counts.Distinct().Order(), counts);
+        Assert.True(long.Parse((await first.Client.GetAsync("count")).Text, CultureInfo.InvariantCulture) >= counts[^1]);
+    }
+
+    private static Task<NodeUnderTest> FindCounterAsync(NodeUnderTest[] nodes) =>
+        Eventually.ResultOfAsync(() => Task.FromResult(Array.Find(nodes, node => CountsOf(node).Length >= 3)), "a process counts");
+
+    private static long[] CountsOf(NodeUnderTest node) =>
+    [
+        .. Regex.Matches(node.Output, @"The count is (?<count>\d+)\.", RegexOptions.ExplicitCapture, Eventually.Deadline)
+            .Select(match => long.Parse(match.Groups["count"].Value, CultureInfo.InvariantCulture)),
+    ];
 
     private async Task RunAsync(TemporaryDirectory directory, bool isSpread)
     {
@@ -80,15 +120,12 @@ public sealed class SampleTests(PackedPackages packed, ITestOutputHelper output)
 
     private static string UrlOf(int port) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}");
 
-    private async Task BuildAsync(TemporaryDirectory directory)
+    private async Task BuildAsync(TemporaryDirectory directory, params string[] samples)
     {
-        // The app host starts a cluster of its own, and needs Aspire's SDK, which the build of Keva does not restore.
-        var projects = Directory.GetFiles(Repository.PathOf("samples"), "*.csproj", SearchOption.AllDirectories);
-        foreach (var project in projects.Where(file => Path.GetFileName(file) != "AppHost.csproj"))
+        foreach (var sample in samples)
         {
-            var sample = Path.GetFileNameWithoutExtension(project);
             Directory.CreateDirectory(directory.Sub(sample));
-            foreach (var file in Directory.GetFiles(Path.GetDirectoryName(project)!)
+            foreach (var file in Directory.GetFiles(Repository.PathOf("samples", sample))
                 .Where(file => Path.GetExtension(file) is ".cs" or ".csproj"))
             {
                 File.Copy(file, Path.Combine(directory.Sub(sample), Path.GetFileName(file)));

@@ -10,6 +10,7 @@ public sealed partial class PageLinkTests
         Directory.GetFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories)
             .Append(Repository.PathOf("README.md"))
             .Append(Repository.PathOf("CONTRIBUTING.md"))
+            .Append(Repository.PathOf(".github", "SECURITY.md"))
             .Append(Repository.PathOf("samples", "README.md"))
             .Append(Repository.PathOf("tests", "Keva.Cluster.Tests", "Promises", "README.md"))
             .Append(Repository.PathOf("simulator", "Keva.Simulator", "Planted", "README.md"))

@@ -57,14 +57,7 @@ public enum ActorSystemStatus
 
 /// <summary>A member of the Akka cluster.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus Status)
-{
-    /// <summary>
-    /// Whether that member has removed this node from its Akka cluster. Akka.Remote then refuses this node's messages until this node
-    /// restarts.
-    /// </summary>
-    internal bool HasRemovedThisNode { get; init; }
-}
+public readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus Status);
 
 /// <summary>The Akka cluster as a node sees it.</summary>
 /// <param name="Self">This node's current run: the life of its process from start to stop.</param>
@@ -74,8 +67,4 @@ public readonly record struct ActorClusterMember(NodeRun Run, ActorSystemStatus 
 /// <param name="HasApplication">See <see cref="IActorCluster.HasApplication"/>.</param>
 /// <param name="Members">All members of the Akka cluster, the oldest first; empty if this node is in no Akka cluster.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ActorClusterView(NodeRun Self, NodeRun Seed, bool HasApplication, IReadOnlyList<ActorClusterMember> Members)
-{
-    /// <summary>Whether more than half of the other members have removed this node from their Akka cluster.</summary>
-    internal bool IsRemovedByMost => 2 * Members.Count(member => member.HasRemovedThisNode) > Members.Count(member => member.Run != Self);
-}
+public sealed record ActorClusterView(NodeRun Self, NodeRun Seed, bool HasApplication, IReadOnlyList<ActorClusterMember> Members);

@@ -9,8 +9,6 @@ namespace Keva.Cluster.Tests.Application;
 [Trait(Tier.Name, Tier.Release)]
 public sealed class AkkaCommandTests(ITestOutputHelper output)
 {
-    private const int DownedExitCode = 75;
-
     // Keva itself downs no process during a test, and a process that is cut off keeps running.
     private static readonly string[] Patient = ["cluster.down-after=5m"];
 
@@ -70,7 +68,7 @@ public sealed class AkkaCommandTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_process_that_the_majority_has_downed_during_a_partition_exits_when_the_network_heals()
+    public async Task A_process_that_the_majority_has_downed_during_a_partition_keeps_the_data_and_returns_after_a_restart()
     {
         await using var cluster = await ApplicationCluster.StartAsync(output, Patient, canBeCut: true);
         var cut = await SingletonRuns.FindAsync(cluster.Nodes);
@@ -87,12 +85,12 @@ public sealed class AkkaCommandTests(ITestOutputHelper output)
 
         cluster.Network.Heal();
 
-        Assert.Equal(DownedExitCode, (await cut.Process.WaitForEndAsync()).ExitCode);
+        await cut.KillAsync();
         await AssertReturnsAsync(cluster, cut);
     }
 
     [Fact]
-    public async Task A_process_that_has_downed_the_majority_during_a_partition_exits_when_the_network_heals()
+    public async Task A_process_that_has_downed_the_majority_during_a_partition_keeps_the_data_and_returns_after_a_restart()
     {
         await using var cluster = await ApplicationCluster.StartAsync(output, Patient, canBeCut: true);
         var home = await SingletonRuns.FindAsync(cluster.Nodes);
@@ -109,7 +107,7 @@ public sealed class AkkaCommandTests(ITestOutputHelper output)
 
         cluster.Network.Heal();
 
-        Assert.Equal(DownedExitCode, (await cut.Process.WaitForEndAsync()).ExitCode);
+        await cut.KillAsync();
         await AssertReturnsAsync(cluster, cut);
     }
 

@@ -17,10 +17,6 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
     // How long the leader waits for gossip to report which nodes are in which Akka cluster.
     private static readonly TimeSpan GossipDelay = TimeSpan.FromSeconds(3);
 
-    // How long the leader waits before it downs a member that has removed the leader from its Akka cluster. In this time, the leader learns
-    // whether most members have done so. In that case, the leader's own actors must end instead.
-    private static readonly TimeSpan RemovalDelay = TimeSpan.FromSeconds(10);
-
     private readonly Dictionary<NodeRun, TimeSpan> silentSince = [];
     private TimeSpan? abandonedSince;
 
@@ -93,26 +89,15 @@ internal sealed class ActorClusterPolicy(TimeSpan downAfter)
                 return GossipDelay;
             }
 
-            if (HasSplitOff(run, view))
-            {
-                return RemovalDelay;
-            }
-
             return view.HasApplication ? downAfter : TimeSpan.MaxValue;
         }
     }
-
-    // Such a node answers Raft's messages, but runs an Akka cluster of its own, with its own singletons.
-    private static bool HasSplitOff(NodeRun run, ActorClusterView view) =>
-        !view.IsRemovedByMost && view.Members.Any(member => member.Run == run && member.HasRemovedThisNode);
 
     private void TrackSilence(AutopilotState state, ActorClusterView view)
     {
         foreach (var run in view.Members.Select(member => member.Run).Where(run => run != view.Self))
         {
-            if (!state.IsConnected(run.Node)
-                || state.Followers.GetValueOrDefault(run.Node) is { IsActive: false }
-                || HasSplitOff(run, view))
+            if (!state.IsConnected(run.Node) || state.Followers.GetValueOrDefault(run.Node) is { IsActive: false })
             {
                 silentSince.TryAdd(run, state.Now);
             }

@@ -82,7 +82,7 @@ internal sealed class ActorClusterMembership(IActorCluster cluster, TimeSpan dow
             FoundCluster();
         }
 
-        if (wasDownedInLog || View.IsRemovedByMost || members.Contains(new ActorClusterMember(cluster.Self, ActorSystemStatus.Down)))
+        if (wasDownedInLog || members.Contains(new ActorClusterMember(cluster.Self, ActorSystemStatus.Down)))
         {
             return "the other nodes have marked this node as down, and have given up its actors";
         }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Cluster;
-using Akka.Remote;
 using Keva.Node.Clustering;
 using Keva.Node.Dispatch;
 using Keva.Node.Platform.Remoting.Associations;
@@ -83,43 +82,22 @@ internal sealed class AkkaCluster : IActorCluster
         });
 
         private readonly Cluster cluster;
-        private readonly HashSet<UniqueAddress> removers = [];
 
         public Watcher(Cluster cluster, Action<IReadOnlyList<ActorClusterMember>> changed)
         {
             this.cluster = cluster;
-            Receive<ClusterEvent.CurrentClusterState>(state =>
-            {
-                removers.IntersectWith(state.Members.Select(member => member.UniqueAddress));
-                changed(
-                    [.. state.Members.Order(OldestFirst).Select(member => Describe(member, state)).Where(member => !member.Run.IsNone)]);
-            });
+            Receive<ClusterEvent.CurrentClusterState>(state => changed(
+            [
+                .. state.Members.Order(OldestFirst)
+                    .Select(member => new ActorClusterMember(RunOf(member), StatusOf(member, state.Unreachable.Contains(member))))
+                    .Where(member => !member.Run.IsNone),
+            ]));
             Receive<ClusterEvent.IClusterDomainEvent>(_ => cluster.SendCurrentClusterState(Self));
-            Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         }
 
-        protected override void PreStart()
-        {
+        protected override void PreStart() =>
             cluster.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
-            Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
-        }
 
         protected override void PostStop() => cluster.Unsubscribe(Self);
-
-        // If somebody calls Cluster.Down during a partition, no gossip ever tells the other side. Only Akka.Remote's refusal does.
-        private void OnQuarantined(ThisActorSystemQuarantinedEvent refusal)
-        {
-            var remover = cluster.State.Members.FirstOrDefault(member => member.Address == refusal.RemoteAddress);
-            if (remover is not null && removers.Add(remover.UniqueAddress))
-            {
-                cluster.SendCurrentClusterState(Self);
-            }
-        }
-
-        private ActorClusterMember Describe(Member member, ClusterEvent.CurrentClusterState state) =>
-            new(RunOf(member), StatusOf(member, state.Unreachable.Contains(member)))
-            {
-                HasRemovedThisNode = removers.Contains(member.UniqueAddress),
-            };
     }
 }

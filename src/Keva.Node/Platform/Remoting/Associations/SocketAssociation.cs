@@ -32,7 +32,6 @@ internal sealed class SocketAssociation : AssociationHandle
     private const long MaxBytesInFlight = 128 * 1024 * 1024;
 
     private static readonly AssociationEnd ClosedHere = new("closed by this node", IsMalformed: false);
-    private static readonly TimeSpan QuarantineNoticeTime = TimeSpan.FromSeconds(1);
 
     private readonly LaneLedger? ledger;
     private readonly PeerCounters counters;
@@ -49,7 +48,6 @@ internal sealed class SocketAssociation : AssociationHandle
     private EstablishedSocket? successor;
     private volatile bool isLeavingConnection;
     private volatile bool isAcknowledgementDue;
-    private volatile bool hasQuarantineNotice;
     private long acknowledgedProgress;
     private string? closeReason;
     private long unsentBytes;
@@ -104,20 +102,12 @@ internal sealed class SocketAssociation : AssociationHandle
     /// <summary>The number of bytes that wait to be sent.</summary>
     public long UnsentBytes => Interlocked.Read(ref unsentBytes);
 
-    // Akka's control message DISASSOCIATE_QUARANTINED, in protobuf.
-    private static ReadOnlySpan<byte> QuarantineNotice => [0x12, 0x02, 0x08, 0x05];
-
     /// <summary>
     /// Accepts every payload, because Akka would store refused payloads without a limit. Callers that send much data must check
     /// <see cref="UnsentBytes"/>.
     /// </summary>
     public override bool Write(ByteString payload)
     {
-        if (payload.Span.SequenceEqual(QuarantineNotice))
-        {
-            hasQuarantineNotice = true;
-        }
-
         Enqueue(new OutgoingFrame(payload.Memory));
         return true;
     }
@@ -134,17 +124,7 @@ internal sealed class SocketAssociation : AssociationHandle
     }
 
     [Obsolete("Akka marks this method as obsolete, and still calls it.")]
-    public override void Disassociate()
-    {
-        if (hasQuarantineNotice)
-        {
-            _ = ReleaseAfterNoticeAsync();
-        }
-        else
-        {
-            Release();
-        }
-    }
+    public override void Disassociate() => Release();
 
     /// <summary>Closes the association because Akka does not need it any more.</summary>
     public void Release() => Close(ReleaseReason);
@@ -220,14 +200,6 @@ internal sealed class SocketAssociation : AssociationHandle
         {
             attempt.SetResult();
         }
-    }
-
-    // Closing would drop the notice, and the peer would never learn that its Akka cluster has removed it. The peer closes the connection
-    // when it has read the notice.
-    private async Task ReleaseAfterNoticeAsync()
-    {
-        await closed.Task.WaitAsync(QuarantineNoticeTime, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Release();
     }
 
     private void Enqueue(OutgoingFrame frame)

@@ -116,29 +116,6 @@ public sealed class ActorClusterPolicyTests
     }
 
     [Fact]
-    public void A_connected_member_that_has_removed_the_leader_from_its_Akka_cluster_is_downed()
-    {
-        Form();
-        view = view with { Members = [Up(1), Up(2), Up(3) with { HasRemovedThisNode = true }] };
-
-        Assert.Null(Next(0));
-        Assert.Null(Next(9));
-        Assert.Equal([Run(3)], Next(10)!.Downed.ToArray());
-    }
-
-    [Fact]
-    public void A_leader_that_most_members_have_removed_downs_none_of_them()
-    {
-        Form();
-        view = view with { Members = [Up(1), Up(2), Up(3) with { HasRemovedThisNode = true }] };
-        Assert.Null(Next(0));
-
-        view = view with { Members = [Up(1), Up(2) with { HasRemovedThisNode = true }, Up(3) with { HasRemovedThisNode = true }] };
-        Assert.Null(Next(1));
-        Assert.Null(Next(100));
-    }
-
-    [Fact]
     public void A_new_leader_restarts_the_downing_timeout()
     {
         Form();

@@ -234,17 +234,6 @@ public sealed class ActorClusterMembershipTests
     }
 
     [Fact]
-    public void A_node_stops_only_when_most_other_members_have_removed_it()
-    {
-        UpdateView(SeededBy(Run(2)), Peer(2));
-        part.OnMembers([Up(2) with { HasRemovedThisNode = true }, Up(1), Up(3)]);
-        Assert.Null(part.OnTick(TimeSpan.Zero));
-
-        part.OnMembers([Up(2) with { HasRemovedThisNode = true }, Up(1), Up(3) with { HasRemovedThisNode = true }]);
-        Assert.NotNull(part.OnTick(TimeSpan.Zero));
-    }
-
-    [Fact]
     public void A_new_member_resends_its_join_request_only_to_members_of_its_own_Akka_cluster()
     {
         GossipPeer[] peers = [Peer(2, seed: Run(2)), Peer(3, seed: Run(3)), Peer(4), Peer(5, seed: Run(2))];

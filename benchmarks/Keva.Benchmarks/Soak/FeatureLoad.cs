@@ -31,6 +31,19 @@ internal sealed class FeatureLoad(PacedCallers callers, SoakCluster cluster, Lat
 
     private static string NewName() => Guid.NewGuid().ToString("n");
 
+    private static async Task<bool> IsRefusedAsync(KevaClient guest, string key, int status, Step step)
+    {
+        try
+        {
+            await guest.SetAsync(key, "not allowed", ttl: null, step.Token);
+            return false;
+        }
+        catch (KevaException exception) when (exception.Status == status)
+        {
+            return true;
+        }
+    }
+
     private async Task<long> SetAsync(Step step, string key, string value, TimeSpan? ttl = null)
     {
         var revision = await step.Client.SetAsync(key, value, ttl, step.Token);
@@ -111,29 +124,20 @@ internal sealed class FeatureLoad(PacedCallers callers, SoakCluster cluster, Lat
         var token = await CommandAsync(["token", "create", name, "--allow", $"write:{step.Prefix}*", "--ttl", "2m"]);
         await using var guest = cluster.Connect(string.Join(',', cluster.Urls), token.Trim());
         await SetAsync(step with { Client = guest }, step.KeyOf(0), name);
-        await RequireRefusalAsync(guest, "forbidden", status: 403, step);
+        callers.Check(await IsRefusedAsync(guest, "forbidden", status: 403, step), $"a token has written a key without the right");
 
+        // The revocation takes a moment to reach each node.
         await CommandAsync(["token", "revoke", name]);
-        await RequireRefusalAsync(guest, step.KeyOf(0), status: 401, step);
+        while (!await IsRefusedAsync(guest, step.KeyOf(0), status: 401, step))
+        {
+            await Task.Delay(QuickPace, step.Token);
+        }
 
         // A kill can interrupt a command, like any other call.
         async Task<string> CommandAsync(string[] arguments)
         {
             var result = await cluster.TryAskAsync(arguments, step.Token);
             return result.ExitCode == 0 ? result.Output : throw new KevaException(KevaException.NoAnswer, result.Errors.Trim());
-        }
-    }
-
-    private async Task RequireRefusalAsync(KevaClient guest, string key, int status, Step step)
-    {
-        try
-        {
-            await guest.SetAsync(key, "not allowed", ttl: null, step.Token);
-            callers.Check(isRight: false, $"a token without the right has written {key}");
-        }
-        catch (KevaException exception) when (exception.Status == status)
-        {
-            // This is the right answer.
         }
     }
 }

@@ -28,7 +28,7 @@ internal sealed class PacedCallers(string name, string[] urls, Func<string, Keva
     /// <summary>How many steps were refused or timed out. A kill or a busy machine can cause that.</summary>
     public long Failures => Interlocked.Read(ref failures);
 
-    /// <summary>How many answers were wrong, and how many callers never recovered.</summary>
+    /// <summary>How many answers were wrong, and how often a caller got stuck.</summary>
     public long Errors => Interlocked.Read(ref errors);
 
     /// <summary>Starts callers of one kind. Each prefers another node, and gets the prefix <c>KIND-NUMBER/</c>.</summary>
@@ -92,6 +92,10 @@ internal sealed class PacedCallers(string name, string[] urls, Func<string, Keva
             {
                 Interlocked.Increment(ref failures);
                 BenchContext.Progress($"{name} {prefix} failed: {exception.Message}");
+
+                // A call times out much earlier, so only a watch, a mirror or a lock that is stuck can use up the whole deadline.
+                Check(!deadline.IsCancellationRequested || stop.IsCancellationRequested, $"{prefix} has waited for a whole minute");
+                Check(exception is not KevaException { Status: 400 or 500 }, $"{prefix} got an answer that no failure of a node explains");
             }
         }
 

@@ -22,6 +22,8 @@ internal sealed class SoakCluster : IAsyncDisposable
     private const string KeptBackups = "3";
     private const string MaxChanges = "256MiB";
 
+    public static readonly TimeSpan CommandDeadline = TimeSpan.FromMinutes(10);
+
     // The nodes stop when their input ends, even if the benchmark is killed.
     private static readonly Dictionary<string, string> StopWithBenchmark = new(StringComparer.Ordinal) { ["KEVA_STOP_WITH_INPUT"] = "1" };
 
@@ -144,7 +146,7 @@ internal sealed class SoakCluster : IAsyncDisposable
     /// <summary>Runs a command that needs no node, and returns its output.</summary>
     /// <exception cref="BenchmarkException">The command has failed.</exception>
     public Task<string> RunAsync(string[] arguments, CancellationToken cancellation) =>
-        ProgramOutput.CaptureAsync(program, arguments, cancellation);
+        ProgramOutput.CaptureAsync(program, arguments, cancellation).WaitAsync(CommandDeadline, cancellation);
 
     /// <summary>Runs a command against the cluster, as its admin, and returns its output.</summary>
     /// <exception cref="BenchmarkException">The command has failed.</exception>

@@ -22,7 +22,7 @@ internal sealed class SoakRun(BenchContext context, SoakCluster cluster)
     private readonly Latencies latencies = new();
     private readonly Stopwatch clock = new();
 
-    /// <summary>Returns whether all answers were right.</summary>
+    /// <summary>Returns whether all answers were right, and all resources have levelled off.</summary>
     public async Task<bool> RunAsync()
     {
         context.Figures.Describe(PeriodTable, "each period, up to this minute; the resources are medians, but open files are the minimum");
@@ -45,7 +45,7 @@ internal sealed class SoakRun(BenchContext context, SoakCluster cluster)
         await CheckArchiveAsync(client, callers);
         await admin.CheckCopyAsync();
         Report(callers);
-        return callers.Errors == 0;
+        return callers.Errors == 0 && resources.Growing == 0;
     }
 
     /// <summary>The first failure cancels the other tasks, so that a failed soak does not go on for hours.</summary>
@@ -99,7 +99,8 @@ internal sealed class SoakRun(BenchContext context, SoakCluster cluster)
     private async Task VerifyAsync(PacedCallers callers, CancellationToken stop)
     {
         var seconds = FormattableString.Invariant($"{duration.TotalSeconds:0}s");
-        var result = await cluster.TryAskAsync(["verify", "--duration", seconds, "--rate", "50", "--all-spaces", "--format", "json"], stop);
+        string[] command = ["verify", "--duration", seconds, "--rate", "50", "--all-spaces", "--format", "json"];
+        var result = await cluster.TryAskAsync(command, stop).WaitAsync(duration + SoakCluster.CommandDeadline, stop);
         await File.WriteAllTextAsync(cluster.PathOf("verify.json"), result.Output, stop);
         callers.Check(result.ExitCode == 0, $"'keva verify' has exited with {result.ExitCode}. {result.Errors}{result.Output}");
     }

@@ -12,7 +12,9 @@ public sealed class ReleaseScriptTests : IDisposable
     private const string Release = """
         fake() { { echo '#!/usr/bin/env bash'; cat; } > "$1"; chmod +x "$1"; }
         mkdir ../fakes
+        fake scripts/lib/write-sbom <<< 'echo {}'
         fake scripts/publish <<'END'
+          echo "locked=$RestoreLockedMode,$UseReleaseLocks in ${PWD##*/}" >> "$CALLS"
           mkdir "${!#}" && cd "${!#}" && touch THIRD-PARTY-NOTICES.txt
           case $* in
             --native*) printf '#!/bin/sh\n' > keva; chmod +x keva; touch keva.dbg $SHARED_LIBRARY ;;
@@ -22,7 +24,12 @@ public sealed class ReleaseScriptTests : IDisposable
         END
         fake ../fakes/dotnet <<'END'
           case $* in
-            pack*) while [ "$1" != -o ]; do shift; done; touch "$2/keva.nupkg" ;;
+            --version) echo "${SDK:-$(jq -r .sdk.version global.json)}" ;;
+            pack*)
+              echo "locked=$RestoreLockedMode,$UseReleaseLocks in ${PWD##*/}" >> "$CALLS"
+              while [ "$1" != -o ]; do shift; done; touch "$2/keva.nupkg" ;;
+            restore*.csproj*-p:Native=true*) [ -z "$NEW_LOCK" ] || touch "${2%/*}/$NEW_LOCK"; exit "${RESTORE_EXIT_CODE:-0}" ;;
+            restore*.csproj*) ;;
             restore*)
               [ -z "$OFFLINE" ] && mkdir "$2/obj" || exit 1
               echo "\"System.IO.Hashing/${LATEST_RUNTIME:-10.0.9}\": {" > "$2/obj/project.assets.json" ;;
@@ -33,7 +40,7 @@ public sealed class ReleaseScriptTests : IDisposable
         fake ../fakes/objdump <<< 'printf "    0x0d696914 0x00 02 GLIBC_%s\n" 2.4 "${NEEDED_GLIBC:-2.34}" 2.17'
         fake ../fakes/readelf <<< 'echo "      Properties: x86 ISA needed: x86-64-baseline${NEEDED_LEVEL:+, $NEEDED_LEVEL}"'
         fake ../fakes/uname <<< 'echo Linux x86_64'
-        PATH=$PWD/../fakes:$PATH
+        export PATH=$PWD/../fakes:$PATH CALLS=$PWD/../calls
         last_release 1.2.0
         commit 'Release 1.2.0'
         git tag --annotate --message 1.2.0 v1.2.0
@@ -57,6 +64,7 @@ public sealed class ReleaseScriptTests : IDisposable
                 "keva-1.2.0-linux-x64.tar.gz: OK",
                 "keva-1.2.0-osx-arm64.tar.gz: OK",
                 "keva-1.2.0-win-x64.zip: OK",
+                "keva-1.2.0.cdx.json: OK",
                 "keva-1.2.0.tgz: OK",
                 "keva.nupkg: OK",
             ],
@@ -79,6 +87,44 @@ public sealed class ReleaseScriptTests : IDisposable
 
         Assert.Contains(files, file => file.StartsWith("keva-1.2.1-dev.", StringComparison.Ordinal));
     }
+
+    [FactIfCommit("HEAD")]
+    public async Task A_released_chart_names_its_image()
+    {
+        var lines = await repository.LinesOfAsync(
+            Release + "scripts/release --image registry.example:5000/keva ../files; helm template keva ../files/keva-1.2.0.tgz");
+
+        Assert.Equal(
+            ["image: \"registry.example:5000/keva:1.2.0\""],
+            lines.Select(line => line.Trim()).Where(line => line.StartsWith("image:", StringComparison.Ordinal)).Distinct());
+    }
+
+    [FactIfCommit("HEAD")]
+    public async Task Every_build_of_a_release_has_the_named_SDK_and_the_locked_mode()
+    {
+        var builds = await repository.LinesOfAsync(Release + "scripts/release ../files >&2; cat ../calls");
+
+        Assert.Equal(Enumerable.Repeat("locked=true,true in release-tools", 6), builds);
+    }
+
+    [FactIfCommit("HEAD")]
+    public Task A_release_with_another_SDK_is_refused() => AssertRefusedAsync("SDK=10.0.100 scripts/release ../files", naming: "SDK 10.0.");
+
+    [FactIfCommit("HEAD")]
+    public async Task A_development_build_takes_another_SDK_without_the_locked_mode()
+    {
+        var builds = await repository.LinesOfAsync(Release + "commit Later; SDK=10.0.100 scripts/release ../files >&2; cat ../calls");
+
+        Assert.Equal(Enumerable.Repeat("locked=, in repository", 6), builds);
+    }
+
+    [FactIfCommit("HEAD")]
+    public Task A_release_with_a_stale_lock_file_is_refused() =>
+        AssertRefusedAsync("RESTORE_EXIT_CODE=1 scripts/release ../files", naming: "--update-locks");
+
+    [FactIfCommit("HEAD")]
+    public Task A_release_that_lacks_a_lock_file_is_refused() =>
+        AssertRefusedAsync("NEW_LOCK=native.lock.json scripts/release ../files", naming: "--update-locks");
 
     [FactIfCommit("HEAD")]
     public Task The_release_script_refuses_a_tag_that_differs_from_the_version() =>

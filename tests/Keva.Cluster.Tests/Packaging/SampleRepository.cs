@@ -16,7 +16,8 @@ internal sealed class SampleRepository : IDisposable
           mkdir -p repository/src/Keva.Cli
           echo '<Project Sdk="Microsoft.NET.Sdk" />' > repository/src/Keva.Cli/Keva.Cli.csproj
           cd "$SOURCES"
-          cp -r --parents Directory.* .gitattributes .gitignore LICENSE deploy/*.service deploy/helm scripts/release "$OLDPWD/repository"
+          cp -r --parents Directory.* .gitattributes .gitignore LICENSE deploy/*.service deploy/helm scripts/release \
+            scripts/lib/release-tools "$OLDPWD/repository"
           cd "$OLDPWD"
         fi
         cd repository

@@ -25,6 +25,29 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
-      - uses: azure/setup-helm@v4
+          # The tests must see the runtime that a release will contain.
+          global-json-file: scripts/lib/release-tools/global.json
+      - uses: azure/setup-helm@v5
       - run: bash .ci/run
+
+  # The quick tests, with the latest SDK. When a system has passed for the first time, set its 'optional' to false.
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: windows-latest, optional: true }
+          - { runner: macos-latest, optional: true }
+    runs-on: ${{ matrix.runner }}
+    continue-on-error: ${{ matrix.optional }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          dotnet-version: 10.0.x
+      # A job that runs out of time is cancelled, and that would fail the workflow. A step that runs out of time only fails.
+      - run: dotnet test
+        timeout-minutes: 50

@@ -10,8 +10,8 @@ namespace Keva.Node.Group.Capacity;
 internal sealed record QuotaRefusal(string Prefix, MemberCapacity Fullest, bool IsFinal);
 
 /// <summary>
-/// The part of a <see cref="WriteGate"/> that concerns quotas. A write never waits here, because the writes of all other applications would
-/// wait behind it.
+/// The part of a <see cref="WriteGate"/> that concerns quotas. A write never waits for room here, because the writes of all other
+/// applications would wait behind it.
 /// </summary>
 internal sealed class QuotaGate(QuotaMonitor voters, NodeMemory.Account memory)
 {

@@ -42,6 +42,11 @@ internal interface IGatedLog
     /// <summary>Whether records that are overdue must be removed before the next write.</summary>
     bool IsExpiring { get; }
 
+    LogIndex CommitIndex { get; }
+
+    /// <summary>The usage of the group includes the entries up to this index.</summary>
+    LogIndex AppliedIndex { get; }
+
     bool LeadsIn(Term term);
 
     void Pass(Submission submission);
@@ -93,7 +98,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     {
         if (!IsEmpty || !TryPassAtOnce(submission))
         {
-            waiting.Enqueue(new PendingSubmission(submission, now));
+            waiting.Enqueue(new PendingSubmission(submission, now, log.CommitIndex));
         }
     }
 
@@ -232,6 +237,13 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
                 { IsFinal: true } => Verdict.StoreFull,
                 _ => Verdict.Busy,
             };
+
+            // A follower may have answered a deletion that the leader's slower disk lacks. Its room must count for the client's next write.
+            if (verdict == Verdict.StoreFull && log.AppliedIndex < first.CommittedAtArrival)
+            {
+                verdict = mayWait ? Verdict.Wait : Verdict.Busy;
+            }
+
             if (verdict == Verdict.Wait)
             {
                 break;
@@ -391,12 +403,14 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
         StoreFull,
     }
 
-    private sealed class PendingSubmission(Submission submission, TimeSpan arrived)
+    private sealed class PendingSubmission(Submission submission, TimeSpan arrived, LogIndex committedAtArrival)
     {
         /// <summary>The proposals that are not decided yet.</summary>
         public Submission Submission { get; set; } = submission;
 
         public TimeSpan Arrived => arrived;
+
+        public LogIndex CommittedAtArrival => committedAtArrival;
 
         /// <summary>The growth of each proposal; null until the store has measured them.</summary>
         public ReadOnlyMemory<Growth>? Growths { get; set; }

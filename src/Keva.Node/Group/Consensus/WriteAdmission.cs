@@ -92,6 +92,10 @@ internal sealed class WriteAdmission : IGatedLog
 
     public LogIndex? FoundNothingToEvictAt => CanEvict ? eviction.FoundNothingAt : null;
 
+    public LogIndex CommitIndex => Core.Log.CommitIndex;
+
+    public LogIndex AppliedIndex => driver.AppliedIndex;
+
     private RaftCore Core => driver.Core;
 
     private MemoryBudgets Budgets => setup.Memory.Node.Budgets;

@@ -44,6 +44,10 @@ public sealed class WriteGateTests : IGatedLog
 
     bool IGatedLog.IsExpiring => isExpiring;
 
+    LogIndex IGatedLog.CommitIndex => new(store.State.AppliedIndex);
+
+    LogIndex IGatedLog.AppliedIndex => new(store.State.AppliedIndex);
+
     [Theory]
     [InlineData(0.5, 3)]
     [InlineData(10, 10)]

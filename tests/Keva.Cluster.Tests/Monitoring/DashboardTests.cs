@@ -20,9 +20,12 @@ public sealed class DashboardTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Timed)]
     public async Task The_dashboard_survives_the_death_of_the_leader_that_served_it_and_shows_the_new_leader()
     {
+        // Start the browser first, because its start can stall a busy machine for longer than the election timeout.
+        await using var page = await BrowserPage.StartAsync(width: 1280, height: 860, isPhone: false);
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var leader = await cluster.LeaderAsync();
-        await using var page = await OpenAsync(leader);
+        await page.GoToAsync(leader.Url);
+        await page.WaitForTextAsync("#source-text", $"live from {leader.Name}");
         await SeesAllIsWellAsync(page, cluster, leader);
 
         var clock = Stopwatch.StartNew();

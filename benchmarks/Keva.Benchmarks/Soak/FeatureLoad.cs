@@ -14,13 +14,14 @@ internal sealed class FeatureLoad(PacedCallers callers, SoakCluster cluster, Lat
     private const int CachedBytes = 4096;
     private const int Settings = 20;
 
-    private static readonly TimeSpan QuickPace = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan QuickPace = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ProbePace = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan SlowPace = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RarePace = TimeSpan.FromSeconds(15);
 
     public void Start()
     {
-        callers.Start("probe", callers.NodeCount, QuickPace, ProbeAsync);
+        callers.Start("probe", callers.NodeCount, ProbePace, ProbeAsync);
         callers.Start("expiring", count: 1, QuickPace, WriteExpiringAsync);
         callers.Start(SoakCluster.Cache + "page", count: 1, QuickPace, CacheAsync);
         callers.Start(SoakCluster.Uploads + "file", count: 1, SlowPace, FillQuotaAsync);

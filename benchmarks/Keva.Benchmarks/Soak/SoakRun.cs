@@ -99,7 +99,7 @@ internal sealed class SoakRun(BenchContext context, SoakCluster cluster)
     private async Task VerifyAsync(PacedCallers callers, CancellationToken stop)
     {
         var seconds = FormattableString.Invariant($"{duration.TotalSeconds:0}s");
-        string[] command = ["verify", "--duration", seconds, "--rate", "50", "--all-spaces", "--format", "json"];
+        string[] command = ["verify", "--duration", seconds, "--rate", "20", "--all-spaces", "--format", "json"];
         var result = await cluster.TryAskAsync(command, stop).WaitAsync(duration + SoakCluster.CommandDeadline, stop);
         await File.WriteAllTextAsync(cluster.PathOf("verify.json"), result.Output, stop);
         callers.Check(result.ExitCode == 0, $"'keva verify' has exited with {result.ExitCode}. {result.Errors}{result.Output}");

@@ -1,3 +1,4 @@
+using Keva.Raft;
 using Keva.Store;
 
 namespace Keva.Node.Group.Capacity;
@@ -6,7 +7,8 @@ namespace Keva.Node.Group.Capacity;
 internal sealed record MeasureWrites(IReadOnlyList<ReadOnlyMemory<byte>> Payloads);
 
 /// <param name="Growths">In the order of the payloads.</param>
-internal sealed record WritesMeasured(Growth[] Growths);
+/// <param name="AppliedIndex">The last entry in the measured state.</param>
+internal sealed record WritesMeasured(Growth[] Growths, LogIndex AppliedIndex);
 
 /// <summary>Asks the store which keys to evict to free this many bytes. The answer is <see cref="VictimsFound"/>.</summary>
 /// <param name="Quota">The quota whose keys to evict; null to make room in the whole store.</param>

@@ -119,6 +119,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
         {
             var count = measured.Submission.Proposals.Count;
             measured.Growths = growths[..count];
+            measured.MeasuredAt = answer.AppliedIndex;
             growths = growths[count..];
         }
 
@@ -219,7 +220,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
     /// <summary>Decides the proposals in order, up to the first one that must wait. Returns whether all are decided.</summary>
     private bool TryDecide(PendingSubmission first, bool mayWait)
     {
-        if (first.Growths is not { } growths)
+        if (CurrentGrowthsOf(first) is not { } growths)
         {
             MeasureAll();
             return false;
@@ -239,7 +240,7 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
             };
 
             // A follower may have answered a deletion that the leader's slower disk lacks. Its room must count for the client's next write.
-            if (verdict == Verdict.StoreFull && log.AppliedIndex < first.CommittedAtArrival)
+            if (verdict == Verdict.StoreFull && first.IsMeasuredEarly)
             {
                 verdict = mayWait ? Verdict.Wait : Verdict.Busy;
             }
@@ -291,11 +292,18 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
         log.Refuse(part, reason, quota);
     }
 
+    /// <summary>
+    /// Returns null if the store must measure the write. An early measurement holds only until the store applies further entries. If one of
+    /// them deletes the write's key, the key's room would count twice: in the usage, and in the measurement.
+    /// </summary>
+    private ReadOnlyMemory<Growth>? CurrentGrowthsOf(PendingSubmission pending) =>
+        pending.IsMeasuredEarly && pending.MeasuredAt < log.AppliedIndex ? null : pending.Growths;
+
     private void MeasureAll()
     {
         if (beingMeasured is null)
         {
-            beingMeasured = [.. waiting.Where(one => one.Growths is null)];
+            beingMeasured = [.. waiting.Where(one => CurrentGrowthsOf(one) is null)];
             log.Measure(
                 new MeasureWrites([.. beingMeasured.SelectMany(one => one.Submission.Proposals).Select(proposal => proposal.Payload)]));
         }
@@ -410,9 +418,13 @@ internal sealed class WriteGate(IGatedLog log, NodeMemory.Account memory, QuotaG
 
         public TimeSpan Arrived => arrived;
 
-        public LogIndex CommittedAtArrival => committedAtArrival;
-
         /// <summary>The growth of each proposal; null until the store has measured them.</summary>
         public ReadOnlyMemory<Growth>? Growths { get; set; }
+
+        /// <summary>The last entry that the store had applied when it measured the proposals.</summary>
+        public LogIndex MeasuredAt { get; set; }
+
+        /// <summary>Whether the measurement lacks entries that were committed before the proposals arrived.</summary>
+        public bool IsMeasuredEarly => MeasuredAt < committedAtArrival;
     }
 }

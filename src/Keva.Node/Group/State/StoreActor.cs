@@ -285,8 +285,11 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         static string Quote(ReadOnlyMemory<byte> key) => $"'{PrintableText.Sanitize(Encoding.UTF8.GetString(key.Span))}'";
     }
 
-    private void OnMeasureWrites(MeasureWrites message) =>
-        Sender.Tell(new WritesMeasured([.. message.Payloads.Select(payload => Growth.Measure(payload, state, memory.Node.QuotaPrefixes))]));
+    private void OnMeasureWrites(MeasureWrites message)
+    {
+        Growth[] growths = [.. message.Payloads.Select(payload => Growth.Measure(payload, state, memory.Node.QuotaPrefixes))];
+        Sender.Tell(new WritesMeasured(growths, LastApplied.Index));
+    }
 
     private void OnSumFolders(FolderScan scan)
     {

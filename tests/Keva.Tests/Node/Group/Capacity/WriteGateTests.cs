@@ -239,7 +239,8 @@ public sealed class WriteGateTests : IGatedLog
         if (asked is { } question)
         {
             asked = null;
-            gate.OnMeasured(new WritesMeasured([.. question.Payloads.Select(payload => Growth.Measure(payload, store.State))]));
+            Growth[] growths = [.. question.Payloads.Select(payload => Growth.Measure(payload, store.State))];
+            gate.OnMeasured(new WritesMeasured(growths, new LogIndex(store.State.AppliedIndex)));
             gate.Advance(now);
         }
     }

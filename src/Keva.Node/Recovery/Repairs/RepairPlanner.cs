@@ -122,8 +122,11 @@ internal sealed class RepairPlanner
 
     private static Layout? LayoutOf(ReplicaModel? replica) => LayoutCodec.DecodeRecord(replica?.Layout)?.Layout;
 
-    private static bool HasMajority(ReplicaModel replica, IEnumerable<SurvivingNode> present) => replica.Voters.Count > 0
-        && replica.Voters.All(set => set.Count(id => present.Any(node => node.Id == id && !node.IsInQuarantine)) > set.Count / 2);
+    private static bool HasMajority(ReplicaModel replica, IEnumerable<SurvivingNode> present)
+    {
+        var voting = present.Where(node => !node.IsInQuarantine).Select(node => node.Id).ToHashSet(StringComparer.Ordinal);
+        return replica.Voters.Count > 0 && replica.Voters.All(set => set.Count(voting.Contains) > set.Count / 2);
+    }
 
     private static GroupSource SourceFrom(string group, bool hasMajority, Copy best) =>
         new(group, hasMajority ? SourceKind.Majority : SourceKind.Replica, best.Node.Name, best.Replica.Keys, best.Replica.NewestAt);

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Text;
 using Keva.Node.Configuration;
 using Keva.Node.Offline;
 using Keva.Node.Recovery.Repairs;
@@ -18,7 +19,7 @@ internal static class DesiredStateTargets
             Covers = ["DesiredState.Parse"],
         },
         new FuzzTarget("loss report", ReadReport, () => [LossJudgeTests.LargestReport.Encode()]) { Covers = ["LossReport.Decode"] },
-        new FuzzTarget("inventory", ReadInventory, () => [Unpack(LossJudgeTests.Inventory.Encode())])
+        new FuzzTarget("inventory", ReadInventory, () => [Unpack(LossJudgeTests.Inventory.Encode()), WithManyVoters()])
         {
             Covers = ["NodeInventory.Decode"],
 
@@ -26,6 +27,14 @@ internal static class DesiredStateTargets
             Limits = new FuzzLimits { BytesPerByte = 64 },
         },
     ];
+
+    private static byte[] WithManyVoters()
+    {
+        const string Voters = "\"voters\":[[";
+        var text = Encoding.UTF8.GetString(Unpack(LossJudgeTests.Inventory.Encode()));
+        var many = Voters + string.Concat(Enumerable.Repeat("\"\",", 200));
+        return Encoding.UTF8.GetBytes(text.Replace(Voters, many, StringComparison.Ordinal));
+    }
 
     private static FuzzOutcome ReadFile(byte[] input, FuzzMeter meter)
     {

@@ -5,6 +5,8 @@ name: Release
 on:
   push:
     tags: ['v[0-9]*']
+  # A run by hand is a trial. It ends before the job 'draft'.
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -36,8 +38,9 @@ jobs:
         with:
           global-json-file: ${{ env.SDK }}
       - uses: azure/setup-helm@v5
-      - run: scripts/release --tag "$GITHUB_REF_NAME" --repository "$REPOSITORY_URL" --image "$REGISTRY/keva" artifacts/release
+      - run: scripts/release ${TAG:+--tag "$TAG"} --repository "$REPOSITORY_URL" --image "$REGISTRY/keva" artifacts/release
         env:
+          TAG: ${{ github.event_name == 'push' && github.ref_name || '' }}
           REGISTRY: ${{ steps.names.outputs.registry }}
       - uses: actions/upload-artifact@v7
         with:
@@ -144,6 +147,7 @@ jobs:
 
   # The owner writes the notes into this draft before approving.
   draft:
+    if: github.event_name == 'push'
     needs: [site, start, start-image]
     runs-on: ubuntu-latest
     timeout-minutes: 15
@@ -158,7 +162,11 @@ jobs:
           name: release
       - run: sha256sum --check SHA256SUMS
       - name: Refuse a second release of this tag
-        run: if gh release view "$GITHUB_REF_NAME"; then exit 1; fi
+        run: |
+          if gh release view "$GITHUB_REF_NAME"; then
+            echo "This tag has a release already. If it is an incomplete draft, delete the draft, and run this job again." >&2
+            exit 1
+          fi
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Keva ${GITHUB_REF_NAME#v}" --notes '' ./*
 
   # Nothing is public before this job. It compiles nothing, and runs no program of the build.

@@ -10,7 +10,7 @@ namespace Keva.Cluster.Tests.Setup;
 /// <summary>Runs every block of the tutorial. Only the addresses, the election timeout and the schedule of backups differ.</summary>
 internal sealed class TutorialStory(TestServers servers)
 {
-    private const string Release = "keva-1.2.0-linux-x64";
+    private const string Release = "keva-1.3.0-linux-x64";
     private const string Settings = "KEVA__BACKUP__INTERVAL=1s KEVA__BACKUP__KEEP=1 KEVA__RAFT__ELECTION_TIMEOUT=3s";
     private const string Greeting = "3800/v1/storage/key/shop/greeting";
     private const string NewToken = """{"name":"second","allow":["admin"]}""";

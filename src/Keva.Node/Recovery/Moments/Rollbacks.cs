@@ -17,7 +17,7 @@ internal static class Rollbacks
         var dated = chains.Select(chain => (Chain: chain, Begun: BeginningOf(chain, chains)));
         foreach (var (chain, begun) in dated.OrderBy(one => (one.Begun, one.Chain.First.Moment.Revision)))
         {
-            if (histories.Count == 0 || FallsAfter(histories[^1], chain, begun, needsOneClock))
+            if (histories.Count == 0 || FallsAfter(histories[^1], chain, begun, needsOneClock, chains))
             {
                 histories.Add([]);
             }
@@ -40,7 +40,8 @@ internal static class Rollbacks
     private static DateTimeOffset EndOf(SavedChain chain) =>
         chain.Backups.Select(one => one.Moment.Time).Append(chain.End.Moment.Time).Max();
 
-    private static bool FallsAfter(List<SavedChain> earlier, SavedChain chain, DateTimeOffset begun, bool needsOneClock)
+    private static bool FallsAfter(
+        List<SavedChain> earlier, SavedChain chain, DateTimeOffset begun, bool needsOneClock, IReadOnlyList<SavedChain> all)
     {
         // A rollback ends the chains of all nodes.
         var comparesNodes = !needsOneClock && AllEndBefore(earlier, chain, begun);
@@ -70,7 +71,7 @@ internal static class Rollbacks
                 return true;
             }
 
-            return !ShareTerm(other, chain) && !RanBeside(other, chain.First.Moment);
+            return !ShareTerm(other, chain) && !HasEarlierTerm(chain, other, all) && !RanBeside(other, chain.First.Moment);
         }
     }
 
@@ -82,6 +83,22 @@ internal static class Rollbacks
 
     /// <summary>Nodes that restart from old disks elect a leader, whose term gets a new identity. So this proof needs no clock.</summary>
     private static bool ShareTerm(SavedChain one, SavedChain other) => TermsOf(one).Intersect(TermsOf(other)).Any();
+
+    /// <summary>Whether some node has saved a term of the chain before a term of the other chain, by its count and its clock.</summary>
+    private static bool HasEarlierTerm(SavedChain chain, SavedChain other, IReadOnlyList<SavedChain> all)
+    {
+        var later = BackupsInTermsOf(other, all).ToLookup(backup => backup.Description.Node, StringComparer.Ordinal);
+        return BackupsInTermsOf(chain, all).Any(first => later[first.Description.Node].Any(second => IsBefore(first, second)));
+    }
+
+    private static bool IsBefore(StoredBackup first, StoredBackup second) =>
+        first.Number < second.Number && first.Description.TakenAt < second.Description.TakenAt;
+
+    private static IEnumerable<StoredBackup> BackupsInTermsOf(SavedChain chain, IReadOnlyList<SavedChain> all)
+    {
+        var terms = TermsOf(chain).ToHashSet();
+        return all.SelectMany(one => one.Backups).Where(backup => backup.Description.TermIdentity is { } term && terms.Contains(term));
+    }
 
     private static IEnumerable<ulong> TermsOf(SavedChain chain) =>
         chain.Backups.Select(backup => backup.Description.TermIdentity).OfType<ulong>();

@@ -2,6 +2,7 @@ using Keva.Node.Placement.Backups;
 using Keva.Node.Recovery.Backups;
 using Keva.Node.Recovery.Changes;
 using Keva.Node.Recovery.Moments;
+using Keva.Node.Recovery.Scheduled;
 using Keva.Tests.Journal.Support;
 using static Keva.Tests.Node.Recovery.Moments.SampleChain;
 
@@ -133,6 +134,28 @@ public sealed class RestoreProofTests : IDisposable
 
         Begin("host3", at: 7200, term: 2).Work(2);
         Assert.Equal([6, 2], await OffersAsync(RestoreTarget.Latest));
+    }
+
+    /// <summary>The number and the time are those of the backup in which host2 has the term of host3.</summary>
+    [Theory]
+    [InlineData(1, 0, true)]
+    [InlineData(3, 0, false)]
+    [InlineData(1, 3000, false)]
+    public async Task A_fast_clock_is_no_rollback_if_another_node_has_saved_the_terms_in_order(int number, int at, bool isProven)
+    {
+        BackUpOnce("host2", number, at, term: 1, revision: 8);
+        BackUpOnce("host2", number: 2, at: 20, term: 2, revision: 8);
+        BackUpOnce("host1", number: 1, at: 30, term: 2, revision: 9);
+        BackUpOnce("host3", number: 1, at: 3600, term: 1, revision: 8);
+
+        if (isProven)
+        {
+            Assert.Equal(9, (await FindAsync(directory.Path, RestoreTarget.Latest)).Moment.Revision);
+        }
+        else
+        {
+            Assert.Equal([9, 8], await OffersAsync(RestoreTarget.Latest));
+        }
     }
 
     [Fact]
@@ -307,6 +330,18 @@ public sealed class RestoreProofTests : IDisposable
         var chain = new SampleChain(directory.Path, node, chain: ++chains) { HasProofs = true, Now = Start.AddSeconds(at), Term = term };
         chain.BackUp();
         return chain;
+    }
+
+    private void BackUpOnce(string node, int number, int at, ulong term, int revision)
+    {
+        var chain = new SampleChain(directory.Path, node, chain: ++chains) { HasProofs = true, Now = Start.AddSeconds(at), Term = term };
+        for (var written = 0; written < revision; written++)
+        {
+            chain.Run(Set("a", ""));
+        }
+
+        var name = new BackupName($"{node}-00aa", number, chain.Now, BackupName.Complete);
+        File.Move(chain.BackUp(), Path.Combine(directory.Path, name.ToString()));
     }
 
     private async Task<long> RevisionAtAsync(double seconds) => (await FindAsync(directory.Path, At(seconds))).Moment.Revision;

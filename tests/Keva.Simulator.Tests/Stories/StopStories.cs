@@ -42,6 +42,21 @@ public sealed class StopStories
         },
         hasDesiredState: false);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Nobody_gets_the_permit_right_after_a_voter_has_stopped_without_it(bool asksLeader) => Story.Run(cluster =>
+    {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
+        var leader = cluster.Leader;
+        var followers = cluster.AllBut(leader);
+
+        followers[0].Stop();
+        cluster.Wait(TimeSpan.FromMilliseconds(10));
+
+        Assert.False(Ask(asksLeader ? leader : followers[1]).Granted);
+    });
+
     [Fact]
     public void A_shutdown_releases_all_nodes_only_if_all_ask_for_it() => Story.Run(cluster =>
     {

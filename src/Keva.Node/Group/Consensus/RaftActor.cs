@@ -451,6 +451,9 @@ public sealed class RaftActor : UntypedActor, IWithTimers
     {
         connected.Remove(message.Peer);
         driver.OnPeerUnreachable(message.Peer);
+
+        // Publish the loss with the next flush. Otherwise another member could get the stop permit, although the cluster now needs it.
+        ticksSinceView = options.HeartbeatTicks;
     }
 
     private void OnPeersChanged(PeersChanged message)

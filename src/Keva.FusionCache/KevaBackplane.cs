@@ -74,6 +74,7 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
         if (KeyOf(sharedCache, failure) is { } key)
         {
             ((IObservableCache)sharedCache!).Unrepeatable.Add(failure.Key, failure.Value);
+            entries.NoteFailure(key);
             failed.OnSetFailed(key, failure);
         }
     }
@@ -104,6 +105,11 @@ internal sealed class KevaBackplane : IFusionCacheBackplane
         }
         catch (KevaException exception)
         {
+            if (message is { Action: BackplaneMessageAction.EntrySet, CacheKey: { } key })
+            {
+                entries.NoteFailure(key);
+            }
+
             failed.OnUnannounced(impatient.SettlerOf(exception));
             throw;
         }

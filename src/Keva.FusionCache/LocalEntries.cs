@@ -12,7 +12,7 @@ namespace Keva.FusionCache;
 /// <param name="memory">The cache's memory; null if the application has supplied its own, which may hold other things.</param>
 internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOptions options, MemoryCache? memory)
 {
-    private const int MaxUnshared = 100_000;
+    private const int MaxNotedKeys = 100_000;
 
     // FusionCache stores the time of a clearing as an entry, which must outlast the others.
     private static readonly FusionCacheEntryOptions OnlyHere = new(TimeSpan.FromDays(365))
@@ -24,6 +24,7 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
     };
 
     private readonly ConcurrentDictionary<string, bool> unshared = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> failed = new(StringComparer.Ordinal);
 
     public IFusionCache Cache => field ??= findCache();
 
@@ -36,15 +37,13 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
         BackplaneMessage.CreateForEntryExpire(nameof(KevaBackplane), key, timestamp);
 
     /// <summary>Call this if the instance keeps a value that the shared cache has refused. FusionCache may still try to write it.</summary>
-    public void KeepUnshared(string key)
-    {
-        if (unshared.Count >= MaxUnshared)
-        {
-            unshared.Clear();
-        }
+    public void KeepUnshared(string key) => Note(unshared, key);
 
-        unshared[key] = true;
-    }
+    /// <summary>
+    /// Call this if a set or its message has failed. FusionCache may then write whatever copy it has later on to the shared cache. Nothing
+    /// shows when that danger ends, so the key stays noted.
+    /// </summary>
+    public void NoteFailure(string key) => Note(failed, key);
 
     /// <summary>Call this before an expiry, which renews the copy's timestamp. The old value would then be written as new.</summary>
     public ValueTask ForgetIfUnsharedAsync(string? key) => key is not null && unshared.TryRemove(key, out _) ? ForgetAsync(key) : default;
@@ -76,12 +75,20 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
         }
     }
 
-    /// <summary>The messages also make FusionCache give up its own recovery of these entries.</summary>
+    /// <summary>
+    /// The messages also make FusionCache give up its own recovery of these entries, unless that recovery is under way. So a copy that it
+    /// may recover must be removed first.
+    /// </summary>
     public async Task ExpireAllBeforeAsync(long timestamp, Func<BackplaneMessage, ValueTask> deliver)
     {
         foreach (var key in Keys)
         {
             await ForgetIfUnsharedAsync(key).ConfigureAwait(false);
+            if (failed.ContainsKey(key))
+            {
+                await ForgetAsync(key).ConfigureAwait(false);
+            }
+
             await (IsSharedTag(key) ? ForgetAsync(key) : deliver(ExpiryOf(key, timestamp))).ConfigureAwait(false);
         }
     }
@@ -111,6 +118,16 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
 
     /// <summary>Removes the local copy. If the copy only expired, FusionCache could write it back to the shared cache, as new.</summary>
     public ValueTask ForgetAsync(string key) => Cache.RemoveAsync(NameOf(key), OnlyHere);
+
+    private static void Note(ConcurrentDictionary<string, bool> keys, string key)
+    {
+        if (keys.Count >= MaxNotedKeys)
+        {
+            keys.Clear();
+        }
+
+        keys[key] = true;
+    }
 
     private string NameOf(string key) => key[Names.Prefix.Length..];
 

@@ -187,6 +187,30 @@ public sealed class CacheStories
     });
 
     [Fact]
+    public void A_recovery_under_way_revives_no_unannounced_value_that_was_removed_and_has_expired() => ApplicationStory.Run(static world =>
+    {
+        var (writer, reader) = StartWithOldPrice(world);
+        var isRecovering = false;
+        writer.Link.OnSending = request =>
+        {
+            var readsPrice = request.Method == "GET" && request.Target.EndsWith("v2%3Aprice", StringComparison.Ordinal);
+            var isMessage = request.Target.EndsWith("/txn", StringComparison.Ordinal);
+            isRecovering |= readsPrice;
+            request.AnswerPassage = readsPrice ? new Passage(TimeSpan.FromMilliseconds(200)) : null;
+            request.RequestPassage = isMessage && !isRecovering ? new Passage(TimeSpan.Zero, IsLost: true) : null;
+        };
+        Set(writer, "price", "unannounced");
+        Change(reader, cache => cache.RemoveByTagAsync("prices"));
+        Assert.Equal(1, reader.Call(() => reader.Client.DeletePrefixAsync("cache/v2:price")));
+
+        Assert.True(world.Dispatcher.RunUntil(() => isRecovering, TimeSpan.FromSeconds(20)));
+        reader.Call(() => reader.Client.DeletePrefixAsync("backplane/"));
+        world.Wait(1);
+
+        AssertGoneSoon(world, "unannounced", writer, reader);
+    });
+
+    [Fact]
     public void A_failed_set_removes_no_entry_of_another_user_of_the_cache() => ApplicationStory.Run(static world =>
     {
         var (instance, _) = StartWithOldPrice(world);

@@ -41,6 +41,15 @@ internal sealed class ClusterOperator(ApplicationWorld world)
         Write("create the token", TransactionStep.Set(TokenKey(), token.Write()), TransactionStep.Set(SystemKeys.Tokens, default));
     }
 
+    /// <summary>No route gives a secret other rights, so a node must forget the token before it can learn new rights.</summary>
+    public void ReplaceToken(string right)
+    {
+        RevokeToken();
+        world.Wait(1);
+        CreateToken(right);
+        world.Wait(1);
+    }
+
     public void RevokeToken() => Write("revoke the token", TransactionStep.Delete(TokenKey()));
 
     /// <summary>Begins to move the keys, and does not wait for the end of the move.</summary>

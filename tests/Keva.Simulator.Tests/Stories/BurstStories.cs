@@ -80,7 +80,7 @@ public sealed class BurstStories
     [Fact]
     public void A_call_without_a_right_fails_alone_even_as_the_first_of_its_batch() => ApplicationStory.Run(static world =>
     {
-        world.Operator.CreateToken("write:own/*");
+        world.Operator.ReplaceToken("write:own/*");
         var instance = world.Start();
         var keva = instance.Client;
         instance.Call(() => keva.SetAsync("own/first", "1"));

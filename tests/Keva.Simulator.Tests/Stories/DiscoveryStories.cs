@@ -51,7 +51,7 @@ public sealed class DiscoveryStories
         // The rights of a token never change, so the nodes must first forget the old token.
         world.Operator.RevokeToken();
         world.Wait(1);
-        world.Operator.CreateToken("write:services/orders/*");
+        world.Operator.ReplaceToken("write:services/orders/*");
         var (_, caller, _) = StartTwo(world);
         var asked = 0;
         caller.Link.OnSending = request => asked += request.Target.Contains("seq", StringComparison.Ordinal) ? 1 : 0;

@@ -94,6 +94,7 @@ public sealed class MemberStories
     [InlineData(false)]
     public void A_node_that_has_left_refuses_a_write_at_once(bool wasLeader) => Story.Run(new(Nodes: 4), cluster =>
     {
+        cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
         var node = wasLeader ? cluster.Leader : cluster.Follower;
         Assert.Null(cluster.Terminal.Remove(node.Process, new RemoveMember(Name: null, OnlyIfFailed: false, Force: false)));
         var asked = cluster.Now;

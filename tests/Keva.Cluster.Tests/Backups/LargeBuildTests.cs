@@ -8,6 +8,8 @@ using static Keva.Cluster.Tests.Backups.ChangeSteps;
 namespace Keva.Cluster.Tests.Backups;
 
 /// <summary>The memory and the time that <c>keva backup build</c> needs. The test prints both.</summary>
+/// <remarks>It compares the times of two builds, so it runs alone.</remarks>
+[Collection(nameof(WholeMachine))]
 [Trait(Tier.Name, Tier.Search)]
 public sealed class LargeBuildTests(ITestOutputHelper output) : IDisposable
 {

@@ -20,8 +20,10 @@ public sealed class OneOrderTests(ITestOutputHelper output)
     public Task Watches_deliver_each_change_once_while_keys_move_and_nodes_crash() =>
         SpreadAndBringBackAsync(size: 5, keys: 10_000, Releases.Neighbour);
 
+    /// <summary>The move meets its deadline only if no other large test shares the processors.</summary>
     [FactIfCommit(WithoutCursors)]
     [Trait(Tier.Name, Tier.Search)]
+    [Trait(Tier.Name, Tier.Timed)]
     public Task Watches_miss_and_repeat_nothing_with_a_million_keys_on_nine_nodes_and_with_older_clients() =>
         SpreadAndBringBackAsync(
             size: 9,

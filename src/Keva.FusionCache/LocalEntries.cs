@@ -40,8 +40,8 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
     public void KeepUnshared(string key) => Note(unshared, key);
 
     /// <summary>
-    /// Call this if a set or its message has failed. FusionCache may then write whatever copy it has later on to the shared cache. Nothing
-    /// shows when that danger ends, so the key stays noted.
+    /// Call this if a set or its message has failed. FusionCache's recovery may later write the key's local copy to the shared cache.
+    /// FusionCache does not report the end of that recovery, so the key stays noted.
     /// </summary>
     public void NoteFailure(string key) => Note(failed, key);
 
@@ -76,8 +76,8 @@ internal sealed class LocalEntries(Func<IFusionCache> findCache, FusionCacheOpti
     }
 
     /// <summary>
-    /// The messages also make FusionCache give up its own recovery of these entries, unless that recovery is under way. So a copy that it
-    /// may recover must be removed first.
+    /// The messages also make FusionCache give up its own recovery of these entries, unless that recovery is under way. So this method
+    /// first removes each copy that a recovery could write.
     /// </summary>
     public async Task ExpireAllBeforeAsync(long timestamp, Func<BackplaneMessage, ValueTask> deliver)
     {

@@ -84,7 +84,10 @@ internal static class Rollbacks
     /// <summary>Nodes that restart from old disks elect a leader, whose term gets a new identity. So this proof needs no clock.</summary>
     private static bool ShareTerm(SavedChain one, SavedChain other) => TermsOf(one).Intersect(TermsOf(other)).Any();
 
-    /// <summary>Whether some node has saved a term of the chain before a term of the other chain, by its count and its clock.</summary>
+    /// <summary>
+    /// Whether some node has made a backup in a term of the chain, and a later backup in a term of the other chain. The later backup must
+    /// have both a higher number and a later time.
+    /// </summary>
     private static bool HasEarlierTerm(SavedChain chain, SavedChain other, IReadOnlyList<SavedChain> all)
     {
         var later = BackupsInTermsOf(other, all).ToLookup(backup => backup.Description.Node, StringComparer.Ordinal);

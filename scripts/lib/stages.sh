@@ -11,8 +11,8 @@ is_among() {
 }
 
 prepare_run() {
-  if ! command -v dotnet >/dev/null 2>&1 || ! dotnet --list-sdks | grep -q '^10\.'; then
-    echo "The .NET 10 SDK is needed to build and test Keva, and was not found (see https://dotnet.microsoft.com/download)." >&2
+  if ! command -v dotnet >/dev/null 2>&1 || ! dotnet --list-sdks | grep -q '^11\.'; then
+    echo "The .NET 11 SDK is needed to build and test Keva, and was not found (see https://dotnet.microsoft.com/download)." >&2
     exit 1
   fi
 

@@ -41,6 +41,6 @@ internal static class LeadingOptions
     {
         var command = new Command("any");
         options.AddTo(command);
-        return [.. command.Options.SelectMany(option => option.Aliases.Prepend(option.Name))];
+        return [with(StringComparer.Ordinal), .. command.Options.SelectMany(option => option.Aliases.Prepend(option.Name))];
     }
 }

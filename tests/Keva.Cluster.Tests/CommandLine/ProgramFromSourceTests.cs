@@ -7,7 +7,7 @@ public sealed class ProgramFromSourceTests : IDisposable
 {
     private const string Compiler = """
         #!/usr/bin/env bash
-        if [ "$1" = --list-sdks ]; then echo '10.0.100 [/sdk]'; exit; fi
+        if [ "$1" = --list-sdks ]; then echo '11.0.100 [/sdk]'; exit; fi
         while [ -f slow ] && ! grep -q 'packages\.\.' screen; do sleep 0.1; done
         echo '  Keva.Raft -> /clone/Keva.Raft.dll'
         if [ -f broken ]; then echo 'error CS1002: ; expected'; exit 1; fi

@@ -78,7 +78,7 @@ public sealed class PackageTests(PackedPackages packed)
     public void The_notices_of_the_tool_name_each_package_whose_files_the_tool_contains()
     {
         using var tool = new PackageFile(packed.Files.Single(file => Path.GetFileName(file).StartsWith("keva.", StringComparison.Ordinal)));
-        using var dependencies = JsonDocument.Parse(tool.TextOf("tools/net10.0/any/keva.deps.json"));
+        using var dependencies = JsonDocument.Parse(tool.TextOf("tools/net11.0/any/keva.deps.json"));
         var libraries = dependencies.RootElement.GetProperty("libraries");
         var contained = dependencies.RootElement.GetProperty("targets").EnumerateObject().Single().Value.EnumerateObject()
             .Where(library => libraries.GetProperty(library.Name).GetProperty("type").GetString() == "package")
@@ -86,7 +86,7 @@ public sealed class PackageTests(PackedPackages packed)
             .Select(library => library.Name.Replace('/', ' '))
             .ToArray();
 
-        var notices = tool.TextOf("tools/net10.0/any/THIRD-PARTY-NOTICES.txt");
+        var notices = tool.TextOf("tools/net11.0/any/THIRD-PARTY-NOTICES.txt");
 
         Assert.Contains(contained, package => package.StartsWith("SQLite ", StringComparison.Ordinal));
         Assert.All(contained, package => Assert.Contains($"\n{package}", notices, StringComparison.Ordinal));
@@ -108,8 +108,8 @@ public sealed class PackageTests(PackedPackages packed)
             }
             else
             {
-                Assert.Contains($"lib/net10.0/{package.Id}.xml", package.Files);
-                Assert.True(package.HasSymbolsIn($"lib/net10.0/{package.Id}.dll"));
+                Assert.Contains($"lib/net11.0/{package.Id}.xml", package.Files);
+                Assert.True(package.HasSymbolsIn($"lib/net11.0/{package.Id}.dll"));
             }
         });
     }

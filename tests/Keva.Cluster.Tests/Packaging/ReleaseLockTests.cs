@@ -18,7 +18,7 @@ public sealed class ReleaseLockTests
     private static IEnumerable<string> PackagesIn(string file)
     {
         var locks = JsonNode.Parse(File.ReadAllText(Repository.PathOf("src", "Keva.Cli", file)))!;
-        return locks["dependencies"]!["net10.0"]!.AsObject()
+        return locks["dependencies"]!["net11.0"]!.AsObject()
             .Where(package => !PackagesOfTheSdk.Contains(package.Key, StringComparer.Ordinal))
             .Select(package => $"{package.Key}: {package.Value!.ToJsonString()}");
     }

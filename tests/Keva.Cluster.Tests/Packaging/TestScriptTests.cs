@@ -8,7 +8,7 @@ public sealed class TestScriptTests : IAsyncLifetime
     // Stands in for dotnet and the other scripts. The stage that STAGE names gets the OUTCOME, after it has run the ACTION.
     private const string StandIn = """
         #!/usr/bin/env bash
-        [ "$1" != --list-sdks ] || echo 10.0.100
+        [ "$1" != --list-sdks ] || echo 11.0.100
         [[ $0 != */publish ]] || { mkdir -p "${@: -1}" && cp "$0" "${@: -1}/keva"; }
         [[ $2 != build-commits ]] || echo "built: ${*:3}"
         [ "$1" = test ] || exit 0

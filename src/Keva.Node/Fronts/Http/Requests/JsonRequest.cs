@@ -41,7 +41,8 @@ internal sealed class JsonRequest
     private JsonRequest(JsonBodyRules rules, JsonElement? root = null)
     {
         this.rules = rules;
-        properties = root?.EnumerateObject().ToDictionary(one => one.Name, one => one.Value, StringComparer.Ordinal) ?? [];
+        properties = root?.EnumerateObject().ToDictionary(one => one.Name, one => one.Value, StringComparer.Ordinal)
+            ?? [with(StringComparer.Ordinal)];
     }
 
     /// <summary>The first problem of the request; null if there is none.</summary>

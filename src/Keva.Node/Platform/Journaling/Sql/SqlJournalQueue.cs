@@ -55,7 +55,7 @@ internal sealed class SqlJournalQueue
     private readonly Queue<DeleteMessagesTo> deletions = new();
 
     // For each log, the last event that is known to be deleted.
-    private readonly Dictionary<string, long> deleted = [];
+    private readonly Dictionary<string, long> deleted = [with(StringComparer.Ordinal)];
     private bool wasDeletion;
 
     public bool HasWrites => writes.Count > 0;

@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using System.Text.RegularExpressions;
 using Keva.Benchmarks.Servers;
 
 namespace Keva.Benchmarks;
@@ -6,7 +7,7 @@ namespace Keva.Benchmarks;
 /// <summary>Builds the <c>keva</c> program of a commit, to measure or test it beside today's program. Each commit is built once.</summary>
 /// <param name="repository">A directory in the repository that contains the commits.</param>
 /// <param name="cache">Where the builds stay, under their commits' hashes. By default, all of the user's checkouts share them.</param>
-internal sealed class ReleasedBuilds(string repository, string? cache = null)
+internal sealed partial class ReleasedBuilds(string repository, string? cache = null)
 {
     private const string Project = "src/Keva.Cli/Keva.Cli.csproj";
     private const string PublishScript = "scripts/publish";
@@ -17,6 +18,9 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
     private static readonly SemaphoreSlim OneBuild = new(1);
 
     private delegate Task Publisher(string sources, string output, CancellationToken cancellation);
+
+    [GeneratedRegex(@"--list-sdks \| grep -q '[^']*'", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex SdkCheck { get; }
 
     // scripts/lib/static-sqlite uses the same directory.
     private static string UserCache => Path.Combine(
@@ -112,6 +116,7 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
                 throw new BenchmarkException($"commit {hash} has no {Project}, so there is nothing to measure");
             }
 
+            await AllowTodaysSdkAsync(sources, cancellation);
             var program = Path.Combine(sources, "published");
             await publish(sources, program, cancellation);
             Directory.Move(program, directory);
@@ -126,6 +131,18 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
         }
     }
 
+    /// <summary>An older commit asks for the SDK of its time. A later SDK builds it, too, and still for the .NET of that time.</summary>
+    private static async Task AllowTodaysSdkAsync(string sources, CancellationToken cancellation)
+    {
+        File.Delete(Path.Combine(sources, "global.json"));
+        var script = Path.Combine(sources, PublishScript);
+        if (File.Exists(script))
+        {
+            var text = await File.ReadAllTextAsync(script, cancellation);
+            await File.WriteAllTextAsync(script, SdkCheck.Replace(text, "--list-sdks"), cancellation);
+        }
+    }
+
     // The script passes no options on, so the environment tells MSBuild to leave no process running.
     private static Task<string> PublishNativeAsync(string sources, string program, CancellationToken cancellation) =>
         ProgramOutput.CaptureAsync(
@@ -136,8 +153,9 @@ internal sealed class ReleasedBuilds(string repository, string? cache = null)
             ],
             cancellation);
 
+    // If the machine lacks the commit's runtime, the program runs on a later one.
     private static Task<string> PublishOrdinaryAsync(string sources, string program, CancellationToken cancellation) =>
-        PublishAsync(sources, [Path.Combine(sources, Project), "-p:AheadOfTime=true", "-o", program], cancellation);
+        PublishAsync(sources, [Path.Combine(sources, Project), "-p:AheadOfTime=true", "-p:RollForward=Major", "-o", program], cancellation);
 
     private static Task<string> PublishAsync(string sources, string[] arguments, CancellationToken cancellation)
     {

@@ -12,7 +12,7 @@ public sealed class ReleasedBuildTests : IDisposable
     public void Dispose() => repository.Dispose();
 
     [FactOnLinux]
-    public async Task A_tag_is_built_from_the_tagged_sources_and_the_build_is_reused()
+    public async Task A_tag_for_an_older_SDK_is_built_from_the_tagged_sources_and_the_build_is_reused()
     {
         var sources = Directory.CreateDirectory(repository.Sub("src/Keva.Cli")).FullName;
         await File.WriteAllTextAsync(Path.Combine(sources, "Keva.Cli.csproj"), """
@@ -20,6 +20,7 @@ public sealed class ReleasedBuildTests : IDisposable
               <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><AssemblyName>keva</AssemblyName></PropertyGroup>
             </Project>
             """);
+        await File.WriteAllTextAsync(repository.Sub("global.json"), """{ "sdk": { "version": "10.0.100", "rollForward": "disable" } }""");
         var program = Path.Combine(sources, "Program.cs");
         await File.WriteAllTextAsync(program, "System.Console.Write(\"old\");");
         await CommitAsync("v1");
@@ -47,7 +48,10 @@ public sealed class ReleasedBuildTests : IDisposable
         Directory.CreateDirectory(repository.Sub("src/Keva.Cli"));
         Directory.CreateDirectory(repository.Sub("scripts"));
         await File.WriteAllTextAsync(repository.Sub("src/Keva.Cli/Keva.Cli.csproj"), "");
-        await File.WriteAllTextAsync(repository.Sub("scripts/publish"), """[ "$1" = --native ] && mkdir "$2" && touch "$2"/keva""");
+        await File.WriteAllTextAsync(repository.Sub("scripts/publish"), """
+            if ! dotnet --list-sdks | grep -q '^1\.'; then exit 1; fi
+            [ "$1" = --native ] && mkdir "$2" && touch "$2"/keva
+            """);
         await CommitAsync("v1");
         var hash = (await GitAsync("rev-parse", "HEAD")).Trim();
         var cached = Path.Combine(Directory.CreateDirectory(repository.Sub($"cache/ordinary/{hash}")).FullName, "keva");

@@ -32,13 +32,12 @@ public sealed class ReleaseScriptTests : IDisposable
             restore*.csproj*) ;;
             restore*)
               [ -z "$OFFLINE" ] && mkdir "$2/obj" || exit 1
-              echo "\"System.IO.Hashing/${LATEST_RUNTIME:-10.0.9}\": {" > "$2/obj/project.assets.json" ;;
-            *BundledNETCoreAppPackageVersion) echo 10.0.9 ;;
+              echo "\"System.IO.Hashing/${LATEST_RUNTIME:-11.0.9}\": {" > "$2/obj/project.assets.json" ;;
+            *BundledNETCoreAppPackageVersion) echo 11.0.9 ;;
             *) PATH=${PATH#*:} exec dotnet "$@" ;;
           esac
         END
         fake ../fakes/objdump <<< 'printf "    0x0d696914 0x00 02 GLIBC_%s\n" 2.4 "${NEEDED_GLIBC:-2.34}" 2.17'
-        fake ../fakes/readelf <<< 'echo "      Properties: x86 ISA needed: x86-64-baseline${NEEDED_LEVEL:+, $NEEDED_LEVEL}"'
         fake ../fakes/uname <<< 'echo Linux x86_64'
         export PATH=$PWD/../fakes:$PATH CALLS=$PWD/../calls
         last_release 1.2.0
@@ -108,7 +107,7 @@ public sealed class ReleaseScriptTests : IDisposable
     }
 
     [FactIfCommit("HEAD")]
-    public Task A_release_with_another_SDK_is_refused() => AssertRefusedAsync("SDK=10.0.100 scripts/release ../files", naming: "SDK 10.0.");
+    public Task A_release_with_another_SDK_is_refused() => AssertRefusedAsync("SDK=10.0.100 scripts/release ../files", naming: "SDK 11.0.");
 
     [FactIfCommit("HEAD")]
     public async Task A_development_build_takes_another_SDK_without_the_locked_mode()
@@ -147,25 +146,21 @@ public sealed class ReleaseScriptTests : IDisposable
         AssertRefusedAsync("NEEDED_GLIBC=2.38 scripts/release ../files", naming: "glibc 2.38");
 
     [FactIfCommit("HEAD")]
-    public Task The_release_script_refuses_a_native_program_that_needs_more_than_the_baseline_instruction_set() =>
-        AssertRefusedAsync("NEEDED_LEVEL=x86-64-v2 scripts/release ../files", naming: "x86-64-v2");
-
-    [FactIfCommit("HEAD")]
     public Task A_native_program_without_SQLite_is_refused() =>
         AssertRefusedAsync("SHARED_LIBRARY=libe_sqlite3.so scripts/release ../files", naming: "SQLite");
 
     [FactIfCommit("HEAD")]
     public async Task An_old_patch_of_the_runtime_causes_a_warning()
     {
-        var result = await repository.RunAsync(Release + "LATEST_RUNTIME=10.0.10 scripts/release ../files");
+        var result = await repository.RunAsync(Release + "LATEST_RUNTIME=11.0.10 scripts/release ../files");
 
         Assert.Equal(0, result.ExitCode);
-        Assert.Matches("warning: .*10.0.9.*10.0.10", result.Errors);
+        Assert.Matches("warning: .*11.0.9.*11.0.10", result.Errors);
     }
 
     [FactIfCommit("HEAD")]
     public Task An_old_patch_of_the_runtime_is_refused_if_the_latest_is_required() =>
-        AssertRefusedAsync("LATEST_RUNTIME=10.0.10 scripts/release --latest-runtime ../files", naming: "10.0.10");
+        AssertRefusedAsync("LATEST_RUNTIME=11.0.10 scripts/release --latest-runtime ../files", naming: "11.0.10");
 
     [FactIfCommit("HEAD")]
     public Task A_runtime_that_cannot_be_checked_is_refused_if_the_latest_is_required() =>

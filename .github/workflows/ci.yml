@@ -17,7 +17,7 @@ jobs:
       # Some tests mount a small file system and fill it, or create network namespaces. Others expect that ended processes are reaped.
       options: --privileged --init --volume /dev:/dev
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libatomic1 libicu72
       - uses: actions/checkout@v7
         with:
           # The tests build the previous release from the history.
@@ -27,6 +27,9 @@ jobs:
         with:
           # The tests must see the runtime that a release will contain.
           global-json-file: scripts/lib/release-tools/global.json
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - uses: azure/setup-helm@v5
       - run: bash .ci/run
 
@@ -47,7 +50,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v6
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       # A job that runs out of time is cancelled, and that would fail the workflow. A step that runs out of time only fails.
       - run: dotnet test
         timeout-minutes: 50

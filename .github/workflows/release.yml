@@ -19,7 +19,7 @@ jobs:
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 60
-    # Linked here, the native program needs only glibc 2.34, and runs on every x86-64 processor. scripts/release checks both.
+    # Linked here, the native program needs only glibc 2.34. scripts/release checks that.
     container: debian:12
     outputs:
       registry: ${{ steps.names.outputs.registry }}
@@ -88,6 +88,9 @@ jobs:
         env:
           # Beside the runner's own SDKs, the latest one would be chosen.
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: scripts/site --repository "$REPOSITORY_URL" --ref "$GITHUB_REF_NAME"
         env:
           RestoreLockedMode: 'true'

@@ -26,7 +26,7 @@ internal sealed record NodeFailure(KevaException Error, TimeSpan Duration)
     public bool MayHaveActed => (Error.Status is 0 or Internal or OutcomeUnknown) && !IsUnsent;
 
     /// <summary>Whether the node has refused the request, or the client has refused the node's certificate.</summary>
-    public bool IsRefusal => (Error.Status > 0 && !MayHaveActed) || Error.InnerException?.InnerException is UntrustedCertificateException;
+    public bool IsRefusal => (Error.Status > 0 && !MayHaveActed) || Error.GetBaseException() is UntrustedCertificateException;
 
     public bool IsTimeout => Error.InnerException is OperationCanceledException && !IsUnsent;
 
@@ -96,7 +96,7 @@ internal sealed record NodeFailure(KevaException Error, TimeSpan Duration)
             $"The server at {node} is not a Keva node.",
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } =>
             $"The server at {node} is not a Keva node ({exception.Message}).",
-        HttpRequestException { InnerException: UntrustedCertificateException untrusted } =>
+        HttpRequestException when exception.GetBaseException() is UntrustedCertificateException untrusted =>
             $"The certificate at {node} is not trusted: {untrusted.Message}.",
         HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError } =>
             $"The server at {node} does not speak HTTPS ({exception.InnerException?.Message ?? exception.Message}); "

@@ -6,6 +6,7 @@ namespace Keva.Client.Requests;
 
 /// <summary>
 /// Thrown if a server's certificate does not prove that the server is the node that the client meant to reach. The message says why.
+/// <see cref="SslStream"/> may wrap this exception in one of its own.
 /// </summary>
 internal sealed class UntrustedCertificateException(string message) : AuthenticationException(message)
 {

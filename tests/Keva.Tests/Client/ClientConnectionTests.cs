@@ -118,9 +118,6 @@ public sealed class ClientConnectionTests : IDisposable
         return folder;
     }
 
-    private static async Task AssertUntrustedAsync(Task request) =>
-        Assert.IsType<UntrustedCertificateException>((await Assert.ThrowsAsync<HttpRequestException>(() => request)).InnerException);
-
     private static async Task AskAsync(NodeConnections connections, bool isBlocking, NodeEndpoint node, NodeRequest request)
     {
         using var end = new CancellationTokenSource(Deadline);
@@ -130,6 +127,16 @@ public sealed class ClientConnectionTests : IDisposable
 
     private NodeConnections Connect(string? authorities = null) =>
         new(ClientSettings.Resolve(new KevaClientOptions { AuthorityFile = authorities }), runtime: new ClientRuntime(time));
+
+    private async Task AssertUntrustedAsync(Task request)
+    {
+        var exception = await Assert.ThrowsAsync<HttpRequestException>(() => request);
+        var failure = NodeFailure.Of(NodeAt("https://host1"), exception, TimeSpan.Zero);
+
+        var reason = Assert.IsType<UntrustedCertificateException>(exception.GetBaseException());
+        Assert.True(failure.IsRefusal);
+        Assert.Contains(reason.Message, failure.Error.Message, StringComparison.Ordinal);
+    }
 
     private NodeEndpoint NodeAt(string url, IPAddress? address = null, bool isGiven = true) =>
         new(new Uri($"{url}:{((IPEndPoint)listener.LocalEndpoint).Port}"), new ExpectedCluster(time, "ours"), isGiven, address);

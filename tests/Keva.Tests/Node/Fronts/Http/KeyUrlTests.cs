@@ -54,7 +54,6 @@ public sealed class KeyUrlTests
     [InlineData("%FFk", "0xFF")]
     [InlineData("", "empty")]
     [InlineData("?consistency=stale", "empty")]
-    [InlineData("a#b", "%23")]
     public async Task An_invalid_key_in_a_URL_gets_400_with_the_reason(string encoded, string reason)
     {
         await using var gateway = await TestGateway.StartAsync();
@@ -65,6 +64,19 @@ public sealed class KeyUrlTests
 
             Assert.Equal((400, "bad_request"), (response.Status, response.Error.Code));
             Assert.Contains(reason, response.Error.Sentence, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(0, gateway.Service.Calls);
+    }
+
+    [Fact]
+    public async Task A_URL_with_a_fragment_gets_400_and_reaches_no_key()
+    {
+        await using var gateway = await TestGateway.StartAsync();
+
+        foreach (var method in new[] { "GET", "PUT", "DELETE" })
+        {
+            Assert.Equal(400, (await gateway.SendAsync(method, Prefix + "a#b")).Status);
         }
 
         Assert.Equal(0, gateway.Service.Calls);

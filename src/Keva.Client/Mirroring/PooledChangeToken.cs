@@ -9,7 +9,7 @@ namespace Keva.Client.Mirroring;
 /// </summary>
 /// <remarks>
 /// If <see cref="HasChanged"/> is true right after a registration, <c>ChangeToken.OnChange</c> assumes that the callback has run. It
-/// disposes of the registration, and does not notice that its own caller has unsubscribed. So a late registration hides the change until
+/// disposes of the registration, so its own caller can no longer stop that callback. So a late registration hides the change until
 /// the callback begins. And once <see cref="HasChanged"/> has returned true, disposing of a registration no longer stops its callback.
 /// </remarks>
 /// <param name="onFailure">Receives the exception of a callback.</param>

@@ -47,6 +47,7 @@ public sealed class MirrorTests
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         IDisposable? subscription = null;
         var calls = 0;
+        List<ObservedToken> lastTokens = [];
         subscription = ChangeToken.OnChange(NextToken, () =>
         {
             Change();
@@ -60,6 +61,7 @@ public sealed class MirrorTests
         await ended.Task.WaitAsync(Deadline);
 
         Assert.Equal(LastCall, calls);
+        Assert.Equal([true, false], lastTokens.Select(token => token.IsRegistered));
 
         void Change() => Interlocked.Exchange(ref source, new CancellationTokenSource()).Cancel();
 
@@ -67,7 +69,13 @@ public sealed class MirrorTests
         IChangeToken NextToken()
         {
             var token = new PooledChangeToken(ended.SetException, source.Token);
-            return calls == LastCall - 1 ? new ObservedToken(token, ended) : token;
+            if (calls < LastCall - 2)
+            {
+                return token;
+            }
+
+            lastTokens.Add(new ObservedToken(token, ended));
+            return lastTokens[^1];
         }
     }
 
@@ -165,29 +173,25 @@ public sealed class MirrorTests
         }
     }
 
-    /// <summary>Signals when <c>ChangeToken.OnChange</c> drops a registration because its subscription has ended.</summary>
-    private sealed class ObservedToken(IChangeToken inner, TaskCompletionSource ended) : IChangeToken, IDisposable
+    /// <summary>Shows whether a callback was registered, and signals when that callback has returned.</summary>
+    private sealed class ObservedToken(IChangeToken inner, TaskCompletionSource returned) : IChangeToken
     {
-        private IDisposable? registration;
-        private bool hasShownChange;
+        public bool IsRegistered { get; private set; }
 
         public bool ActiveChangeCallbacks => true;
 
-        public bool HasChanged => hasShownChange = inner.HasChanged;
+        public bool HasChanged => inner.HasChanged;
 
         public IDisposable RegisterChangeCallback(Action<object?> callback, object? state)
         {
-            registration = inner.RegisterChangeCallback(callback, state);
-            return this;
-        }
-
-        public void Dispose()
-        {
-            registration?.Dispose();
-            if (!hasShownChange)
-            {
-                ended.TrySetResult();
-            }
+            IsRegistered = true;
+            return inner.RegisterChangeCallback(
+                _ =>
+                {
+                    callback(state);
+                    returned.TrySetResult();
+                },
+                state: null);
         }
     }
 }

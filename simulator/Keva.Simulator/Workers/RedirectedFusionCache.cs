@@ -18,6 +18,8 @@ public static class RedirectedFusionCache
     private static readonly Dictionary<string, string> Redirections = new(StringComparer.Ordinal)
     {
         ["DateTimeOffset.get_UtcNow()"] = nameof(GetUtcNow),
+        ["Stopwatch.GetTimestamp()"] = nameof(GetTimestamp),
+        ["Stopwatch.GetElapsedTime(Int64)"] = nameof(GetElapsedTime),
         ["Task.Delay(TimeSpan,CancellationToken)"] = nameof(Delay),
         ["Task.Delay(Int32)"] = nameof(DelayMilliseconds),
         ["Guid.NewGuid()"] = nameof(NewGuid),
@@ -26,6 +28,10 @@ public static class RedirectedFusionCache
     };
 
     public static DateTimeOffset GetUtcNow() => SimulatedRuntime.Current.Clock.GetUtcNow();
+
+    public static long GetTimestamp() => GetUtcNow().UtcTicks;
+
+    public static TimeSpan GetElapsedTime(long start) => TimeSpan.FromTicks(GetTimestamp() - start);
 
     public static Task Delay(TimeSpan time, CancellationToken cancellation) =>
         Task.Delay(time, SimulatedRuntime.Current.Clock, cancellation);

@@ -30,6 +30,11 @@ public sealed class ImportReaderTests
     ];
 
     [Fact]
+    public async Task A_value_in_base64_may_have_unused_bits() => Assert.Equal(
+        await ReadAsync("""{"key":"a","val":"A"}"""u8.ToArray(), chunkBytes: 100),
+        await ReadAsync("""{"key":"a","val64":"QR=="}"""u8.ToArray(), chunkBytes: 100));
+
+    [Fact]
     public async Task A_fuzzed_file_either_parses_or_fails_with_an_import_error()
     {
         var random = new Random(17);

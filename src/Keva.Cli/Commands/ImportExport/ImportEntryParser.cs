@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Keva.Node.Base.Text;
 using Keva.Node.Fronts.Http.Requests;
 
 namespace Keva.Cli.Commands.ImportExport;
@@ -171,7 +172,7 @@ internal ref struct ImportEntryParser
     private static byte[] BytesOf(string name, string text)
     {
         var bytes = new byte[(text.Length / 4 * 3) + 3];
-        return Convert.TryFromBase64String(text, bytes, out var length)
+        return Convert.TryFromBase64String(Base64Text.ClearUnusedBits(text), bytes, out var length)
             ? bytes[..length]
             : throw new ImportException($"'{name}' is not base64");
     }

@@ -241,7 +241,9 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
     {
         var value = binder.TakeSecret($"{name}.{key}");
         var bytes = new byte[MaxKeyBytes];
-        if (value.NotSimple is null && Convert.TryFromBase64String(value.Text, bytes, out var length) && length is 0 or 16 or 24 or 32)
+        if (value.NotSimple is null
+            && Convert.TryFromBase64String(Base64Text.ClearUnusedBits(value.Text), bytes, out var length)
+            && length is 0 or 16 or 24 or 32)
         {
             return bytes.AsMemory(0, length);
         }

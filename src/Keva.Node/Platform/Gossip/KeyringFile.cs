@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Keva.Journal.Storage;
+using Keva.Node.Base.Text;
 using Keva.Serf;
 
 namespace Keva.Node.Gossip;
@@ -63,7 +64,7 @@ public sealed class KeyringFile : IGossipKeys
                 && JsonSerializer.Deserialize(File.ReadAllText(file), KeyringJson.Default.StringArray)
                     is { Length: > 0 and <= Keyring.MostKeys } keys)
             {
-                return Keyring.Of(keys.Select(Convert.FromBase64String));
+                return Keyring.Of(keys.Select(Base64Text.ClearUnusedBits).Select(Convert.FromBase64String));
             }
         }
         catch (Exception exception) when (exception is JsonException or FormatException or ArgumentException)

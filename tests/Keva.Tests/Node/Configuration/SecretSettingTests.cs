@@ -7,6 +7,14 @@ public sealed class SecretSettingTests
     private const string Key = "AAECAwQFBgcICQoLDA0ODw==";
 
     [Fact]
+    public void A_typed_gossip_key_may_have_unused_bits()
+    {
+        var result = SettingsLoader.Load(new StartOptions { Set = ["gossip.encrypt-key=AAECAwQFBgcICQoLDA0OD1=="] });
+
+        Assert.Equal(Convert.FromBase64String(Key), result.Settings!.Gossip.EncryptKey.ToArray());
+    }
+
+    [Fact]
     public void A_secret_takes_effect_and_is_redacted()
     {
         var result = SettingsLoader.Load(new StartOptions { Set = [$"gossip.encrypt-key={Key}"] });

@@ -25,6 +25,14 @@ public sealed class KeyringFileTests : IDisposable
     }
 
     [Fact]
+    public void A_typed_key_in_the_file_may_have_unused_bits()
+    {
+        File.WriteAllText(FilePath, """["AQIDBAUGBwgJCgsMDQ4PEB=="]""");
+
+        Assert.Equal(Other, KeyringFile.Open(directory.FullName, Key).Initial.Primary);
+    }
+
+    [Fact]
     public void Without_a_file_the_keyring_has_the_configured_key_or_is_empty()
     {
         Assert.True(KeyringFile.Open(directory.FullName, ReadOnlyMemory<byte>.Empty).Initial.IsEmpty);

@@ -49,6 +49,28 @@ public sealed class EmbeddedNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task The_host_waits_for_a_stop_that_has_already_begun()
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddKeva(new StartOptions
+        {
+            NodeIdentity = "embedded",
+            WorkingDirectory = directory.FullName,
+            KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
+            UserAddress = $"127.0.0.1:{FreePorts.Next()}",
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        var node = host.Services.GetRequiredService<KevaNode>();
+
+        var begun = node.StopAsync(CancellationToken.None);
+        await host.StopAsync();
+
+        Assert.True(node.Ended.IsCompleted);
+        await begun;
+    }
+
+    [Fact]
     public async Task A_lock_waiter_succeeds_when_the_holding_session_ends_and_fails_when_the_node_stops()
     {
         var builder = Host.CreateApplicationBuilder();

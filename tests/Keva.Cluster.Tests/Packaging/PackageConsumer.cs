@@ -11,7 +11,9 @@ internal static class PackageConsumer
     /// <param name="output">The output folder, in the same directory; null for its usual place.</param>
     public static async Task BuildAsync(PackedPackages packed, TemporaryDirectory directory, string project, string? output = null)
     {
-        directory.WriteFile("nuget.config", packed.OnlySource);
+        // A fallback folder serves only exact versions. A source also serves a later version, if a lock file has chosen that one.
+        var others = $"<clear /><add key='others' value='{PackagesOfOthers(directory)}' />";
+        directory.WriteFile("nuget.config", packed.OnlySource.Replace("<clear />", others, StringComparison.Ordinal));
         await RunAsync("build" + (output is null ? "" : $" -o '{directory.Sub(output)}'"), directory, project);
     }
 

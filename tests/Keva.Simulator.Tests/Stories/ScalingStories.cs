@@ -119,6 +119,33 @@ public sealed class ScalingStories
         ScaleWhileWriting(set, 1, secondsLate: 0);
     });
 
+    // The leader's file is older than a scale-up. Kubernetes ends all pods together, but the leader's request may come last.
+    [Theory]
+    [InlineData(3, 1, 0)]
+    [InlineData(3, 1, 1)]
+    [InlineData(5, 3, 0)]
+    [InlineData(5, 3, 1)]
+    public void Scaling_to_zero_removes_no_member_although_the_leader_has_an_old_smaller_number(int pods, int old, int secondsLate) =>
+        StatefulSet.Run(pods, set =>
+        {
+            set.First.Operate("a transfer", operations => operations.Members.TransferAsync("n1"));
+            set.Pods[0].DesiredState = $"members = {old}";
+            set.Cluster.Wait(TimeSpan.FromSeconds(2));
+
+            set.Scale(1);
+            set.Cluster.Wait(TimeSpan.FromSeconds(secondsLate));
+            set.Scale(0);
+
+            set.Cluster.WaitUntil("all pods have ended", () =>
+            {
+                Assert.All(set.Cluster.Running, node => Assert.Equal(pods, node.View.Health.Members.Count));
+                return set.Cluster.Running.Length == 0;
+            });
+            set.Desire(pods);
+            set.Scale(pods);
+            set.WaitUntilWhole();
+        });
+
     [Fact]
     public void No_running_member_is_removed_while_another_one_has_the_permit() => StatefulSet.Run(3, set =>
     {

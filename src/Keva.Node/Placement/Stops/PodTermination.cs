@@ -11,6 +11,9 @@ namespace Keva.Node.Placement.Stops;
 /// <param name="startedAt">When the supervisor first asked, in monotonic time.</param>
 internal sealed class PodTermination(NumberedNames names, TimeSpan startedAt)
 {
+    /// <summary>Kubernetes ends several pods together, but their requests arrive one by one, within this time.</summary>
+    public static readonly TimeSpan RequestSpread = TimeSpan.FromSeconds(2);
+
     private const int MinMembers = 3;
 
     // Kubernetes updates the files of a running pod within this time.
@@ -18,9 +21,6 @@ internal sealed class PodTermination(NumberedNames names, TimeSpan startedAt)
 
     // The time in which an updated pod answers again.
     private static readonly TimeSpan RestartTime = TimeSpan.FromSeconds(30);
-
-    // Kubernetes ends several pods together, but their requests arrive one by one.
-    private static readonly TimeSpan RequestSpread = TimeSpan.FromSeconds(2);
 
     // Since when all running members have been terminating, and the revision from which their requests count.
     private (TimeSpan At, long Revision)? allTerminate;

@@ -53,6 +53,9 @@ internal sealed class Reconciler(ReconcilerSetup setup)
     private bool hasReturnedPermit;
     private string? lastText;
 
+    // When this leader first found a member to remove while members asked to stop; null once nobody asks.
+    private long? removingSince;
+
     // The latest verdict, and in how many rounds in a row it was reached.
     private (string? Reason, int Count) verdicts;
 
@@ -110,6 +113,7 @@ internal sealed class Reconciler(ReconcilerSetup setup)
             if (!leads)
             {
                 scaledAt = ledAt;
+                removingSince = null;
             }
 
             var obstacle = await Completion.ContinueAsync(desired, expected, leads);
@@ -263,13 +267,30 @@ internal sealed class Reconciler(ReconcilerSetup setup)
     /// <summary>Removes at most one member. Returns why the last attempt has failed, if it was refused.</summary>
     private async Task<KevaFailure?> RemoveSurplusAsync(Scaling scaling, StopRecords records, int wanted)
     {
+        // Kubernetes does not update the files of a terminating pod. An old number would remove members from a cluster that only stops.
+        if (records.Requests.ContainsKey(views.Current.SelfName))
+        {
+            return null;
+        }
+
+        if (records.Requests.Count == 0)
+        {
+            removingSince = null;
+        }
+
         KevaFailure? refusal = null;
         foreach (var removal in scaling.FindRemovals(records.Terminating))
         {
-            // A terminating leader may have an old desired state.
-            if (records.Requests.Count > 0 && !records.Requests.ContainsKey(views.Current.SelfName))
+            if (records.Requests.Count > 0)
             {
                 await stops.AnnounceMembersAsync(wanted);
+
+                // The leader's own request may be on its way.
+                removingSince ??= setup.Clock.GetTimestamp();
+                if (setup.Clock.GetElapsedTime(removingSince.Value) < PodTermination.RequestSpread)
+                {
+                    return null;
+                }
             }
 
             var request = removal with { IsUnattended = true };

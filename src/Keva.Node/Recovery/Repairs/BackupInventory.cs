@@ -54,6 +54,27 @@ internal sealed record BackupInventory(BackupDescription Description, IReadOnlyD
         return (saved?.Group ?? 0, saved?.LastTerm ?? 0, saved?.LastIndex ?? 0, Description.Revision);
     }
 
+    /// <summary>
+    /// A backup that was built from changes may understate its log positions. With one order of revisions, it is still newer than the
+    /// cluster's backups with a lower revision. So the result has their positions wherever these are later than its own.
+    /// </summary>
+    public BackupInventory WithPositionsFrom(IEnumerable<BackupInventory> backups)
+    {
+        var raised = Description;
+        foreach (var earlier in backups.Where(Follows))
+        {
+            var main = earlier.Description.Main;
+            raised = raised with
+            {
+                Main = raised.Main is { } own && main is not null && Inherits(own, main, earlier) ? main : raised.Main,
+                Spaces = raised.Spaces?.Select(space => Raise(space, earlier)).ToArray(),
+                Parts = raised.Parts?.Select(part => Raise(part, earlier)).ToArray(),
+            };
+        }
+
+        return this with { Description = raised };
+    }
+
     /// <summary>Whether the backup was taken with exactly these Raft groups and rules, so that each key has the same owner.</summary>
     /// <param name="layout">Null if the cluster has never moved keys.</param>
     public bool HasLayout(IEnumerable<StoredGroupModel> spaces, Layout? layout)
@@ -90,12 +111,35 @@ internal sealed record BackupInventory(BackupDescription Description, IReadOnlyD
 
     /// <summary>Whether the backup is a better source for the space or part than a usable replica in the node's cluster.</summary>
     public bool Replaces(SurvivingNode node, StoredGroupModel group, ReplicaModel replica) =>
-        !LeftOut.Any(prefix => !BackupSpace.IsPartName(group.Name) && group.Name.StartsWith(prefix, StringComparison.Ordinal))
-        && (IsForeignTo(node) ? IsPreferred : CompareWith(group, replica) > 0);
+        !LeavesOut(group.Name) && (IsForeignTo(node) ? IsPreferred : CompareWith(group, replica) > 0);
 
     /// <summary>Whether the backup certainly has all writes of a replica in the node's cluster.</summary>
     public bool Covers(SurvivingNode node, StoredGroupModel group, ReplicaModel replica) =>
         !IsForeignTo(node) && Description.HasAllKeysOf(group.Name) && CompareWith(group, replica) >= 0;
+
+    private bool LeavesOut(string group) =>
+        !BackupSpace.IsPartName(group) && LeftOut.Any(prefix => group.StartsWith(prefix, StringComparison.Ordinal));
+
+    private bool Follows(BackupInventory other) =>
+        Description.Ordered == true
+        && other.Description.Ordered == true
+        && other.Description.ClusterId == Description.ClusterId
+        && other.Description.Revision < Description.Revision;
+
+    // A lower revision with a later term and a later time shows a rollback. Then this backup is of the abandoned history.
+    private bool Inherits(LogEntryModel own, LogEntryModel other, BackupInventory earlier) =>
+        other.IsAfter(own) && (other.Term == own.Term || earlier.Description.Time <= Description.Time);
+
+    private BackupSpace Raise(BackupSpace own, BackupInventory earlier)
+    {
+        if (own.IsMissing || LeavesOut(own.Prefix) || earlier.Find(own.Prefix) is not { } other || other.Group != own.Group)
+        {
+            return own;
+        }
+
+        var inherits = Inherits(new(own.LastTerm, own.LastIndex), new(other.LastTerm, other.LastIndex), earlier);
+        return inherits ? own with { LastTerm = other.LastTerm, LastIndex = other.LastIndex } : own;
+    }
 
     /// <summary>Positive if the backup has a later state of the space or part, 0 if it has the same one, and otherwise negative.</summary>
     private int CompareWith(StoredGroupModel group, ReplicaModel replica) => Find(group.Name) switch

@@ -61,7 +61,8 @@ internal sealed class RepairPlanner
     /// <exception cref="ClusterRecoveryException">The nodes do not belong together, or nothing is left.</exception>
     public RepairPlan Plan(params IReadOnlyList<BackupInventory> backups)
     {
-        var plan = PlanWithoutLeftOut([.. backups.OrderBy(backup => backup.Place, StringComparer.Ordinal)]);
+        var compared = backups.Select(backup => backup.WithPositionsFrom(backups));
+        var plan = PlanWithoutLeftOut([.. compared.OrderBy(backup => backup.Place, StringComparer.Ordinal)]);
 
         // No other step may come first: a recovery would end the quarantine, and the next run would use the node's replicas.
         return leftOut.Count == 0 ? plan : plan with { Steps = [.. leftOut.Select(node => new RepairStep.LeaveOut(node))] };

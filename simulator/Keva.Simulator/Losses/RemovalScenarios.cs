@@ -38,8 +38,16 @@ internal sealed class RemovalScenarios(SimulatedCluster cluster, OperatorTermina
         var leader = Leader;
         var others = cluster.Running.Where(process => process != leader).OrderBy(_ => random.Fraction()).ToList();
         var paused = others[..^1];
+        var leaving = others[^1].Machine;
+        cluster.After(Gap(), () => Remove(leader, leaving));
+
+        // A new leader keeps the member unless the removal's last entry is in its log. So some seeds lose the majority only then.
+        if (random.Chance(0.5))
+        {
+            terminal.Await("the removal's last entry", () => answers.Count == 1 || leader.Core.Configuration.Find(leaving.Node) is null);
+        }
+
         cluster.World.Execute(() => paused.ForEach(process => process.Host.Pause()));
-        cluster.After(Gap(), () => Remove(leader, others[^1].Machine));
         terminal.Await("an answer to the removal", () => answers.Count == 1);
         cluster.World.Execute(() => paused.ForEach(process => process.Resume()));
         CheckAnswers();

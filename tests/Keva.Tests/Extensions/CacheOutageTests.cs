@@ -10,7 +10,12 @@ namespace Keva.Tests.Extensions;
 /// <summary>A cache whose cluster does not answer must not make an application wait.</summary>
 public sealed class CacheOutageTests
 {
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
+
     private readonly ManualTime clock = new();
+
+    // For tests that need an answer within the timeout. On a busy machine, even a fake node may miss a timeout in real time.
+    private readonly ManualTime clientClock = new();
     private bool isFrozen = true;
     private int asked;
 
@@ -64,10 +69,10 @@ public sealed class CacheOutageTests
             Interlocked.Increment(ref writes);
             return Task.FromResult(FakeNodeHandler.Refusal(HttpStatusCode.InsufficientStorage, "disk_full"));
         });
-        await using var keva = nodes.CreateClient();
-        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(100) }, clock);
+        await using var keva = nodes.CreateClient(clock: clientClock);
+        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = CallTimeout }, clock);
 
-        await FailsAsync(() => cache.SetAsync("a", [1], new()), "disk_full");
+        await FailsByTimeoutAsync(() => cache.SetAsync("a", [1], new()), "disk_full");
         var sentBefore = writes;
         await FailsAsync(() => cache.SetAsync("a", [1], new()), "disk_full");
 
@@ -91,9 +96,9 @@ public sealed class CacheOutageTests
             Interlocked.Increment(ref removals);
             return Task.FromResult(FakeNodeHandler.Json("""{"revision":1}"""));
         });
-        await using var keva = nodes.CreateClient();
-        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(500) }, clock);
-        await FailsAsync(() => cache.SetAsync("a", [1], new()), code);
+        await using var keva = nodes.CreateClient(clock: clientClock);
+        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = CallTimeout }, clock);
+        await FailsByTimeoutAsync(() => cache.SetAsync("a", [1], new()), code);
 
         await cache.RemoveAsync("a");
 
@@ -107,9 +112,9 @@ public sealed class CacheOutageTests
         using var nodes = new FakeNodeHandler((_, _) =>
             Task.FromResult(
                 isBusy ? FakeNodeHandler.Refusal(HttpStatusCode.TooManyRequests, "busy") : FakeNodeHandler.Json("""{"revision":1}""")));
-        await using var keva = nodes.CreateClient();
-        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromMilliseconds(100) }, clock);
-        await FailsAsync(() => cache.SetAsync("a", [1], new()), "busy");
+        await using var keva = nodes.CreateClient(clock: clientClock);
+        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = CallTimeout }, clock);
+        await FailsByTimeoutAsync(() => cache.SetAsync("a", [1], new()), "busy");
 
         isBusy = false;
 
@@ -129,10 +134,10 @@ public sealed class CacheOutageTests
 
             return FakeNodeHandler.Json("""{"revision":1}""");
         });
-        await using var keva = nodes.CreateClient();
-        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromSeconds(1) }, clock);
+        await using var keva = nodes.CreateClient(clock: clientClock);
+        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = CallTimeout }, clock);
 
-        await FailsAsync(() => cache.SetAsync("a", new byte[1_000_000], new()));
+        await FailsByTimeoutAsync(() => cache.SetAsync("a", new byte[1_000_000], new()));
 
         await cache.SetAsync("b", [1], new());
         Assert.Null(await cache.GetAsync("a"));
@@ -168,12 +173,12 @@ public sealed class CacheOutageTests
                 : Task.CompletedTask);
             return FakeNodeHandler.Node(new ByteArrayContent([0, 1]));
         });
-        await using var keva = nodes.CreateClient();
-        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = TimeSpan.FromSeconds(1) }, clock);
+        await using var keva = nodes.CreateClient(clock: clientClock);
+        var cache = new KevaCache(keva, new KevaCacheOptions { Timeout = CallTimeout }, clock);
 
         var slow = cache.GetAsync("slow");
         Assert.NotNull(await cache.GetAsync("a"));
-        await FailsAsync(() => slow);
+        await FailsByTimeoutAsync(() => slow);
 
         Assert.NotNull(await cache.GetAsync("a"));
     }
@@ -236,6 +241,14 @@ public sealed class CacheOutageTests
 
         Assert.Fail("The cache does not come back.");
     }
+
+    // Without the test's synchronization context, each attempt of the call runs inside Advance.
+    private Task FailsByTimeoutAsync(Func<Task> call, string code = KevaException.NoAnswer) => Task.Run(() =>
+    {
+        var failing = FailsAsync(call, code);
+        clientClock.Advance(CallTimeout);
+        return failing.WaitAsync(TimeSpan.FromSeconds(30));
+    });
 
     private static async Task FailsAsync(Func<Task> call, string code = KevaException.NoAnswer) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<KevaException>(call)).Code);

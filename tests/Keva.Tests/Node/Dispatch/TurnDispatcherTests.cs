@@ -64,29 +64,23 @@ public sealed class TurnDispatcherTests
     }
 
     [Fact]
-    public void A_fan_out_to_many_actors_runs_some_of_them_on_other_threads()
+    public void A_fan_out_runs_some_of_its_work_on_other_threads()
     {
-        using var actors = new NodeActors();
-        using var meeting = new Barrier(2);
-        var met = new TaskCompletionSource<bool>();
-        var others = Enumerable.Range(0, 8).Select(_ => actors.Spawn((_, message) =>
+        using var lastRan = new ManualResetEventSlim();
+        var ranMeanwhile = false;
+        using (Turns.BeginTurn())
         {
-            if (message is "meet" && meeting.SignalAndWait(NodeActors.Deadline))
+            // The first work stays on this thread. The last one exceeds the thread's limit.
+            Turns.Continue(new Work(() => ranMeanwhile = lastRan.Wait(NodeActors.Deadline)));
+            for (var i = 0; i < 6; i++)
             {
-                met.TrySetResult(true);
+                Turns.Continue(new Work(() => { }));
             }
-        })).ToArray();
-        var first = actors.Spawn((_, _) =>
-        {
-            // The first actor stays on this thread. The last actor exceeds the thread's limit and runs on another thread.
-            others[0].Tell("meet");
-            Array.ForEach(others[1..^1], other => other.Tell("pass"));
-            others[^1].Tell("meet");
-        });
 
-        first.Tell("go");
+            Turns.Continue(new Work(lastRan.Set));
+        }
 
-        NodeActors.Wait(met.Task);
+        Assert.True(ranMeanwhile, "the last work ran while the first one kept this thread");
     }
 
     [Fact]

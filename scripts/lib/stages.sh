@@ -24,7 +24,7 @@ prepare_run() {
   # Most processes here, including the compiler, exit before profile-guided optimization pays off. W^X slows down their JIT compiler.
   export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
-  # One compiler for all projects, also of older releases: it has to warm up only once.
+  # One compiler for all projects, also of the latest release: it has to warm up only once.
   export UseSharedCompilation=true KEVA_SHARE_COMPILER=1
 
   # Each stage sets these itself, so that the caller's environment cannot change its result.
@@ -54,17 +54,15 @@ build() {
   dotnet build Keva.sln -c Release --nologo -v quiet "$@"
 }
 
-# The commits of the older releases that tests start. Without an argument, all of them; otherwise the neighbour.
-released_commits() {
-  local file=tests/Keva.Cluster.Tests/Released/Releases.cs name='Release[0-9_]*'
-  [ $# -eq 0 ] || name=$(sed -n 's/.* const string Neighbour = \(.*\);/\1/p' $file)
-  sed -n "s/.* const string $name = \"\(.*\)\";/\1/p" $file
+# The commit of the latest release, which is the only old program that tests start.
+neighbour_commit() {
+  sed -n 's/.* const string Neighbour = "\(.*\)";/\1/p' tests/Keva.Cluster.Tests/Released/Releases.cs
 }
 
-# Arguments: commits. A build beside running nodes would stall them, so all builds come first.
-build_releases() {
-  export KEVA_BUILT_RELEASES="$*"
-  dotnet artifacts/bin/Keva.Benchmarks/release/Keva.Benchmarks.dll build-commits "$@"
+# A build beside running nodes would stall them, so this build comes first.
+build_neighbour() {
+  KEVA_BUILT_RELEASES=$(neighbour_commit)
+  dotnet artifacts/bin/Keva.Benchmarks/release/Keva.Benchmarks.dll build-commits "$KEVA_BUILT_RELEASES"
 }
 
 find_systemd_image() {

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
-using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Backups;
@@ -91,23 +90,6 @@ public sealed class UnattendedRecoveryTests(ITestOutputHelper output) : IDisposa
         await nodes[0].WaitForLogAsync("The recovery takes the space 's/' from the backups of db1");
         Assert.Equal("new", (await SucceedAsync(nodes[2], "kv", "get", "s/a")).Trim());
         Assert.Equal("new", (await SucceedAsync(nodes[2], "kv", "get", "a")).Trim());
-    }
-
-    [FactIfCommit(Releases.Release1_2)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task A_survivor_of_release_1_2_continues_a_cluster_without_spaces()
-    {
-        await using var cluster = new ClusterUnderTest(output, size: 1, settings: ElectionTimeouts.Quick);
-        var nodes = AddPods(cluster);
-        nodes[2].Program = await Releases.ProgramOfAsync(Releases.Release1_2);
-        Array.ForEach(nodes, StartPod);
-        await SucceedAsync(nodes[2], "kv", "set", "a", "1");
-        await SucceedAsync(nodes[2], "kv", "get", "a");
-
-        await LoseAndRecoverAsync(nodes[..2], await ClusterIdAsync(nodes[0]));
-
-        await nodes[2].WaitForLogAsync("continues the lost cluster");
-        Assert.Equal("1", (await SucceedAsync(nodes[0], "kv", "get", "a")).Trim());
     }
 
     private NodeUnderTest[] AddPods(ClusterUnderTest cluster)

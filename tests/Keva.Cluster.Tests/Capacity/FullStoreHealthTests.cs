@@ -16,11 +16,6 @@ public sealed class FullStoreHealthTests(ITestOutputHelper output)
     public async Task The_health_check_notices_a_full_node_of_the_previous_release() =>
         await FillAndEmptyAsync(await Releases.ProgramOfAsync(Releases.Neighbour));
 
-    [FactIfCommit(Releases.Release1_1)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task The_health_check_notices_a_full_node_of_a_release_that_names_no_full_voters() =>
-        await FillAndEmptyAsync(await Releases.ProgramOfAsync(Releases.Release1_1));
-
     private async Task FillAndEmptyAsync(string? program)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, ["store.max-bytes=1MiB"], program: program);

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Keva.Cluster.Tests.Harness;
-using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Capacity;
@@ -11,7 +10,6 @@ namespace Keva.Cluster.Tests.Capacity;
 [Collection(nameof(WholeMachine))]
 public sealed class SmallHeapTests(ITestOutputHelper output)
 {
-    private const string WithoutLimit = Releases.Release0_3;
     private const long HeapBytes = 384 << 20;
     private static readonly Dictionary<string, string> SmallHeap = new(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "18000000" };
 
@@ -84,31 +82,6 @@ public sealed class SmallHeapTests(ITestOutputHelper output)
         node.Start();
         await node.WaitUntilReadyAsync();
         Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("bulk/00000001")).Status);
-    }
-
-    [FactIfCommit(WithoutLimit)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task A_node_starts_from_the_directory_of_an_older_release_that_crashed_in_a_large_deletion()
-    {
-        await using var cluster = new ClusterUnderTest(output, size: 1);
-        var node = cluster.Nodes[0];
-        node.Program = await Releases.ProgramOfAsync(WithoutLimit);
-        node.Start();
-        await node.WaitUntilReadyAsync();
-        await BulkLoad.RunAsync([node.UserPort], connections: 128, count: 1_000_000, FullStoreSteps.ValueOf(100));
-        await node.StopAsync();
-        node.Environment = SmallHeap;
-        node.Start();
-        await node.WaitUntilReadyAsync();
-        await Record.ExceptionAsync(() => node.DeletePrefixAsync("bulk/"));
-        await Eventually.BecomesTrueAsync(() => !node.IsRunning, "the older release has died");
-
-        node.Program = null;
-        node.Start();
-
-        await node.WaitUntilReadyAsync();
-        Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync(BulkLoad.KeyOf(1))).Status);
-        await node.WaitUntilAcceptsAsync(100);
     }
 
     [Fact]

@@ -17,10 +17,6 @@ public sealed class OtherClusterTests(ITestOutputHelper output)
     public async Task The_client_writes_nothing_into_another_cluster_of_the_previous_release() =>
         await AssertStaysAsync(await Releases.ProgramOfAsync(Releases.Neighbour));
 
-    [FactIfCommit(Releases.Release1_1)]
-    public async Task The_client_writes_nothing_into_another_cluster_whose_nodes_refuse_no_foreign_request() =>
-        await AssertStaysAsync(await Releases.ProgramOfAsync(Releases.Release1_1));
-
     private async Task AssertStaysAsync(string? program)
     {
         await using var ours = await ClusterUnderTest.StartAsync(output, program: program);

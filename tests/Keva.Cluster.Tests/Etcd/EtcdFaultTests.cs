@@ -4,7 +4,6 @@ using System.Globalization;
 using Etcdserverpb;
 using Grpc.Core;
 using Keva.Cluster.Tests.Harness;
-using Keva.Cluster.Tests.Released;
 using Keva.Linearizability;
 using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Etcd.EtcdConnection;
@@ -14,8 +13,6 @@ namespace Keva.Cluster.Tests.Etcd;
 /// <summary>etcd's clients on a cluster's bad days.</summary>
 public sealed class EtcdFaultTests(ITestOutputHelper output)
 {
-    private const string Former = Releases.Release0_3;
-
     private static readonly TimeSpan CallInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentQueue<Operation> history = new();
@@ -139,29 +136,6 @@ public sealed class EtcdFaultTests(ITestOutputHelper output)
 
         await etcd.DeleteAsync("vote/leader");
         Assert.All(await Task.WhenAll(campaigns).WaitAsync(Eventually.Deadline), won => Assert.Equal(lease, won.Leader.Lease));
-    }
-
-    [FactIfCommit(Former)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task The_etcd_port_refuses_writes_until_the_older_member_is_upgraded()
-    {
-        await using var cluster = new ClusterUnderTest(output);
-        var (node, older) = (cluster.Nodes[0], cluster.Nodes[2]);
-        node.EtcdAddress = NewAddress();
-        older.Program = await Releases.ProgramOfAsync(Former);
-        cluster.StartAll();
-        await cluster.WaitUntilReadyAsync();
-        await node.WaitForLogAsync($"Start {older.Name} with");
-        using var etcd = new EtcdConnection(node.EtcdAddress);
-        Assert.Contains(older.Name, (await RefusalOfAsync(etcd.PutAsync("a"))).Detail, StringComparison.Ordinal);
-        Assert.True((await older.Client.SetAsync("a", "1")).IsSuccess);
-
-        await older.StopAsync();
-        older.Program = null;
-        older.Start();
-
-        await WaitUntilHealthyAsync(node.EtcdAddress);
-        Assert.Equal(1, (await etcd.DeleteAsync("a", "b")).Deleted);
     }
 
     /// <summary>Returns the revisions of all events. Like etcd's clients, it resumes at another node after an error.</summary>

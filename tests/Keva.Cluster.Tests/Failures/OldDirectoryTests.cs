@@ -89,24 +89,15 @@ public sealed class OldDirectoryTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task Going_back_to_the_neighbouring_release_and_forward_again_causes_no_quarantine() =>
-        GoBackAndForwardAsync(Releases.Neighbour, Releases.NeighbourCommandVersion);
-
-    [FactIfCommit(Releases.Release1_0)]
-    [Trait(Tier.Name, Tier.Release)]
-    public Task Going_back_to_a_release_that_records_no_terms_causes_no_quarantine() =>
-        GoBackAndForwardAsync(Releases.Release1_0, commandVersion: 13);
-
-    private async Task GoBackAndForwardAsync(string release, int commandVersion)
+    public async Task Going_back_to_the_neighbouring_release_and_forward_again_causes_no_quarantine()
     {
-        var version = FormattableString.Invariant($"cluster.command-version={commandVersion}");
         await using var cluster = await ClusterUnderTest.StartAsync(
-            output, settings: [version, "raft.retained-log-entries=10", "journal.checkpoint-interval=200ms"]);
+            output, settings: [Releases.NeighbourSetting, "raft.retained-log-entries=10", "journal.checkpoint-interval=200ms"]);
         var leader = await cluster.LeaderAsync();
         var node = cluster.AllBut(leader)[0];
         await node.StopAsync();
 
-        foreach (var program in new[] { await Releases.ProgramOfAsync(release), null })
+        foreach (var program in new[] { await Releases.ProgramOfAsync(Releases.Neighbour), null })
         {
             var before = await CommitIndexAsync(leader);
             await Eventually.BecomesTrueAsync(

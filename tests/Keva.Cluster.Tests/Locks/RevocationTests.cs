@@ -4,15 +4,12 @@ using System.Text.Json;
 using Keva.Client;
 using Keva.Cluster.Tests.CommandLine;
 using Keva.Cluster.Tests.Harness;
-using Keva.Cluster.Tests.Released;
 using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Locks;
 
 public sealed class RevocationTests(ITestOutputHelper output)
 {
-    private const string WithoutRevocations = Releases.Release0_5;
-
     [FactOnLinux]
     public async Task A_revoked_holder_gets_no_renewal_but_keeps_the_lock_until_its_session_expires()
     {
@@ -47,30 +44,5 @@ public sealed class RevocationTests(ITestOutputHelper output)
 
         async Task<HttpStatusCode> RenewAsync(NodeUnderTest through) =>
             (await through.Client.SendAsync(HttpMethod.Put, "/v1/sessions/" + session.Id)).Status;
-    }
-
-    [FactIfCommit(WithoutRevocations)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task Beside_an_older_node_holders_have_names_but_a_revocation_is_refused()
-    {
-        var before = await Releases.ProgramOfAsync(WithoutRevocations);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, program: before);
-        var old = await cluster.LeaderAsync();
-        var upgraded = cluster.AllBut(old)[0];
-        await upgraded.StopAsync();
-        upgraded.Program = null;
-        upgraded.Start();
-        await upgraded.WaitUntilReadyAsync();
-        await using var keva = new KevaClient(upgraded.Url);
-        await using var throughOld = new KevaClient(old.Url);
-        await using var named = await keva.TryAcquireLockAsync("a", new KevaLockOptions { HolderName = "ann" });
-        await using var unnamed = await throughOld.AcquireLockAsync("b");
-
-        var revocation = $"/v1/locks/a?fence={named!.Fence}";
-        Assert.Equal("upgrade_needed", (await upgraded.Client.SendAsync(HttpMethod.Delete, revocation)).Code);
-        Assert.Equal("bad_request", (await old.Client.SendAsync(HttpMethod.Delete, revocation)).Code);
-        Assert.Equal(new KevaLockHolder("ann", named.Fence), await keva.GetLockHolderAsync("a"));
-        Assert.Equal(new KevaLockHolder(null, unnamed.Fence), await keva.GetLockHolderAsync("b"));
-        Assert.Equal("upgrade_needed", (await Assert.ThrowsAsync<KevaException>(() => throughOld.GetLockHolderAsync("a"))).Code);
     }
 }

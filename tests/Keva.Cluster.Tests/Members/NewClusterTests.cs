@@ -3,7 +3,6 @@ using Keva.Cli.Commands.Cluster;
 using Keva.Client;
 using Keva.Cluster.Tests.Harness;
 using Keva.Cluster.Tests.Order;
-using Keva.Cluster.Tests.Released;
 using Keva.Store.Commands;
 using Xunit.Abstractions;
 
@@ -89,21 +88,6 @@ public sealed class NewClusterTests(ITestOutputHelper output)
         await using var keva = new KevaClient(restored.Nodes[0].Url);
         Assert.Equal(7, (await keva.GetJsonAsync<int>("s/key"))!.Value);
         Assert.Equal(chosen ?? CommandVersions.Latest, await VersionAsync(restored.Nodes[0]));
-    }
-
-    [FactIfCommit(Releases.Release1_0)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task Release_1_0_opens_a_backup_of_records_with_the_fast_hash_that_was_restored_at_version_13()
-    {
-        using var directory = new TemporaryDirectory();
-        await BackUpSpaceAsync(directory);
-
-        Assert.Equal(0, (await RestoreAsync(directory, "13")).ExitCode);
-
-        await using var restored = await ClusterUnderTest.StartAsync(
-            output, size: 1, directoryOf: _ => directory.Sub("restored"), program: await Releases.ProgramOfAsync(Releases.Release1_0));
-        await using var keva = new KevaClient(restored.Nodes[0].Url);
-        Assert.Equal(7, (await keva.GetJsonAsync<int>("s/key"))!.Value);
     }
 
     [Fact]

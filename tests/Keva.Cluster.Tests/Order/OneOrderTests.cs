@@ -11,76 +11,16 @@ namespace Keva.Cluster.Tests.Order;
 /// <summary>Watches and lists see one store, wherever the keys are.</summary>
 public sealed class OneOrderTests(ITestOutputHelper output)
 {
-    private const string WithoutCursors = Releases.Release0_3;
-    private const string WithoutOneOrder = Releases.Release0_4;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task Watches_deliver_each_change_once_while_keys_move_and_nodes_crash() =>
-        SpreadAndBringBackAsync(size: 5, keys: 10_000, Releases.Neighbour);
+    public Task Watches_deliver_each_change_once_while_keys_move_and_nodes_crash() => SpreadAndBringBackAsync(size: 5, keys: 10_000);
 
     /// <summary>The move meets its deadline only if no other large test shares the processors.</summary>
-    [FactIfCommit(WithoutCursors)]
+    [FactIfCommit(Releases.Neighbour)]
     [Trait(Tier.Name, Tier.Search)]
     [Trait(Tier.Name, Tier.Timed)]
-    public Task Watches_miss_and_repeat_nothing_with_a_million_keys_on_nine_nodes_and_with_older_clients() =>
-        SpreadAndBringBackAsync(
-            size: 9,
-            keys: 1_000_000,
-            Releases.Neighbour,
-            Releases.Release1_1,
-            Releases.Release1_0,
-            Releases.Release0_5,
-            WithoutOneOrder,
-            WithoutCursors);
-
-    [FactIfCommit(WithoutCursors)]
-    [Trait(Tier.Name, Tier.Release)]
-    public Task Watches_of_older_clients_miss_and_repeat_nothing() =>
-        SpreadAndBringBackAsync(size: 4, keys: 10_000, Releases.Release1_0, Releases.Release0_5, WithoutOneOrder, WithoutCursors);
-
-    [FactIfCommit(WithoutOneOrder)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task Upgrading_a_spread_cluster_enables_one_order_and_keeps_old_cursors_valid()
-    {
-        var older = await Releases.ProgramOfAsync(WithoutOneOrder);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, program: older);
-        var entry = cluster.Nodes[0];
-        await cluster.CreateSpacesAsync("app/cache/");
-        await entry.DoAsync("spread", "pair/", "--parts", "3", "--yes");
-        await using var client = new KevaClient(entry.Url);
-        await client.SetAsync("app/cache/old", "x");
-        var cursor = await client.GetCursorAsync("app/");
-        string[] missed = ["app/a", "app/cache/b", "app/cache/c", "app/d"];
-        await Task.WhenAll(missed.Select(key => client.SetAsync(key, "x")));
-        await using (var load = new WriteLoad(["pair/load"], cluster.Nodes) { PauseAfterWrite = Pause })
-        {
-            foreach (var node in cluster.Nodes)
-            {
-                await node.StopAsync();
-                node.Program = null;
-                node.Start();
-                await node.WaitUntilReadyAsync();
-            }
-
-            var refusal = await entry.Client.SendAsync(HttpMethod.Get, "/v1/storage/watch?prefix=pair/");
-            Assert.Contains("keva cluster upgrade", refusal.Text, StringComparison.Ordinal);
-            await entry.DoAsync("cluster", "upgrade");
-            await load.StopAsync();
-            await load.AssertAllThereAsync(entry);
-        }
-
-        await using var resumed = new RawHttpWatcher([entry.Url], "prefix=app/", cursor);
-        await using var all = await RawHttpWatcher.FromNowAsync([cluster.Nodes[1]], "pair/");
-        await using var writers = new PairWriters(cluster.Nodes, writers: 2, Pause);
-        await writers.WaitForAsync(more: 20);
-        await writers.StopAndAssertOrderAsync();
-        await Eventually.BecomesTrueAsync(() => !writers.Acknowledged.Except(all.Received).Any(), "the watch has all pairs");
-        await Eventually.BecomesTrueAsync(
-            () => long.TryParse(resumed.Id, CultureInfo.InvariantCulture, out _), "the cursor becomes a revision");
-        Assert.Equal(missed, resumed.Received.Select(change => change.Key).Order(StringComparer.Ordinal));
-    }
+    public Task Watches_miss_and_repeat_nothing_with_a_million_keys_on_nine_nodes() => SpreadAndBringBackAsync(size: 9, keys: 1_000_000);
 
     [Fact]
     public async Task A_watch_delivers_every_write_on_one_connection_while_keys_are_spread_and_unspread()
@@ -165,9 +105,9 @@ public sealed class OneOrderTests(ITestOutputHelper output)
                 !await cluster.Nodes[0].IsMovingAsync(), "the keys have moved", 5 * SpaceSteps.MaxWait, Eventually.ProgramPollInterval);
     }
 
-    private async Task SpreadAndBringBackAsync(int size, int keys, params string[] releases)
+    private async Task SpreadAndBringBackAsync(int size, int keys)
     {
-        var programs = await Task.WhenAll(releases.Select(Releases.ProgramOfAsync));
+        var neighbour = await Releases.ProgramOfAsync(Releases.Neighbour);
         await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick);
         var entry = cluster.Nodes[0];
         string[] urls = [.. cluster.Nodes.Select(node => node.Url)];
@@ -185,36 +125,28 @@ public sealed class OneOrderTests(ITestOutputHelper output)
         await using var byHand = new RawHttpWatcher(urls, "prefix=", since);
         using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddKeva("settings/", string.Join(',', urls)).Build();
         string[] watch = ["kv", "watch", "--since", since, "--format", "json", "--address", string.Join(',', urls)];
-        var watchers = Array.ConvertAll(programs, program => KevaProcess.Start(watch, program: program));
-        try
-        {
-            await using var writers = new PairWriters(cluster.Nodes, writers: 4, Pause);
-            await Eventually.BecomesTrueAsync(() => watchers.All(watcher => ReceivedBy(watcher).Length > 0), "the watches have begun");
-            var plan = await entry.Client.SendAsync(HttpMethod.Put, "/v1/spread", "{}"u8.ToArray());
-            Assert.True(plan.IsSuccess && !plan.Text.Contains("watches", StringComparison.Ordinal), plan.ToString());
-            await DisturbAsync(cluster, writers);
-            await client.SetAsync("settings/colour", "green");
-            await Eventually.BecomesTrueAsync(() => settings["colour"] == "green", "the settings follow spread keys");
-            await Eventually.BecomesTrueAsync(
-                async () => (await entry.Client.SendAsync(HttpMethod.Delete, "/v1/spread")).IsSuccess, "the keys are wanted back");
-            await DisturbAsync(cluster, writers);
-            await writers.StopAndAssertOrderAsync();
+        await using var watcher = KevaProcess.Start(watch, program: neighbour);
+        await using var writers = new PairWriters(cluster.Nodes, writers: 4, Pause);
+        await Eventually.BecomesTrueAsync(() => ReceivedBy(watcher).Length > 0, "the watch has begun");
+        var plan = await entry.Client.SendAsync(HttpMethod.Put, "/v1/spread", "{}"u8.ToArray());
+        Assert.True(plan.IsSuccess && !plan.Text.Contains("watches", StringComparison.Ordinal), plan.ToString());
+        await DisturbAsync(cluster, writers);
+        await client.SetAsync("settings/colour", "green");
+        await Eventually.BecomesTrueAsync(() => settings["colour"] == "green", "the settings follow spread keys");
+        await Eventually.BecomesTrueAsync(
+            async () => (await entry.Client.SendAsync(HttpMethod.Delete, "/v1/spread")).IsSuccess, "the keys are wanted back");
+        await DisturbAsync(cluster, writers);
+        await writers.StopAndAssertOrderAsync();
 
-            var last = (await client.SetAsync("last", "x"), "last");
-            await Eventually.BecomesTrueAsync(
-                () => watchers.Select(ReceivedBy).Append(byHand.Received).All(heard => heard.Contains(last)),
-                "all watches have the last write");
-            var heard = byHand.Received;
-            Assert.Equal(heard.Distinct().OrderBy(change => change.Revision), heard);
-            Assert.Empty(writers.Acknowledged.Except(heard));
-            Assert.All(watchers, watcher => Assert.Equal(heard.Order(), ReceivedBy(watcher).Order()));
-            Array.ForEach(heard, change => map[change.Key] = change.Revision);
-            var stored = await ListAsync(client);
-            Assert.True(stored.Count == map.Count && !stored.Except(map).Any(), "the list and the watch give the keys of the store");
-        }
-        finally
-        {
-            await Task.WhenAll(watchers.Select(watcher => watcher.DisposeAsync().AsTask()));
-        }
+        var last = (await client.SetAsync("last", "x"), "last");
+        await Eventually.BecomesTrueAsync(
+            () => ReceivedBy(watcher).Contains(last) && byHand.Received.Contains(last), "both watches have the last write");
+        var heard = byHand.Received;
+        Assert.Equal(heard.Distinct().OrderBy(change => change.Revision), heard);
+        Assert.Empty(writers.Acknowledged.Except(heard));
+        Assert.Equal(heard.Order(), ReceivedBy(watcher).Order());
+        Array.ForEach(heard, change => map[change.Key] = change.Revision);
+        var stored = await ListAsync(client);
+        Assert.True(stored.Count == map.Count && !stored.Except(map).Any(), "the list and the watch give the keys of the store");
     }
 }

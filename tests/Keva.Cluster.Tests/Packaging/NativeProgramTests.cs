@@ -63,7 +63,7 @@ public sealed class NativeProgramTests(ITestOutputHelper output) : IDisposable
         var released = await Releases.ProgramOfAsync(Releases.Neighbour);
         string[] programs = [Native, KevaProcess.OrdinaryPath, released];
         await using var scenario = await FaultScenario.StartAsync(
-            output, settings: [NotUpgraded.Setting, "journal.checkpoint-interval=1s"], program: Native);
+            output, settings: [Releases.NeighbourSetting, "journal.checkpoint-interval=1s"], program: Native);
         var (cluster, nodes) = (scenario.Cluster, scenario.Cluster.Nodes);
 
         // Each build gets the directory of another build, and leads the other two.

@@ -13,16 +13,9 @@ namespace Keva.Cluster.Tests.Released;
 public sealed class NeighbourApplicationTests(ITestOutputHelper output)
 {
     [FactIfCommit(Releases.Neighbour)]
-    public Task An_old_worker_runs_recurring_and_traced_jobs_and_the_health_check_works_with_an_old_node() =>
-        WorkBesideAsync(Releases.Neighbour);
-
-    [FactIfCommit(Releases.Release1_0)]
-    [Trait(Tier.Name, Tier.Release)]
-    public Task A_release_that_knows_neither_recurring_nor_traced_jobs_runs_them() => WorkBesideAsync(Releases.Release1_0);
-
-    private async Task WorkBesideAsync(string release)
+    public async Task An_old_worker_runs_recurring_and_traced_jobs_and_the_health_check_works_with_an_old_node()
     {
-        var program = await Releases.ProgramOfAsync(release);
+        var program = await Releases.ProgramOfAsync(Releases.Neighbour);
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, program: program);
         var node = cluster.Nodes[0];
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);

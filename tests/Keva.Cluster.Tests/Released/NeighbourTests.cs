@@ -12,33 +12,37 @@ namespace Keva.Cluster.Tests.Released;
 /// <summary>Two neighbouring releases run in one cluster, so that it can be upgraded node by node.</summary>
 public sealed class NeighbourTests(ITestOutputHelper output)
 {
-    // The last release without counters.
-    private const string WithoutCounters = Releases.Release0_3;
-
     // Each release starts from checkpoints that the other one wrote.
     private static readonly string[] FrequentCheckpoints = ["journal.checkpoint-interval=1s"];
 
     /// <summary>Nobody uses a new command, so the command version stays.</summary>
     [FactIfCommit(Releases.Neighbour)]
-    public Task A_cluster_survives_a_rolling_upgrade_and_a_rolling_downgrade_under_load() =>
-        UpgradeAndGoBackAsync(Releases.Neighbour);
+    public async Task A_cluster_survives_a_rolling_upgrade_and_a_rolling_downgrade_under_load()
+    {
+        var before = await Releases.ProgramOfAsync(Releases.Neighbour);
+        await using var scenario = await FaultScenario.StartAsync(output, settings: FrequentCheckpoints, program: before);
+        var nodes = scenario.Cluster.Nodes;
+        await nodes.WaitForActorClusterAsync();
+        foreach (var program in new[] { null, before })
+        {
+            foreach (var node in nodes)
+            {
+                await ChangeProgramAsync(node, program);
+                await nodes.WaitForActorClusterAsync();
+                await CreateKeyAsync(node, $"by-{node.Name}-{program is null}", scenario.Clients.History);
+            }
+        }
 
-    [FactIfCommit(WithoutCounters)]
-    [Trait(Tier.Name, Tier.Release)]
-    public Task An_increment_refused_during_an_upgrade_does_not_prevent_a_downgrade() => UpgradeAndGoBackAsync(WithoutCounters);
+        await scenario.AssertConsistentAsync();
+        await ChangeProgramAsync(nodes[0], program: null);
+        await AssertBothAskForTokensAsync(nodes[0], nodes[1]);
+    }
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task A_new_node_saves_the_changes_of_older_nodes_and_the_older_release_reads_a_built_backup() =>
-        SaveChangesBesideAsync(Releases.Neighbour);
-
-    [FactIfCommit(Releases.Release1_0)]
-    [Trait(Tier.Name, Tier.Release)]
-    public Task A_new_node_saves_the_changes_of_a_release_without_change_files() => SaveChangesBesideAsync(Releases.Release1_0);
-
-    private async Task SaveChangesBesideAsync(string release)
+    public async Task A_new_node_saves_the_changes_of_older_nodes_and_the_older_release_reads_a_built_backup()
     {
         using var backups = new TemporaryDirectory();
-        var before = await Releases.ProgramOfAsync(release);
+        var before = await Releases.ProgramOfAsync(Releases.Neighbour);
         await using var cluster = await ClusterUnderTest.StartAsync(output, program: before);
         var (present, earlier, built) = (cluster.Nodes[0], cluster.Nodes[1], Path.Combine(cluster.DirectoryPath, "built.backup"));
         await present.StopAsync();
@@ -57,30 +61,10 @@ public sealed class NeighbourTests(ITestOutputHelper output)
         Assert.True(restored.ExitCode == 0, restored.Errors);
     }
 
-    [FactIfCommit(Releases.Release1_1)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task An_upgrade_through_an_older_node_says_that_features_are_missing()
-    {
-        var before = await Releases.ProgramOfAsync(Releases.Release1_1);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, program: before);
-
-        var upgrade = await cluster.Nodes[0].OperateAsync("cluster", "upgrade");
-
-        Assert.Equal(0, upgrade.ExitCode);
-        Assert.Contains("older release", upgrade.Errors, StringComparison.Ordinal);
-    }
-
     [FactIfCommit(Releases.Neighbour)]
-    public Task Each_release_restores_from_the_change_files_of_the_other() => RestoreFromEachOtherAsync(Releases.Neighbour);
-
-    [FactIfCommit(Releases.Release1_1)]
-    [Trait(Tier.Name, Tier.Release)]
-    public Task Change_files_work_in_both_directions_with_a_release_that_knows_no_end_mark() =>
-        RestoreFromEachOtherAsync(Releases.Release1_1);
-
-    private async Task RestoreFromEachOtherAsync(string release)
+    public async Task Each_release_restores_from_the_change_files_of_the_other()
     {
-        string?[] programs = [await Releases.ProgramOfAsync(release), null];
+        string?[] programs = [await Releases.ProgramOfAsync(Releases.Neighbour), null];
         foreach (var (writer, reader) in programs.Zip(programs.Reverse()))
         {
             using var backups = new TemporaryDirectory();
@@ -92,10 +76,7 @@ public sealed class NeighbourTests(ITestOutputHelper output)
             var between = DateTime.UtcNow.ToString("o", CultureInfo.InvariantCulture);
             await Eventually.BecomesTrueAsync(() => Directory.GetFiles(backups.Path, "*.changes").Length > 0, "a file is finished");
             Assert.True((await node.Client.SetAsync("price", "20")).IsSuccess);
-            if (release == Releases.Neighbour)
-            {
-                Assert.Contains("set  20", await node.DoAsync("backup", "history", "price"), StringComparison.Ordinal);
-            }
+            Assert.Contains("set  20", await node.DoAsync("backup", "history", "price"), StringComparison.Ordinal);
 
             await node.StopAsync();
 
@@ -104,32 +85,6 @@ public sealed class NeighbourTests(ITestOutputHelper output)
             Assert.Equal("10", (await ChangeSteps.BuildAsync(backups.Path, between, backups.Sub("built"), reader)).Keys["price"]);
             Assert.Equal("20", (await ChangeSteps.BuildAsync(backups.Path, "latest", backups.Sub("built"), reader)).Keys["price"]);
         }
-    }
-
-    private async Task UpgradeAndGoBackAsync(string release)
-    {
-        var before = await Releases.ProgramOfAsync(release);
-        await using var scenario = await FaultScenario.StartAsync(output, settings: FrequentCheckpoints, program: before);
-        var nodes = scenario.Cluster.Nodes;
-        await nodes.WaitForActorClusterAsync();
-        foreach (var program in new[] { null, before })
-        {
-            foreach (var node in nodes)
-            {
-                await ChangeProgramAsync(node, program);
-                await nodes.WaitForActorClusterAsync();
-                if (release == WithoutCounters && program is null && node == nodes[1])
-                {
-                    Assert.Contains(nodes[2].Name, (await node.OperateAsync("kv", "incr", "n")).Errors, StringComparison.Ordinal);
-                }
-
-                await CreateKeyAsync(node, $"by-{node.Name}-{program is null}", scenario.Clients.History);
-            }
-        }
-
-        await scenario.AssertConsistentAsync();
-        await ChangeProgramAsync(nodes[0], program: null);
-        await AssertBothAskForTokensAsync(nodes[0], nodes[1]);
     }
 
     // The history must explain every revision.

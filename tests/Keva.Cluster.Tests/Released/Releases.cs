@@ -10,20 +10,12 @@ namespace Keva.Cluster.Tests.Released;
 /// </summary>
 internal static class Releases
 {
-    /// <summary>The previous release. Its nodes run in one cluster with today's.</summary>
-    public const string Neighbour = Release1_2;
+    /// <summary>The commit of the latest release. It is the only old program that tests start.</summary>
+    /// <remarks>scripts/lib/stages.sh reads this line.</remarks>
+    public const string Neighbour = "d51539f";
 
     /// <summary>The version of <see cref="Neighbour"/>, and the name of its directory.</summary>
-    public const string NeighbourVersion = "1.2.0";
-
-    // scripts/lib/stages.sh reads these lines to learn which commits it must build.
-    public const string Release0_2 = "1fd2c0e";
-    public const string Release0_3 = "332313e";
-    public const string Release0_4 = "3c5bb33";
-    public const string Release0_5 = "b57aa71";
-    public const string Release1_0 = "161f1f9";
-    public const string Release1_1 = "1b5065f";
-    public const string Release1_2 = "805726e";
+    public const string NeighbourVersion = "1.3.0";
 
     /// <summary>A directory to write the lists and the data of today's program to, for a release that is being made.</summary>
     public const string WriteVariable = "KEVA_WRITE_RELEASED";
@@ -34,6 +26,9 @@ internal static class Releases
     /// <summary>The highest command version that <see cref="Neighbour"/> reads.</summary>
     public static int NeighbourCommandVersion =>
         ListsOf(LogList.FileName).Single(list => list.Release == NeighbourVersion).Lines.Max(LogList.VersionOf);
+
+    /// <summary>A cluster that forms with this setting admits nodes of <see cref="Neighbour"/>.</summary>
+    public static string NeighbourSetting => FormattableString.Invariant($"cluster.command-version={NeighbourCommandVersion}");
 
     /// <summary>The directory that is being written, if any.</summary>
     public static string? Written =>
@@ -53,9 +48,12 @@ internal static class Releases
     {
         Assert.True(
             Environment.GetEnvironmentVariable("KEVA_BUILT_RELEASES")?.Contains(commit, StringComparison.Ordinal) != false,
-            $"This stage has not built {commit}, and a build would stall the running nodes. Give the test the trait Tier.Release.");
+            $"This stage has not built {commit}, and a build would stall the running nodes. Tests start only the latest release.");
         return (await new ReleasedBuilds(Repository.Root).ForCommitAsync(commit, prefersNative: false, CancellationToken.None)).Program;
     }
+
+    /// <summary>The path of a file that a release has recorded.</summary>
+    public static string PathOf(string release, string file) => Path.Combine(AppContext.BaseDirectory, "Released", release, file);
 
     /// <summary>The names of the releases that have the file, and of the one that is being made.</summary>
     public static TheoryData<string> NamesWith(string file) =>

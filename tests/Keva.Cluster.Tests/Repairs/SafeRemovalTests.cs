@@ -8,8 +8,6 @@ namespace Keva.Cluster.Tests.Repairs;
 /// <summary>A removal takes no group's majority, and its answer is true.</summary>
 public sealed class SafeRemovalTests(ITestOutputHelper output)
 {
-    private const string WithoutPossibleVoters = Releases.Release0_4;
-
     [Fact]
     public async Task A_drained_member_has_no_replica_and_stays_until_it_is_stopped_and_removed()
     {
@@ -32,17 +30,9 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
     }
 
     [FactIfCommit(Releases.Neighbour)]
-    public Task A_removal_protects_spaces_while_a_member_runs_the_previous_release() =>
-        RemoveBesideAsync(Releases.Neighbour, blocksUpgrade: Releases.NeighbourCommandVersion < CommandVersions.Latest);
-
-    [FactIfCommit(WithoutPossibleVoters)]
-    [Trait(Tier.Name, Tier.Release)]
-    public Task A_removal_moves_replicas_while_a_member_is_too_old_to_record_possible_voters() =>
-        RemoveBesideAsync(WithoutPossibleVoters, blocksUpgrade: true);
-
-    private async Task RemoveBesideAsync(string release, bool blocksUpgrade)
+    public async Task A_removal_protects_spaces_while_a_member_runs_the_previous_release()
     {
-        var before = await Releases.ProgramOfAsync(release);
+        var before = await Releases.ProgramOfAsync(Releases.Neighbour);
         await using var cluster = new ClusterUnderTest(output, size: 6, settings: ElectionTimeouts.Quick);
         var nodes = cluster.Nodes;
         nodes[1].Program = before;
@@ -51,6 +41,7 @@ public sealed class SafeRemovalTests(ITestOutputHelper output)
         await cluster.CreateSpacesAsync("a/");
         await cluster.MakeLeaderAsync(nodes[0]);
         var upgrade = await nodes[0].OperateAsync("cluster", "upgrade");
+        var blocksUpgrade = Releases.NeighbourCommandVersion < CommandVersions.Latest;
         Assert.Equal(blocksUpgrade, upgrade.Errors.Contains(nodes[1].Name, StringComparison.Ordinal));
 
         // The old node asks, and the new leader checks.

@@ -1,6 +1,5 @@
 using Keva.Cli.Commands.Setup;
 using Keva.Cluster.Tests.Harness;
-using Keva.Cluster.Tests.Released;
 using Keva.Cluster.Tests.Setup;
 
 namespace Keva.Cluster.Tests.Restarts;
@@ -8,6 +7,8 @@ namespace Keva.Cluster.Tests.Restarts;
 [Trait(Tier.Name, Tier.Quick)]
 public sealed class UnitFileTests
 {
+    private const string CommitOf1_0 = "161f1f9";
+
     private static readonly string Template = SetupTexts.UnitTemplate;
 
     [Theory]
@@ -42,10 +43,10 @@ public sealed class UnitFileTests
         Assert.Equal(edits, string.Join(' ', UnitFile.FindEdits(edited, [Template])));
     }
 
-    [FactIfCommit(Releases.Release1_0)]
+    [FactIfCommit(CommitOf1_0)]
     public async Task The_unit_of_1_0_0_is_recognized_without_its_template_and_awaits_no_report()
     {
-        var installed = UnitFile.ForNode(await TestArchive.UnitOfAsync(Releases.Release1_0), "db4", "db1:3700");
+        var installed = UnitFile.ForNode(await TestArchive.UnitOfAsync(CommitOf1_0), "db4", "db1:3700");
 
         Assert.Empty(UnitFile.FindEdits(installed, [Template]));
         Assert.False(UnitFile.AwaitsReport(installed));

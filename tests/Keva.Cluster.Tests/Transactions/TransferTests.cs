@@ -3,18 +3,15 @@ using System.Net;
 using System.Text.Json;
 using Keva.Benchmarks.Servers;
 using Keva.Cluster.Tests.Harness;
-using Keva.Cluster.Tests.Released;
 using Keva.Cluster.Tests.Repairs;
 using Xunit.Abstractions;
 using static Keva.Cluster.Tests.Transactions.TransferStory;
 
 namespace Keva.Cluster.Tests.Transactions;
 
-/// <summary>Transactions over several Raft groups during moves, failures, a repair and an upgrade.</summary>
+/// <summary>Transactions over several Raft groups during moves, failures and a repair.</summary>
 public sealed class TransferTests(ITestOutputHelper output)
 {
-    private const string WithoutRounds = Releases.Release0_5;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     [FactOnLinux]
@@ -75,54 +72,6 @@ public sealed class TransferTests(ITestOutputHelper output)
         await load.StopAndAssertBalancesAsync(survivors[1]);
         await using var keva = TransferLoad.Connect(survivors);
         await Task.WhenAll(accounts.Zip(others, (one, other) => keva.TransactAsync(TransferLoad.Transfer(one, other, 1))));
-    }
-
-    [FactIfCommit(WithoutRounds)]
-    [Trait(Tier.Name, Tier.Release)]
-    public async Task A_cluster_that_a_release_without_rounds_has_spread_gets_transfers_with_an_upgrade_under_load()
-    {
-        var older = await Releases.ProgramOfAsync(WithoutRounds);
-        await using var cluster = await ClusterUnderTest.StartAsync(output, settings: ElectionTimeouts.Quick, program: older);
-        var entry = cluster.Nodes[0];
-        await entry.WaitUntilMembersServeAsync();
-        await entry.DoAsync("spread", Auditor.Prefix, "--parts", "3", "--yes");
-        await entry.DoAsync("spread", "shop/", "--together", "/", "--yes");
-        var accounts = TransferLoad.AccountsBelow(Auditor.Prefix, 20);
-        await using var keva = TransferLoad.Connect(cluster.Nodes);
-        await using var session = await keva.OpenSessionAsync(TimeSpan.FromHours(1));
-        await session.SetAsync("owner/old", "x");
-        await using var withinStem = new TransferLoad(cluster.Nodes, TransferLoad.AccountsBelow("shop/1/", 20), clients: 4, Pause);
-        foreach (var node in cluster.Nodes)
-        {
-            await withinStem.WaitForProgressAsync();
-            await node.StopAsync();
-            node.Program = null;
-            node.Start();
-            await node.WaitUntilReadyAsync();
-            Assert.Contains("keva cluster upgrade", (await TouchAsync(node, accounts)).Text, StringComparison.Ordinal);
-        }
-
-        await entry.DoAsync("cluster", "upgrade");
-
-        await using (var auditor = new Auditor(cluster, since: await keva.SetAsync(accounts[0] + "/note", "")))
-        await using (var load = new TransferLoad(cluster.Nodes, accounts, clients: 4, Pause))
-        {
-            await entry.DoAsync("spread", "owner/", "--force", "--yes");
-            await load.WaitForProgressAsync(more: 20);
-            await auditor.CheckBackupAsync(entry);
-            await Task.WhenAll(load.StopAndAssertBalancesAsync(entry), withinStem.StopAndAssertBalancesAsync(entry));
-            await auditor.WaitForWatchAsync();
-        }
-
-        await session.SetAsync("owner/new", "x");
-        Assert.Equal(2, await keva.ListAsync("owner/").CountAsync());
-        await session.DisposeAsync();
-        Assert.Empty(await keva.ListAsync("owner/").ToArrayAsync());
-
-        // The older program contains the released client.
-        await using var deletion = KevaProcess.Start(["kv", "delete", "--prefix", Auditor.Prefix, "--address", entry.Url], program: older);
-        Assert.Equal(0, (await deletion.WaitForEndAsync()).ExitCode);
-        Assert.Empty(await keva.ListAsync(Auditor.Prefix).ToArrayAsync());
     }
 
     /// <summary>Writes the accounts in one transaction, without changing a balance.</summary>

@@ -12,10 +12,11 @@ process.chdir(`${import.meta.dirname}/..`);
 
 const manualIndex = "docs/README.md";
 const samples = "samples/README.md";
+const changelog = "CHANGELOG.md";
 const docs = fs.readdirSync("docs", { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".md")).sort()
   .map((file) => `docs/${file}`);
 const contributorPages = ["CONTRIBUTING.md", "docs/ARCHITECTURE.md", ...docs.filter((page) => page.startsWith("docs/development/"))];
-const manualPages = [...docs.filter((page) => page !== manualIndex && !contributorPages.includes(page)), samples];
+const manualPages = [...docs.filter((page) => page !== manualIndex && !contributorPages.includes(page)), changelog, samples];
 const pages = ["README.md", manualIndex, ...manualPages, ...contributorPages];
 
 // Matches a block of code, a span of code, or the target of a link. Text inside code is no link, even if it looks like one.
@@ -39,6 +40,9 @@ function read(page) {
 function placeOf(page) {
   if (page === samples) {
     return "docs/SAMPLES.md";
+  }
+  if (page === changelog) {
+    return "docs/CHANGELOG.md";
   }
   if (page === "CONTRIBUTING.md") {
     return "contributing/index.md";

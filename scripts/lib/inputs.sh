@@ -63,7 +63,7 @@ paths_of() {
     *)
       compiled_with tests/Keva.Cluster.Tests
       printf '%s\n' scripts/publish scripts/lib/static-sqlite scripts/lib/new-warnings.awk
-      printf '%s\n' src/ Keva.sln LICENSE keva.toml deploy/ docs/
+      printf '%s\n' CHANGELOG.md src/ Keva.sln LICENSE keva.toml deploy/ docs/
       [ "$1" = long ] || echo -docs/development/
       ;;
   esac

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Released;
 
-/// <summary>Programs and scripts written against a release keep working.</summary>
+/// <summary>Programs and scripts written for the latest release keep working, or the changelog has an upgrade step.</summary>
 public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
 {
     private const string Values = "setting-values.txt";
@@ -75,7 +75,7 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         Releases.AssertKept("settings.txt", await SettingList.CurrentAsync());
 
     [Fact]
-    public async Task Every_setting_still_accepts_the_values_that_earlier_releases_accepted()
+    public async Task Every_setting_still_accepts_the_values_that_the_latest_release_accepted()
     {
         if (Releases.Written is not null)
         {
@@ -83,9 +83,9 @@ public sealed class ReleasedInterfaceTests(ITestOutputHelper output)
         }
 
         // If one run got several values for a setting, the program would check only the last.
-        var released = Releases.ListsOf(Values)
-            .SelectMany(list => list.Lines)
-            .Distinct(StringComparer.Ordinal)
+        var changelog = Changelog.Current;
+        var released = Releases.LinesOf(Values)
+            .Where(line => !changelog.Declares(line))
             .GroupBy(line => line.Split('=')[0], StringComparer.Ordinal)
             .ToArray();
         Assert.NotEmpty(released);

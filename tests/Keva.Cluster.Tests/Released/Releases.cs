@@ -4,9 +4,9 @@ using Keva.Cluster.Tests.Released.Lists;
 namespace Keva.Cluster.Tests.Released;
 
 /// <summary>
-/// The compatibility promises of each release. Each release has a directory of lists generated from its program. Every line must stay true
-/// for ever, and new lines may be added. The exception is a line "A needs B", which names a required input: it may disappear, but A must
-/// not gain requirements. The list generators must keep their wording unchanged.
+/// What the releases have recorded. Each release has a directory with its data. The latest release also has lists that were generated from
+/// its program. Each line of these lists must stay true, unless the <see cref="Changelog"/> declares the difference. New lines may be
+/// added. The exception is a line "A needs B", which names a required input: it may disappear, but A must not gain requirements.
 /// </summary>
 internal static class Releases
 {
@@ -24,8 +24,7 @@ internal static class Releases
     private const int MaxShown = 20;
 
     /// <summary>The highest command version that <see cref="Neighbour"/> reads.</summary>
-    public static int NeighbourCommandVersion =>
-        ListsOf(LogList.FileName).Single(list => list.Release == NeighbourVersion).Lines.Max(LogList.VersionOf);
+    public static int NeighbourCommandVersion => LinesOf(LogList.FileName).Max(LogList.VersionOf);
 
     /// <summary>A cluster that forms with this setting admits nodes of <see cref="Neighbour"/>.</summary>
     public static string NeighbourSetting => FormattableString.Invariant($"cluster.command-version={NeighbourCommandVersion}");
@@ -74,13 +73,10 @@ internal static class Releases
         return archive;
     }
 
-    /// <summary>The lines of a list of every release that has it, with the release's name. Older releases lack some lists.</summary>
-    public static IEnumerable<(string Release, string[] Lines)> ListsOf(string file) =>
-        Directories
-            .Where(directory => File.Exists(Path.Combine(directory, file)))
-            .Select(directory => (Path.GetFileName(directory), File.ReadAllLines(Path.Combine(directory, file))));
+    /// <summary>The lines of a list of <see cref="Neighbour"/>.</summary>
+    public static string[] LinesOf(string file) => File.ReadAllLines(PathOf(NeighbourVersion, file));
 
-    /// <summary>Fails if today's program breaks a promise of any release.</summary>
+    /// <summary>Fails if today's program breaks a promise of the latest release, and the changelog does not say so.</summary>
     /// <param name="file">The name of the list.</param>
     /// <param name="today">What the program promises now, in any order.</param>
     /// <param name="mayHold">Whether a missing line may still be true, because it cannot be observed at the moment.</param>
@@ -88,13 +84,15 @@ internal static class Releases
     {
         var lines = today.ToHashSet(StringComparer.Ordinal);
         Write(file, lines);
-        Assert.True(Directories.Count > 0 || Written is not null, "there is no release to compare with");
-        var complaints = ListsOf(file)
-            .Select(list => (list.Release, Broken: Broken([.. list.Lines.Where(line => mayHold?.Invoke(line) != true)], lines)))
-            .Where(list => list.Broken.Count > 0)
-            .Select(list => DescribeBroken(file, list.Release, list.Broken))
-            .ToArray();
-        Assert.True(complaints.Length == 0, string.Concat(complaints));
+
+        // A new list has nothing to compare with until its release becomes the neighbour.
+        if (Written is not null && !File.Exists(PathOf(NeighbourVersion, file)))
+        {
+            return;
+        }
+
+        var broken = Broken([.. LinesOf(file).Where(line => mayHold?.Invoke(line) != true)], lines, Changelog.Current);
+        Assert.True(broken.Count == 0, DescribeBroken(file, broken));
     }
 
     /// <summary>Writes a list if a release is being made.</summary>
@@ -107,27 +105,25 @@ internal static class Releases
         }
     }
 
-    /// <summary>The broken promises, one per line.</summary>
-    internal static IReadOnlyList<string> Broken(IReadOnlyCollection<string> released, IReadOnlySet<string> today)
+    /// <summary>The broken promises that the changelog does not declare, one per line.</summary>
+    internal static IReadOnlyList<string> Broken(IReadOnlyCollection<string> released, IReadOnlySet<string> today, Changelog changelog)
     {
         var known = released.ToHashSet(StringComparer.Ordinal);
+        var gone = released.Where(line => !line.Contains(Needs, StringComparison.Ordinal) && !today.Contains(line));
+        var required = today.Where(line =>
+            !known.Contains(line) && line.IndexOf(Needs, StringComparison.Ordinal) is var end and > 0 && known.Contains(line[..end]));
         return
         [
-            .. released
-                .Where(line => !line.Contains(Needs, StringComparison.Ordinal) && !today.Contains(line))
-                .Select(line => "gone: " + line),
-            .. today.Where(line =>
-                !known.Contains(line) && line.IndexOf(Needs, StringComparison.Ordinal) is var end and > 0 && known.Contains(line[..end]))
-                .Select(line => "new:  " + line),
+            .. gone.Where(line => !changelog.Declares(line)).Select(line => "gone: " + line),
+            .. required.Where(line => !changelog.Declares(line)).Select(line => "new:  " + line),
         ];
     }
 
-    private static string DescribeBroken(string file, string release, IReadOnlyList<string> broken) =>
+    private static string DescribeBroken(string file, IReadOnlyList<string> broken) =>
         $"""
-        Release {release} promised otherwise ({file}):
+        Release {NeighbourVersion} promised otherwise ({file}):
           {string.Join("\n  ", broken.Take(MaxShown))}{(broken.Count > MaxShown ? $"\n  and {broken.Count - MaxShown} more" : "")}
-        Programs and scripts that were written against that release rely on it: let it be as it was, and put what is new beside it.
-        The list of a release is never changed; a new release gets its own: see "Releases" in docs/development/TESTING.md.
-
+        If users gain from this change, write an upgrade step into CHANGELOG.md, and below that step: <!-- differs: LINE -->
+        Otherwise keep the promise. Never edit a release's list. See "Releases" in docs/development/TESTING.md.
         """;
 }

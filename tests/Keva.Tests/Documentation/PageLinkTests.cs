@@ -9,6 +9,7 @@ public sealed partial class PageLinkTests
     public static TheoryData<string> Pages => new(
         Directory.GetFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories)
             .Append(Repository.PathOf("README.md"))
+            .Append(Repository.PathOf("CHANGELOG.md"))
             .Append(Repository.PathOf("CONTRIBUTING.md"))
             .Append(Repository.PathOf(".github", "SECURITY.md"))
             .Append(Repository.PathOf("samples", "README.md"))

@@ -34,11 +34,6 @@ internal sealed class ApplicationFaults(ApplicationWorld world, ApplicationPlan 
             StartNodeFaults();
         }
 
-        if (plan is { IsUpgraded: false, HasUpgrade: true })
-        {
-            UpgradeLater();
-        }
-
         var end = world.Now + Cluster.Plan.Duration;
         if (plan.HasRestore)
         {
@@ -54,16 +49,6 @@ internal sealed class ApplicationFaults(ApplicationWorld world, ApplicationPlan 
         Array.ForEach(world.Living, instance => instance.Link.FaultRate = 0);
         world.Terminal.Await("the instances are back", () => world.Living.All(one => one.IsRunning && one.Link.CutUntil <= world.Now));
     }
-
-    /// <summary>The upgrade fails while a node is down, so the operator tries it again and again.</summary>
-    private void UpgradeLater() => Cluster.After(random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
-    {
-        if (!world.IsQuiet)
-        {
-            random.Pick(Cluster.Machines).Process?.TryUpgrade();
-            UpgradeLater();
-        }
-    });
 
     private void StartNodeFaults()
     {

@@ -70,13 +70,6 @@ internal sealed class ApplicationRun(ApplicationWorld world, ApplicationPlan pla
         new UndoRun(world, random.Fork()).RunInSomeSeeds();
         world.Wait(RecoverySeconds);
 
-        // A restore forms the new cluster at the latest version.
-        if (plan is { IsUpgraded: false, HasUpgrade: false, HasRestore: false })
-        {
-            var version = Cluster.Running.Max(process => process.Views.Current.CommandVersion);
-            Require(version < CommandVersions.Batches, "applications do not upgrade the cluster", $"it has command version {version}");
-        }
-
         var judge = world.Start(addresses: string.Join(',', Cluster.Machines.Select(AddressBook.ForwardedUrlOf)), number: 0);
         features.ForEach(feature => feature.Judge(judge));
         load.StopAllAndJudge();

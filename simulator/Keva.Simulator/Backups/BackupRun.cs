@@ -60,8 +60,6 @@ internal sealed class BackupRun
         cluster.World.Execute(writers.Start);
         terminal.Await("all nodes are ready", nodes.AreAllReady);
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
-        cluster.World.Execute(nodes.AnyNode.TryUpgrade);
-        terminal.Await("the upgrade", () => cluster.Running.All(node => node.Views.Current.CommandVersion == CommandVersions.Latest));
         StartAllClients();
         follower.Start();
         AwaitCurrentChanges();

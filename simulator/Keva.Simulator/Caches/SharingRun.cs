@@ -106,8 +106,7 @@ internal sealed class SharingRun(SimulatedCluster cluster, SeededRandom random, 
 
     private ICommand NextReport()
     {
-        var hasBatches = cluster.Running.All(process => process.Views.Current.CommandVersion >= CommandVersions.Batches);
-        if (hasBatches && random.Chance(0.5))
+        if (random.Chance(0.5))
         {
             return new SentBatch([NextCall(), NextCall()], Bytes($"reports-{lastNumber}")).Command;
         }
@@ -161,12 +160,6 @@ internal sealed class SharingRun(SimulatedCluster cluster, SeededRandom random, 
 
     private void UseUpRecords()
     {
-        if (random.Chance(0.8))
-        {
-            cluster.World.Execute(Faults.AnyNode.TryUpgrade);
-            terminal.Await("the upgrade ends", () => cluster.Running.All(process => process.Spaces.Features.HasAuthors));
-        }
-
         // In a round, only a group other than group 0 votes on its records.
         if (random.Chance(0.8))
         {
@@ -185,15 +178,10 @@ internal sealed class SharingRun(SimulatedCluster cluster, SeededRandom random, 
         }
 
         RestartOneNode();
-        var hasReserve = Faults.AnyNode.Spaces.Features.HasAuthors;
         Require(IsRefused("script", NewKey(Shared)), "the reserve is closed to the largest owner", $"the script writes after a restart");
-        Require(IsRefused("shop", NewKey(Shared)) != hasReserve, "other tokens use the reserve", $"with a reserve: {hasReserve}");
-        if (hasReserve)
-        {
-            Require(!IsRefused("shop", NewKey(Shared), NewKey(CacheRun.Cache)), "other tokens use the reserve", $"a round is refused");
-            Require(
-                IsRefused("script", NewKey(Shared), NewKey(CacheRun.Cache)), "the reserve is closed to the largest owner", $"in a round");
-        }
+        Require(!IsRefused("shop", NewKey(Shared)), "other tokens use the reserve", $"a write is refused");
+        Require(!IsRefused("shop", NewKey(Shared), NewKey(CacheRun.Cache)), "other tokens use the reserve", $"a round is refused");
+        Require(IsRefused("script", NewKey(Shared), NewKey(CacheRun.Cache)), "the reserve is closed to the largest owner", $"in a round");
     }
 
     /// <summary>Whether a write with an idempotency key is refused for lack of records.</summary>

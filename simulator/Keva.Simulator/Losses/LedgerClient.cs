@@ -39,7 +39,7 @@ internal sealed class LedgerClient(SimulatedCluster cluster, Action<KeyLedger, R
 
         if (Keys.Count > 0 && random.Pick(cluster.Machines).Process is { Gateway: not null, Host.IsPaused: false } process)
         {
-            var count = process.Views.Current.CommandVersion >= CommandVersions.Rounds && random.Chance(0.3) ? 2 : 1;
+            var count = random.Chance(0.3) ? 2 : 1;
             ReadAndWrite(process, [.. Enumerable.Range(0, count).Select(_ => random.Pick(Keys)).Distinct()]);
         }
 

@@ -73,11 +73,7 @@ internal sealed class LossRun
             checker.Check(key, Read(key));
         }
 
-        if (Leader().Views.Current.CommandVersion >= CommandVersions.Rounds)
-        {
-            CheckRounds();
-        }
-
+        CheckRounds();
         if (backup is not null)
         {
             checker.CheckRestore(terminal.Run("reading the backup", FindRestoredRevisionAsync));

@@ -64,12 +64,6 @@ internal sealed record ApplicationPlan
 
     public required bool SpreadsKeys { get; init; }
 
-    /// <summary>Whether the cluster has the latest command version.</summary>
-    public required bool IsUpgraded { get; init; }
-
-    /// <summary>Only if the cluster is not upgraded: whether an operator upgrades it while the applications write.</summary>
-    public required bool HasUpgrade { get; init; }
-
     /// <summary>Whether the cluster keeps versions of the applications' keys. Spread keys cannot have versions.</summary>
     public required bool KeepsVersions { get; init; }
 
@@ -85,7 +79,6 @@ internal sealed record ApplicationPlan
         // All would wait for the killed holder's lease, and the run could show nothing else.
         weights[(int)ApplicationFault.KilledInstance] *= lease > 15 ? 0 : 1;
         var (hasRestore, spreadsKeys) = (random.Chance(0.15), random.Chance(0.25));
-        var isUpgraded = spreadsKeys || random.Chance(0.8);
         return new ApplicationPlan
         {
             Nodes = random.Pick([3, 3, 3, 3, 4, 5]),
@@ -96,22 +89,16 @@ internal sealed record ApplicationPlan
             HasNodeFaults = !hasRestore && random.Chance(0.5),
             HasRestore = hasRestore,
             SpreadsKeys = spreadsKeys,
-            IsUpgraded = isUpgraded,
             Lease = TimeSpan.FromSeconds(lease),
-            HasUpgrade = random.Chance(0.6),
-            KeepsVersions = isUpgraded && !spreadsKeys && random.Chance(0.5),
+            KeepsVersions = !spreadsKeys && random.Chance(0.5),
         };
     }
 
     /// <summary>The manual's times hold for the default settings, and its locks need clocks that run at the same speed.</summary>
-    public SimulationPlan DrawCluster(SeededRandom random)
+    public SimulationPlan DrawCluster(SeededRandom random) => SimulationPlan.OfScript(Nodes, joiners: 0, DefaultSettings.Value) with
     {
-        var settings = IsUpgraded ? DefaultSettings.Value : DefaultSettings.With(["cluster.command-version=6"]);
-        return SimulationPlan.OfScript(Nodes, joiners: 0, settings) with
-        {
-            Duration = random.Between(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(50)),
-            Faults = FaultPlan.Draw(random, Nodes) with { MaximumDriftPartsPerMillion = 100 },
-            Network = HasNodeFaults ? NetworkPlan.Draw(random) : NetworkPlan.Lan,
-        };
-    }
+        Duration = random.Between(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(50)),
+        Faults = FaultPlan.Draw(random, Nodes) with { MaximumDriftPartsPerMillion = 100 },
+        Network = HasNodeFaults ? NetworkPlan.Draw(random) : NetworkPlan.Lan,
+    };
 }

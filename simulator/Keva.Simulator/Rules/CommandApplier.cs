@@ -14,16 +14,8 @@ namespace Keva.Simulator.Rules;
 /// <param name="onStep">Called while the step of the node that has committed the entry is checked.</param>
 internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action<uint, Transaction> onRound, Action<MoveStep> onStep)
 {
-    /// <summary>Returns the command version that group 0 has committed.</summary>
-    public required Func<int?> CommandVersion { get; init; }
-
-    /// <summary>Called when a record with the fast hash replaces one with SHA-256.</summary>
-    public required Action OnHashChanged { get; init; }
-
     public ApplyResult Apply(uint group, StateMachine state, LogEntry entry, List<KeyChange> changes)
     {
-        CheckHash(state, entry);
-        CheckBatch(entry);
         var hasEnded = group != 0 && !state.Spaces.IsEmpty;
         var result = ApplyAndReport(group, state, entry, changes);
         order?.OnCommitted(group, hasEnded, changes);
@@ -34,35 +26,6 @@ internal sealed class CommandApplier(MoveRules? moves, OrderRules? order, Action
         }
 
         return result;
-    }
-
-    private void CheckBatch(LogEntry entry)
-    {
-        var isBatch = CommandCodec.TryReadEnvelope(entry.Payload, out var envelope)
-            && CommandVersions.Of(envelope.Kind) >= CommandVersions.Batches;
-        Rule.Require(!isBatch || CommandVersion() >= CommandVersions.Batches, "a batch waits for its command version", $"{entry.Id}");
-    }
-
-    private void CheckHash(StateMachine state, LogEntry entry)
-    {
-        if (!CommandCodec.TryReadEnvelope(entry.Payload, out var envelope) || !envelope.UsesFastHash)
-        {
-            return;
-        }
-
-        Rule.Require(
-            CommandVersion() >= CommandVersions.FastHash,
-            "the fast hash waits for its command version",
-            $"{entry.Id} uses the fast hash at command version {CommandVersion()}");
-        Rule.Require(
-            envelope.Trailer is null || CommandVersion() >= CommandVersions.Authors,
-            "a trailer waits for its command version",
-            $"{entry.Id} has a trailer at command version {CommandVersion()}");
-        if (envelope.Kind == CommandKind.Set && CommandCodec.TryReadSet(envelope.Body, out var set)
-            && state.TryGet(set.Key.Span, out var old) && (old.KeptVersion & RecordHash.FastMark) == 0)
-        {
-            OnHashChanged();
-        }
     }
 
     private ApplyResult ApplyAndReport(uint group, StateMachine state, LogEntry entry, List<KeyChange> changes)

@@ -236,13 +236,6 @@ internal static class SeedRun
 
         cluster.Spaces.ForEach(space => space.Start());
         new SpaceWatcher(cluster, random.Fork()).Start();
-
-        // The other runs keep the earlier command versions, with their rule for removals, and with revisions for each group.
-        if (random.Chance(0.5))
-        {
-            var upgradeAt = random.Spread(TimeSpan.FromSeconds(3), cluster.Plan.Duration);
-            cluster.After(upgradeAt, () => cluster.Running.FirstOrDefault(process => process.IsLeader)?.TryUpgrade());
-        }
     }
 
     private static void CheckHistory(IReadOnlyList<Operation> operations, long startRevision, bool hasAllKeys)

@@ -26,7 +26,6 @@ internal enum Situation
     RefusedAsBusy,
     RefusedForFullDisk,
     RefusedForFullStore,
-    FastHashReplacedSha256,
     CrashWhileWriting,
     UnreportedWriteRecovered,
     TornRowRefused,

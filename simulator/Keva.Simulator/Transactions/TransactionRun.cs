@@ -82,8 +82,6 @@ internal sealed class TransactionRun
         nodes.StartAll();
         terminal.Await("all nodes are ready", nodes.AreAllReady);
         cluster.World.AdvanceBy(TimeSpan.FromSeconds(2));
-        cluster.World.Execute(nodes.AnyNode.TryUpgrade);
-        terminal.Await("the upgrade", () => cluster.Running.All(node => node.Views.Current.CommandVersion == CommandVersions.Latest));
         terminal.Change(nodes.AnyNode, "create a space", services =>
             services.Spaces.CreateAsync(Bytes(SpacePrefix), force: true, movesKeys: false, Space.DefaultReplicas));
     }

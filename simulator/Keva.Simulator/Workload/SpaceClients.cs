@@ -88,7 +88,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
     public void Write(SimulatedMachine machine, Action<bool> done) =>
         Requests.Ask(0, machine, OperationKind.Set, 0, answer => done(answer == Answer.Done));
 
-    // An operator tries to create the space until it exists. Before that, all nodes must be able to read the command.
+    // An operator tries to create the space until it exists.
     private void Create()
     {
         if (Space is { IsEnding: false } || isStopped)
@@ -99,10 +99,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
         var machine = random.Pick(cluster.Machines);
         if (machine.Process is { } process && SpacePlacement.Choose(process.Views.Current, process.Spaces.Table) is { } founders)
         {
-            var wish = new Transaction(
-                [Condition.RevisionIs(SystemKeys.Spaces, 0)], [TransactionStep.Set(SystemKeys.Spaces, new byte[sizeof(uint)])], []);
             var creation = Transaction.Of(TransactionStep.CreateSpace(Prefix, ClusterConfigurationCodec.Encode(founders)));
-            var next = process.Views.Current.CommandVersion < CommandVersions.Of(creation.Kind) ? wish : creation;
             if (plan.HasStrayKey && random.Chance(0.7))
             {
                 process.WriteToGroupZero(new DeleteCommand(StrayKey));
@@ -111,7 +108,7 @@ internal sealed class SpaceClients(SimulatedCluster cluster, SpacePlan plan, See
             // A write that was in flight when the former space ended has gone to group 0.
             var leftovers = Enumerable.Range(0, Keys).Select(key => TransactionStep.Delete(Encoding.UTF8.GetBytes($"{name}{key}")));
             process.WriteToGroupZero(new Transaction([], [.. leftovers], []));
-            process.WriteToGroupZero(next);
+            process.WriteToGroupZero(creation);
         }
 
         cluster.After(random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2)), Create);

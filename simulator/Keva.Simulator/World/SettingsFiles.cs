@@ -35,9 +35,6 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
             HttpEndpoint = new HostAndPort(machine.Name, HttpPort),
             InitialMembers = mustJoin ? [] : FoundersNow(),
             JoinAddresses = mustJoin ? [.. SeedsFor(machine).Select(seed => seed.PeerAddress)] : [],
-            Clustering = plan.IsScripted
-                ? plan.Settings.Clustering
-                : plan.Settings.Clustering with { CommandVersion = VersionWantedBy(machine) },
             Membership = MembershipOf(machine),
             Raft = plan.Settings.Raft with
             {
@@ -55,8 +52,7 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
         SimulatedMachine[] machines = [.. cluster.Machines.Take(count)];
         var members = machines.Select(machine =>
             new RaftMember(machine.Node, machine.Name, machine.PeerAddress.ToString(), new HostAndPort(machine.Name, HttpPort).ToString()));
-        var version = cluster.Plan.IsScripted ? cluster.Plan.Settings.Clustering.CommandVersion : machines.Min(VersionWantedBy);
-        return (machines, ClusterConfiguration.OfVoters(members, version));
+        return (machines, ClusterConfiguration.OfVoters(members, CommandVersions.Latest));
     }
 
     private MembershipSettings MembershipOf(SimulatedMachine machine)
@@ -74,15 +70,6 @@ internal sealed class SettingsFiles(SimulatedCluster cluster)
 
     private IEnumerable<SimulatedMachine> SeedsFor(SimulatedMachine machine) =>
         cluster.SeedList?.Invoke() ?? [cluster.JoinTarget ?? JoinTargetFor(machine)];
-
-    // Of five seeds, two have a new cluster, one has founders that disagree, and two have a cluster that was never upgraded.
-    private int VersionWantedBy(SimulatedMachine machine) => (cluster.Seed % 5) switch
-    {
-        _ when cluster.Plan.Operations is { Losses: > 0 } => CommandVersions.Latest,
-        0 or 1 => CommandVersions.Latest,
-        2 when machine.Number > 1 => CommandVersions.Latest,
-        _ => CommandVersions.MinOfNewCluster,
-    };
 
     // When operators move a node, they write its new address into the files of nodes that start later.
     private ImmutableArray<InitialMember> FoundersNow() =>

@@ -70,11 +70,7 @@ internal sealed class SimulatedCluster
             MoveFaults?.On(step.Point, stepping!);
             StaleMoveRequests?.On(step);
             MoveScenarios?.On(step);
-        })
-        {
-            CommandVersion = () => Rules!.Raft.Configurations.Committed?.CommandVersion,
-            OnHashChanged = () => Situations.Count(Situation.FastHashReplacedSha256),
-        };
+        });
         Rules = new ClusterRules(
             new RaftRules((node, id) => Machines!.Any(machine => machine.HoldsDurably(node, id)), start)
             {

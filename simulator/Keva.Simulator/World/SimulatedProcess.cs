@@ -375,9 +375,6 @@ internal sealed class SimulatedProcess : INodeObserver, ICheckedServer
     /// <summary>Calls what the routes for operators call. Returns false if the node refuses connections.</summary>
     public bool TryOperate<T>(Func<OperatorServices, Task<T>> call, Action<T> onAnswer) => TryUse(all => call(all.Operations), onAnswer);
 
-    /// <summary>Asks for the latest command version, as <c>keva cluster upgrade</c> does.</summary>
-    public void TryUpgrade() => TryOperate(operations => operations.Upgrade.RaiseAsync(CommandVersions.Latest), static _ => { });
-
     /// <summary>Writes past the rules and the router, as the node itself does for an operator.</summary>
     public void WriteToGroupZero(ICommand command) =>
         Gateway?.Tell(new ClientWrite(command, WriteRouting.Forward), new ReplyRef(static _ => { }));

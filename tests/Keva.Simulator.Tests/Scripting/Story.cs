@@ -11,9 +11,6 @@ namespace Keva.Simulator.Tests.Scripting;
 /// </summary>
 internal static class Story
 {
-    /// <summary>A cluster that forms with this setting uses the rules of releases before 1.0.</summary>
-    public const string NotUpgraded = "cluster.command-version=6";
-
     /// <summary>The logs keep so few entries that a node that was away needs a snapshot.</summary>
     public static readonly ClusterShape WithShortLog =
         new() { Settings = ["raft.retained-log-entries=100", "journal.checkpoint-interval=200ms"] };

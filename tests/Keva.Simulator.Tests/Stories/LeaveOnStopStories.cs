@@ -71,10 +71,8 @@ public sealed class LeaveOnStopStories
         Assert.Empty(cluster.Simulated.Rules.Spaces.Table.Leaving);
     });
 
-    [Theory]
-    [InlineData("cluster.command-version=latest")]
-    [InlineData(Story.NotUpgraded)]
-    public void A_node_that_was_killed_while_it_left_gets_replicas_again(string version) => Run(4, version, cluster =>
+    [Fact]
+    public void A_node_that_was_killed_while_it_left_gets_replicas_again() => Run(4, null, cluster =>
     {
         cluster.Leader.Operate("the space", services => services.Layouts.MoveIntoSpaceAsync("s/", replicas: 3));
         cluster.Leader.WaitForEndOfMove();

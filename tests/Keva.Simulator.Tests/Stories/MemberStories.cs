@@ -179,7 +179,7 @@ public sealed class MemberStories
 
     [Fact]
     public void A_removal_that_takes_effect_after_a_lost_quorum_is_not_reported_as_refused() => Story.Run(
-        new(Joiners: 1) { Settings = [Story.NotUpgraded, "membership.voters=3"] },
+        new(Joiners: 1) { Settings = ["membership.voters=3"] },
         cluster =>
         {
             var leader = cluster.Leader;

@@ -13,11 +13,9 @@ public sealed class RevocationStories
     private static readonly byte[] Name = Bytes("deploy");
 
     [Theory]
-    [InlineData("cluster.command-version=13", "key")]
-    [InlineData("cluster.command-version=13", "space/key")]
-    [InlineData(Story.NotUpgraded, "key")]
-    public void A_revoked_session_gains_no_lock_and_no_key_through_any_node(string version, string key) => Story.Run(
-        new() { Settings = [version] },
+    [InlineData("key")]
+    [InlineData("space/key")]
+    public void A_revoked_session_gains_no_lock_and_no_key_through_any_node(string key) => Story.Run(
         cluster =>
         {
             var node = cluster.Follower;

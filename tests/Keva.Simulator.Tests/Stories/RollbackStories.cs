@@ -15,7 +15,6 @@ public sealed class RollbackStories
     [Theory]
     [InlineData("key", "raft.retained-log-entries=10000")]
     [InlineData("key", "raft.retained-log-entries=10")]
-    [InlineData("key", Story.NotUpgraded)]
     [InlineData("space/key", "raft.retained-log-entries=10000")]
     [InlineData("space/key", "raft.retained-log-entries=10")]
     public void A_node_does_not_join_a_history_that_has_used_its_term_again(string key, string setting) => Story.Run(

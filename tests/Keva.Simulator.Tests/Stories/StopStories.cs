@@ -7,13 +7,10 @@ namespace Keva.Simulator.Tests.Stories;
 
 public sealed class StopStories
 {
-    [Theory]
-    [InlineData("cluster.command-version=latest")]
-    [InlineData(Story.NotUpgraded)]
-    public void Of_three_restarts_at_once_only_one_gets_the_permit(string version) => Story.Run(new() { Settings = [version] }, cluster =>
+    [Fact]
+    public void Of_three_restarts_at_once_only_one_gets_the_permit() => Story.Run(cluster =>
     {
         cluster.WaitUntil("any node may stop", () => cluster.Nodes.All(node => node.View.Health.Spare == 1));
-        var before = cluster.Leader.View.CommandVersion;
         List<StopPermitModel> permits = [];
 
         cluster.Do(() => Array.ForEach(
@@ -21,7 +18,6 @@ public sealed class StopStories
 
         cluster.WaitUntil("all have answered", () => permits.Count == 3);
         Assert.Single(permits, permit => permit.Granted);
-        Assert.Equal(before, cluster.Leader.View.CommandVersion);
     });
 
     [Theory]

@@ -19,16 +19,6 @@ namespace Keva.Simulator.Tests.Stories;
 public sealed class VersionStories
 {
     [Fact]
-    public void A_rule_needs_an_upgraded_cluster_and_says_so() => Story.Run(new() { Settings = [Story.NotUpgraded] }, cluster =>
-    {
-        var refusal = TryKeep(cluster.Follower, "settings/");
-
-        Assert.Contains("keva cluster upgrade", refusal!.Message, StringComparison.Ordinal);
-        Assert.Equal(KevaError.NotVersioned, Read(cluster.Follower, new(Bytes("settings/a"), IsPrefix: false)).Error?.Error);
-        Assert.Equal(6, cluster.Leader.View.CommandVersion);
-    });
-
-    [Fact]
     public void Versions_survive_a_snapshot_a_crash_of_all_nodes_and_a_restore() => Story.Run(Story.WithShortLog, cluster =>
     {
         var (absent, leader) = (cluster.Follower, cluster.Leader);

@@ -12,14 +12,12 @@ public sealed class VoteStories
     private static readonly ClusterShape WithOneLearner = new(Joiners: 1) { Settings = ["membership.voters=3"] };
 
     [Theory]
-    [InlineData("cluster.command-version=latest", false)]
-    [InlineData(Story.NotUpgraded, false)]
-    [InlineData(Story.NotUpgraded, true)]
-    public void Two_rollouts_under_new_names_need_no_operator(string version, bool kills) => Story.Run(
-        new(Joiners: 6) { Settings = [version] },
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Two_rollouts_under_new_names_need_no_operator(bool kills) => Story.Run(
+        new(Joiners: 6),
         cluster =>
         {
-            var before = cluster.Leader.View.CommandVersion;
             var clients = cluster.StartClients();
             foreach (var (old, successor) in cluster.Nodes.Concat(cluster.Joiners).Zip(cluster.Joiners))
             {
@@ -31,7 +29,6 @@ public sealed class VoteStories
 
             cluster.WaitUntil("three nodes vote", () => cluster.Running.All(node => node.View.Health is { Voters: 3, Spare: 1 }));
             Assert.Equal(9, cluster.Leader.View.Members.Count);
-            Assert.Equal(before, cluster.Leader.View.CommandVersion);
             cluster.CrashAndDetect(cluster.Leader);
             clients.AssertConsistent();
         });

@@ -1,4 +1,4 @@
-# What scripts/test and scripts/search share: builds, test runs, and the report. The caller sets $results, and defines place_of.
+# What scripts/test and scripts/search share: builds, test runs, and the report. The caller sets $results and $stages.
 
 refuse() {
   echo "$1" >&2
@@ -29,18 +29,16 @@ prepare_run() {
 
   # Each stage sets these itself, so that the caller's environment cannot change its result.
   unset KEVA_PROGRAM KEVA_NATIVE_PROGRAM KEVA_TIME_LIMITS KEVA_RESTARTS KEVA_GOSSIP_MINUTES KEVA_REWRITE KEVA_WRITE_RELEASED
-  unset KEVA_STAGE_INPUTS KEVA_SYSTEMD_IMAGE "${!KEVA_FUZZ_@}" "${!KEVA_STORY_@}"
+  unset KEVA_SYSTEMD_IMAGE "${!KEVA_FUZZ_@}" "${!KEVA_STORY_@}"
   export KEVA_BUILT_RELEASES=none
 }
 
 # Arguments: a name, and a command. Runs the command, and writes its duration and its result to the file "result" for the report.
 record() {
-  local name=$1 began=$SECONDS result=ok place
-  place=$(place_of "$name")
+  local name=$1 began=$SECONDS result=ok place=$results/$1
   shift
   echo "== $name"
   mkdir -p "$place"
-  rm -f "$place"/*.trx "$place/result"
   "$@" || result=FAILED
   if [ -z "${may_skip:-}" ] && grep -qs 'outcome="NotExecuted"' "$place"/*.trx; then
     result=FAILED
@@ -48,6 +46,20 @@ record() {
 
   printf '%s\t%s\t%s\n' "$name" $((SECONDS - began)) $result >"$place/result"
   [ $result = ok ]
+}
+
+# Arguments: the names of stages. Succeeds if this run has one of them.
+is_wanted() {
+  local name
+  for name; do
+    ! is_among "$name" "$stages" || return 0
+  done
+  return 1
+}
+
+# Like record, but only if this run has the stage.
+stage() {
+  ! is_wanted "$1" || record "$@"
 }
 
 build() {
@@ -93,13 +105,11 @@ run_timed() {
 
 # Arguments: the names of builds and stages. Fails if one of them has failed.
 report() {
-  local name place file files=()
+  local name file files=()
   for name; do
-    place=$(place_of "$name")
-    for file in "$place/result" "$place/earlier-failures" "$place"/*.trx; do
+    for file in "$results/$name/result" "$results/$name"/*.trx; do
       [ ! -e "$file" ] || files+=("$file")
     done
   done
-  awk -v maySkip="${may_skip:-}" -v remembered="${remembered:-}" -v seconds="$SECONDS" \
-    -f scripts/lib/test-report.awk "${files[@]}" </dev/null
+  awk -v maySkip="${may_skip:-}" -v seconds="$SECONDS" -f scripts/lib/test-report.awk "${files[@]}" </dev/null
 }

@@ -1,5 +1,5 @@
-# The report at the end of a run. Reads the files "result" and "earlier-failures" and the TRX files of each stage. Exits with 1 if the run
-# has failed. Variables: maySkip, the stages that were remembered instead of run, and the run's duration in seconds.
+# The report at the end of a run. Reads the file "result" and the TRX files of each stage. Exits with 1 if the run has failed.
+# Variables: maySkip, and the run's duration in seconds.
 
 function attribute(name,    text) {
   text = $0
@@ -23,17 +23,8 @@ function minutes(time) {
 
 FILENAME ~ /result$/ {
   split($0, stage, "\t")
-  note = index(remembered " ", " " stage[1] " ") ? " (passed earlier on the same files)" : ""
-  stages = stages sprintf("%s  %s%s%s\n", minutes(stage[2]), stage[1], stage[3] == "ok" ? "" : ": FAILED", note)
+  stages = stages sprintf("%s  %s%s\n", minutes(stage[2]), stage[1], stage[3] == "ok" ? "" : ": FAILED")
   failedStages += stage[3] != "ok"
-  next
-}
-
-# Each line has the hash of the files on which a test has failed. The result's own directory is named after its hash, too.
-FILENAME ~ /earlier-failures$/ {
-  verdict = index(FILENAME, $1) ? "FLAKY, failed earlier on the same files:" : "failed before the last change:"
-  $1 = ""
-  stages = stages "          " verdict $0 "\n"
   next
 }
 

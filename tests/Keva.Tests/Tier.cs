@@ -11,7 +11,7 @@ internal static class Tier
     /// <summary>Always runs. The test needs no program but the SDK, and starts no process or only a few nodes.</summary>
     public const string Quick = "Quick";
 
-    /// <summary>Always runs, in the stage <c>conventions</c>. The test may read any file of the repository.</summary>
+    /// <summary>Always runs, in the stage <c>conventions</c>. The test checks the text of sources or pages.</summary>
     public const string Conventions = "Conventions";
 
     /// <summary>Runs with <c>--all</c> and <c>--release</c>.</summary>

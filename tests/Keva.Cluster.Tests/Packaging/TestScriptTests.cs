@@ -2,36 +2,28 @@ using Keva.Cluster.Tests.Harness;
 
 namespace Keva.Cluster.Tests.Packaging;
 
-/// <summary>Runs the test scripts in a small repository, with stand-ins for the programs that they call.</summary>
+/// <summary>Runs the test scripts in a small directory, with stand-ins for the programs that they call.</summary>
 public sealed class TestScriptTests : IAsyncLifetime
 {
     // Stands in for dotnet and the other scripts. The stage that STAGE names gets the OUTCOME, after it has run the ACTION.
     private const string StandIn = """
         #!/usr/bin/env bash
         [ "$1" != --list-sdks ] || echo 11.0.100
-        [[ $0 != */publish ]] || { mkdir -p "${@: -1}" && cp "$0" "${@: -1}/keva"; }
+        [[ $0 != */publish || $STAGE != native-build ]] || exit 1
         [[ $2 != build-commits ]] || echo "built: ${*:3}"
         [ "$1" = test ] || exit 0
         until [ "$1" = --results-directory ]; do shift; done
         if [[ $2 == *-results/${STAGE:-none}* ]]; then $ACTION; else OUTCOME=Passed; fi
-        echo "<UnitTestResult testName=\"${NAME:-the_test}\" duration=\"00:00:01\" outcome=\"$OUTCOME\" />" >"$2/test.trx"
+        echo "<UnitTestResult testName=\"the_test\" duration=\"00:00:01\" outcome=\"$OUTCOME\" />" >"$2/test.trx"
         [ "$OUTCOME" != Failed ]
         """;
 
-    // The real project files, so that the stages find their real inputs. Each kind of test with real nodes gets one file.
     private const string Preparation = """
-        git init -q && echo artifacts >.gitignore && chmod +x dotnet && mkdir -p scripts docs/development
-        (cd "$SOURCES" && cp -r --parents scripts/{test,search,lib} tests/*/Released/Releases.cs \
-          {src,tests,simulator,benchmarks,test-apps}/*/*.csproj "$OLDPWD")
-        cp dotnet scripts/publish && cp dotnet scripts/simulate && cp dotnet scripts/lib/systemd-image
-        cp dotnet scripts/lib/kubernetes-stage && cd tests/Keva.Cluster.Tests
-        echo '[Fact]' >PlainTests.cs
-        echo '[Trait(Tier.Name, Tier.Release)]' >LongTests.cs
-        echo '[Trait(Tier.Name, Tier.Search)]' >HugeTests.cs
-        echo '[Trait(Tier.Name, Tier.Systemd)]' >BootedTests.cs
+        (cd "$SOURCES" && cp -r --parents scripts/{test,search,lib} tests/*/Released/Releases.cs "$OLDPWD")
+        chmod +x dotnet
+        for script in publish simulate lib/systemd-image lib/kubernetes-stage; do cp dotnet scripts/$script; done
         """;
 
-    private const string Commit = "git add --all && git -c user.name=test -c user.email=test@keva.example commit -q --allow-empty -m test";
     private const string Release = "scripts/test --release";
 
     private static readonly string[] Stages =
@@ -54,73 +46,47 @@ public sealed class TestScriptTests : IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    [FactIfCommit("HEAD")]
-    public async Task An_edit_repeats_only_the_stages_that_read_the_file_and_a_commit_repeats_none()
+    [FactOnLinux]
+    public async Task Each_run_has_all_stages_of_its_tier_whatever_ran_before()
     {
-        Assert.Equal(Stages, StagesOf(await RunAsync(Release)));
-        Assert.Empty(StagesOf(await RunAsync($"{Commit} && {Release}")));
+        var release = await RunAsync(Release);
 
-        foreach (var (file, stages) in new[]
-        {
-            ("docs/development/TESTING.md", "conventions long"),
-            ("tests/Keva.Cluster.Tests/HugeTests.cs", "conventions"),
-            ("tests/Keva.Cluster.Tests/PlainTests.cs", "conventions nodes"),
-            ("tests/Keva.Cluster.Tests/LongTests.cs", "conventions long"),
-            ("tests/Keva.Cluster.Tests/BootedTests.cs", "conventions systemd"),
-            ("tests/Keva.Cluster.Tests/Harness.cs", "conventions nodes long ordinary timed systemd"),
-            ("tests/Keva.Simulator.Tests/Story.cs", "conventions simulator"),
-            ("src/Keva.Raft/Raft.cs", "conventions classes orleans simulator nodes long ordinary timed systemd kubernetes planted seeds"),
-        })
-        {
-            var output = await RunAsync($"echo // >>{file} && {Release}");
-
-            Assert.Equal((file, stages), (file, string.Join(' ', StagesOf(output))));
-            Assert.Equal(file.StartsWith("src/", StringComparison.Ordinal), output.Contains("== native-build", StringComparison.Ordinal));
-        }
+        Assert.Equal(Stages, StagesOf(release));
+        Assert.EndsWith("\n10 passed, 0 failed, 0 skipped\n", release, StringComparison.Ordinal);
+        Assert.Equal(Stages[..6], StagesOf(await RunAsync("scripts/test --all")));
+        Assert.Equal(Stages[..6], StagesOf(await RunAsync("scripts/test")));
     }
 
-    [FactIfCommit("HEAD")]
-    public async Task A_stage_that_passes_after_a_failed_or_skipped_test_reports_that_failure()
+    [FactOnLinux]
+    public async Task A_failed_test_fails_only_its_own_run_and_the_other_stages_still_run()
     {
-        await RunAsync($"STAGE=long OUTCOME=Failed {Release}", exitCode: 1);
-        var flaky = await RunAsync(Release);
-        Assert.Equal(["long"], StagesOf(flaky));
-        Assert.Contains("FLAKY, failed earlier on the same files: the_test", flaky, StringComparison.Ordinal);
-        Assert.EndsWith("\n10 passed, 0 failed, 0 skipped\n", flaky, StringComparison.Ordinal);
+        // The stage 'simulator' runs in the background.
+        var failed = await RunAsync("STAGE=simulator OUTCOME=Failed scripts/test --all", exitCode: 1);
 
-        await RunAsync($"STAGE=long OUTCOME=NotExecuted {Release} --stage long", exitCode: 1);
-        await RunAsync($"echo // >>tests/Keva.Cluster.Tests/LongTests.cs && {Release}");
-        var mended = await RunAsync(Release);
-        Assert.Empty(StagesOf(mended));
-        Assert.Contains("failed before the last change: the_test", mended, StringComparison.Ordinal);
+        Assert.EndsWith("FAILED the_test\n5 passed, 1 failed, 0 skipped\n", failed, StringComparison.Ordinal);
+        Assert.EndsWith("\n1 passed, 0 failed, 0 skipped\n", await RunAsync("scripts/test --stage classes"), StringComparison.Ordinal);
     }
 
-    [FactIfCommit("HEAD")]
-    public async Task A_failure_waits_for_a_run_that_repeats_its_test_and_an_interrupted_stage_is_no_failure()
+    [FactOnLinux]
+    public async Task Only_the_quick_tier_may_skip_a_test()
     {
-        const string Classes = "STAGE=classes scripts/test --stage classes";
-        await RunAsync($"NAME=slow OUTCOME=Failed {Classes} --all", exitCode: 1);
-        await RunAsync($"stop() {{ kill -INT $PPID; }}; export -f stop; ACTION=stop OUTCOME=Failed {Classes}", exitCode: 130);
-
-        Assert.DoesNotContain("FLAKY", await RunAsync($"OUTCOME=Passed {Classes}"), StringComparison.Ordinal);
-        var repeated = await RunAsync($"NAME=slow OUTCOME=Passed {Classes} --all");
-        Assert.EndsWith(": slow", Assert.Single(repeated.Split('\n'), line => line.Contains("FLAKY", StringComparison.Ordinal)));
+        await RunAsync("STAGE=nodes OUTCOME=NotExecuted scripts/test");
+        await RunAsync("STAGE=nodes OUTCOME=NotExecuted scripts/test --all", exitCode: 1);
     }
 
-    [FactIfCommit("HEAD")]
-    public async Task A_result_counts_only_if_all_tests_of_the_stage_ran_on_files_that_stayed_unchanged()
-    {
-        await RunAsync($"{Release} --filter One && scripts/test");
-        await RunAsync("STAGE=nodes OUTCOME=Passed ACTION='touch docs/EDITED.md' scripts/test --all && rm docs/EDITED.md");
-        Assert.Equal(["nodes"], StagesOf(await RunAsync("scripts/test --all")));
+    [FactOnLinux]
+    public async Task A_failed_build_of_the_native_program_fails_the_run() =>
+        Assert.DoesNotContain("nodes", StagesOf(await RunAsync("STAGE=native-build scripts/test --all", exitCode: 1)));
 
-        Assert.Empty(StagesOf(await RunAsync("scripts/test")));
-        Assert.Equal(Stages[6..], StagesOf(await RunAsync(Release)));
-        Assert.Equal(Stages[..6], StagesOf(await RunAsync("scripts/test --all --fresh")));
-        Assert.Equal(Stages[..6], StagesOf(await RunAsync("rm -rf .git && scripts/test >/dev/null && scripts/test")));
+    [FactOnLinux]
+    public async Task Ctrl_C_ends_the_run_and_starts_no_further_stage()
+    {
+        const string Interrupt = "stop() { kill -INT $PPID; }; export -f stop; STAGE=classes ACTION=stop OUTCOME=Failed";
+
+        Assert.Equal(["classes"], StagesOf(await RunAsync($"{Interrupt} scripts/test --stage classes --stage aspire", exitCode: 130)));
     }
 
-    [FactIfCommit("HEAD")]
+    [FactOnLinux]
     public async Task A_stage_that_runs_alone_gets_only_the_builds_that_it_needs()
     {
         var seeds = await RunAsync($"{Release} --stage seeds");

@@ -67,20 +67,6 @@ public sealed partial class SourceConventionsTests
         Assert.Empty(LongLines($"var a = $\"\"\"\n    two {{b}} {word}\n    \"\"\";"));
     }
 
-    // scripts/test repeats a stage with real nodes only if the harness changes, or a file with tests of that stage.
-    [Fact]
-    public void No_file_with_real_nodes_uses_the_test_class_of_another_file()
-    {
-        var files = Directory.GetFiles(Repository.PathOf("tests", "Keva.Cluster.Tests"), "*.cs", SearchOption.AllDirectories)
-            .ToLookup(Path.GetFileNameWithoutExtension, StringComparer.Ordinal);
-        var uses = files.SelectMany(file => file.SelectMany(path => CSharpSyntaxTree.ParseText(File.ReadAllText(path)).GetRoot()
-            .DescendantTokens()
-            .Where(token => token.Text.EndsWith("Tests", StringComparison.Ordinal) && token.Text != file.Key && files.Contains(token.Text))
-            .Select(token => $"{file.Key} uses {token.Text}")));
-
-        Assert.Empty(uses);
-    }
-
     /// <summary>Returns the numbers of the lines that are too long and could be wrapped.</summary>
     private static int[] LongLines(string source)
     {

@@ -46,8 +46,8 @@ internal static class SimulatorCommand
         var situations = new Option<bool>("--situations") { Description = "Tell how often each rare situation was reached." };
         var planted = new Option<bool>("--planted") { Description = "Plant known bugs, one at a time, and tell which rule catches each." };
         var only = new Option<string?>("--only") { Description = "With --planted: only bugs of this area, or with this in their name." };
-        var quick = new Option<bool>("--quick") { Description = "With --planted: begin with the seed that is known to catch the bug." };
-        var note = new Option<bool>("--note") { Description = "With --planted: write the seed that caught each bug into its file." };
+        var noted = new Option<bool>("--noted") { Description = "With --planted: only the bugs whose files note a seed." };
+        var note = new Option<bool>("--note") { Description = "With --planted: replace the noted seeds that catch nothing." };
         var awake = new Option<string[]>("--awake")
         {
             Description = "In a copy that --planted made: bugs, each until a seed catches it; NAME:SEED begins with that seed.",
@@ -56,14 +56,14 @@ internal static class SimulatorCommand
         };
         var root = new RootCommand("Runs whole Keva clusters on one thread from one seed, with everything going wrong that may.")
         {
-            seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, quick, note,
+            seeds, first, moves, repairs, caches, ranges, order, seed, trace, threads, stopAfter, situations, planted, only, noted, note,
             stalls, rollbacks, transactions, backups, versions, applications, operations, old, replay, awake,
         };
         root.SetAction(result =>
         {
             if (result.GetValue(planted))
             {
-                return PlantedCommand.Run(result.GetValue(only), result.GetValue(quick), result.GetValue(note), result.GetValue(threads));
+                return PlantedCommand.Run(result.GetValue(only), result.GetValue(noted), result.GetValue(note), result.GetValue(threads));
             }
 
             var (from, count) = (result.GetValue(first), result.GetValue(seeds));

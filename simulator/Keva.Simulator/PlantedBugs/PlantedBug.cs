@@ -4,7 +4,7 @@ namespace Keva.Simulator.PlantedBugs;
 /// <param name="Name">The name of the file without its extension.</param>
 /// <param name="Area">The part of the product that has the bug.</param>
 /// <param name="What">One sentence about what goes wrong.</param>
-/// <param name="Seed">A seed that catches the bug quickly; null if none is known.</param>
+/// <param name="Seed">The noted seed, which catches the bug. About one bug of each area has one; null for the others.</param>
 internal sealed record PlantedBug(string Name, string Area, string What, int? Seed, IReadOnlyList<BugEdit> Edits)
 {
     /// <summary>The options that choose the seeds which can catch the bug; empty if any seed can.</summary>

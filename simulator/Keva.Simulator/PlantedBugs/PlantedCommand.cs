@@ -1,30 +1,25 @@
 namespace Keva.Simulator.PlantedBugs;
 
-/// <summary><c>--planted</c>: tests every planted bug, and prints which rule catches it.</summary>
+/// <summary><c>--planted</c>: tests the planted bugs, and prints which rule catches each.</summary>
 internal static class PlantedCommand
 {
+    /// <param name="only">Tests only bugs of this area, or whose name contains this text; null for all bugs.</param>
+    /// <param name="onlyNoted">Whether to test only the bugs with a noted seed.</param>
+    /// <param name="note">Whether to replace each noted seed that no longer catches its bug.</param>
     /// <returns>0 if all bugs were caught, 1 if some were not, 2 if some could not be inserted.</returns>
-    public static int Run(string? only, bool quick, bool note, int threads)
+    public static int Run(string? only, bool onlyNoted, bool note, int threads)
     {
+        var cache = SeedCache.OfUser();
         try
         {
-            var catches = PlantedRuns.Run(only, quick, PlantedRuns.ManySeeds, threads, caught =>
-            {
-                Console.WriteLine(PlantedReport.Line(caught));
-
-                // A search can take an hour. If it is interrupted, the next one continues with the bugs that are left.
-                if (note)
-                {
-                    PlantedRuns.RecordSeeds([caught]);
-                }
-            });
+            var catches = PlantedRuns.Run(IsWanted, bug => bug.Seed ?? cache.Find(bug.Name), PlantedRuns.ManySeeds, threads, OnResult);
             Console.WriteLine();
             foreach (var line in PlantedReport.Table(catches))
             {
                 Console.WriteLine(line);
             }
 
-            if (quick && !note)
+            if (!note)
             {
                 PlantedReport.StaleSeeds(catches).ToList().ForEach(Console.WriteLine);
             }
@@ -38,6 +33,31 @@ internal static class PlantedCommand
         {
             Console.Error.WriteLine(exception.Message);
             return 2;
+        }
+
+        bool IsWanted(PlantedBug bug)
+        {
+            var matches = only is null || bug.Area == only || bug.Name.Contains(only, StringComparison.Ordinal);
+            return matches && (!onlyNoted || bug.Seed is not null);
+        }
+
+        // An audit can take hours. Each seed is saved at once, so that an interrupted audit loses little.
+        void OnResult(BugResult result)
+        {
+            Console.WriteLine(PlantedReport.Line(result));
+            if (result.Rule is null)
+            {
+                return;
+            }
+
+            if (result.Bug.Seed is null)
+            {
+                cache.Save(result.Bug.Name, result.Seed);
+            }
+            else if (note)
+            {
+                PlantedRuns.Note(result.Bug, result.Seed);
+            }
         }
     }
 }

@@ -13,7 +13,7 @@ internal sealed record BugResult(PlantedBug Bug, string? Rule, int Seed, TimeSpa
 /// <summary>
 /// Tests the simulator itself: plants each bug, and runs seeds until a rule catches it. If nothing catches a bug, the simulator has a gap.
 /// </summary>
-internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Action<BugResult> onCaught)
+internal sealed class PlantedRuns(PlantedCopy copy, Func<PlantedBug, int?> firstSeedOf, int seeds, Action<BugResult> onCaught)
 {
     /// <summary>The number of seeds to run before a bug counts as not caught. No bug has ever needed half as many.</summary>
     public const int ManySeeds = 3000;
@@ -23,45 +23,54 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
 
     private readonly Dictionary<string, BugResult> results = new(StringComparer.Ordinal);
 
-    /// <param name="only">Tests only bugs of this area, or whose name contains this text; null for all bugs.</param>
-    /// <param name="quick">Whether to begin with the seed that is known to catch the bug.</param>
+    /// <param name="isWanted">Chooses the bugs to test.</param>
+    /// <param name="firstSeedOf">The seed with which the search for a bug begins; null for the lowest seed.</param>
     /// <param name="seeds">How many seeds to run until a bug counts as not caught.</param>
     /// <param name="threads">The number of bugs that are tested at the same time.</param>
     /// <param name="onCaught">Called for each result. The calls do not overlap.</param>
     /// <exception cref="PlantingException">A bug can no longer be inserted, or the copy does not build.</exception>
-    public static IReadOnlyList<BugResult> Run(string? only, bool quick, int seeds, int threads, Action<BugResult> onCaught)
+    public static IReadOnlyList<BugResult> Run(
+        Func<PlantedBug, bool> isWanted, Func<PlantedBug, int?> firstSeedOf, int seeds, int threads, Action<BugResult> onCaught)
     {
         var repository = FindRepository();
-        var all = BugFileReader.ReadAll(FolderOfBugs(repository));
+        var all = ReadAll();
+        var bugs = all.Where(isWanted).ToArray();
+        if (bugs.Length == 0)
+        {
+            throw new PlantingException("no planted bug matches these options");
+        }
+
         var copy = new PlantedCopy(repository);
         copy.Make(all);
-        var bugs = all.Where(bug => only is null || bug.Area == only || bug.Name.Contains(only, StringComparison.Ordinal)).ToArray();
-        var runs = new PlantedRuns(copy, quick, seeds, onCaught);
+        var runs = new PlantedRuns(copy, firstSeedOf, seeds, onCaught);
         var groups = bugs.GroupBy(bug => string.Concat(bug.SeedOptions), StringComparer.Ordinal);
         return [.. groups.SelectMany(alike => runs.Catch([.. alike], threads))];
     }
+
+    public static IReadOnlyList<PlantedBug> ReadAll() => BugFileReader.ReadAll(FolderOfBugs(FindRepository()));
 
     /// <summary>Plants all bugs into the sources in memory, and builds nothing. Returns the bugs.</summary>
     /// <exception cref="PlantingException">A bug can no longer be inserted.</exception>
     public static IReadOnlyList<PlantedBug> CheckSites()
     {
         var repository = FindRepository();
-        var all = BugFileReader.ReadAll(FolderOfBugs(repository));
+        var all = ReadAll();
         _ = new PlantedCopy(repository).SourcesWith(all);
         return all;
     }
 
-    /// <summary>Writes the seed that has caught a bug into the bug's file, so that the next quick run begins with it.</summary>
-    public static void RecordSeeds(IEnumerable<BugResult> catches)
+    /// <summary>Replaces the noted seed in the bug's file. A bug without a noted seed gets none.</summary>
+    public static void Note(PlantedBug bug, int seed)
     {
-        var folder = FolderOfBugs(FindRepository());
-        foreach (var caught in catches.Where(caught => caught.Rule is not null && caught.Seed != caught.Bug.Seed))
+        if (bug.Seed is null || bug.Seed == seed)
         {
-            var path = Path.Combine(folder, caught.Bug.Name + ".bug");
-            var lines = File.ReadAllLines(path).Where(line => !line.StartsWith("seed: ", StringComparison.Ordinal)).ToList();
-            lines.Insert(lines.FindIndex(line => line.StartsWith("what: ", StringComparison.Ordinal)) + 1, $"seed: {Text(caught.Seed)}");
-            File.WriteAllText(path, string.Join('\n', lines) + "\n");
+            return;
         }
+
+        var path = Path.Combine(FolderOfBugs(FindRepository()), bug.Name + ".bug");
+        var lines = File.ReadAllLines(path)
+            .Select(line => line.StartsWith("seed:", StringComparison.Ordinal) ? $"seed: {Text(seed)}" : line);
+        File.WriteAllText(path, string.Join('\n', lines) + "\n");
     }
 
     private BugResult[] Catch(IReadOnlyList<PlantedBug> bugs, int threads)
@@ -97,7 +106,7 @@ internal sealed class PlantedRuns(PlantedCopy copy, bool quick, int seeds, Actio
         string[] arguments =
         [
             "--threads", Text(threads), "--seeds", Text(seeds), .. bugs[0].SeedOptions,
-            "--awake", .. bugs.Select(bug => quick && bug.Seed is { } seed ? $"{bug.Name}:{Text(seed)}" : bug.Name),
+            "--awake", .. bugs.Select(bug => firstSeedOf(bug) is { } seed ? $"{bug.Name}:{Text(seed)}" : bug.Name),
         ];
         using var process = Process.Start(
             new ProcessStartInfo(copy.Program, arguments) { RedirectStandardOutput = true, UseShellExecute = false })!;

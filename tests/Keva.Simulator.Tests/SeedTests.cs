@@ -6,12 +6,14 @@ using Xunit.Abstractions;
 namespace Keva.Simulator.Tests;
 
 /// <summary>A few seeds of each plan. <c>scripts/test --release</c> runs more, and <c>scripts/search</c> runs new ones.</summary>
+/// <remarks>Any change of the product can change what happens in a seed. So a test that needs a situation searches for it.</remarks>
 public sealed class SeedTests(ITestOutputHelper output)
 {
     private const int PlainSeeds = 15;
     private const int WithMoves = 3;
     private const int WithRepairs = 8;
     private const int WithTransactions = 2;
+    private const int MaxSearchedSeeds = 100;
 
     [Fact]
     public void The_first_seeds_of_each_simulation_plan_break_no_invariant() => Run(
@@ -48,14 +50,15 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.False(totals.SkipsTooMuch, "few seeds skip a check");
         Assert.True(totals.Served > 100 * PlainSeeds, "the clients of the runs are served");
         Assert.True(totals.Counts.Elections > PlainSeeds && totals.Counts.Crashes > PlainSeeds, "things go wrong in the runs");
-        Assert.True(totals.Situations[Situation.SliceSwitched] > WithMoves, "live keys move in the runs");
-        Assert.True(totals.Situations[Situation.FaultInMidRound] > WithTransactions, "faults hit rounds in the runs");
-        Assert.True(totals.Situations[Situation.ClusterRecovered] > 1, "clusters are recovered in the runs");
+        RunUntil(Situation.SliceSwitched, MovePlan.SeedsFrom(1).Skip(1 + WithMoves), totals, times: 4);
+        RunUntil(Situation.FaultInMidRound, TransactionPlan.SeedsFrom(1).Skip(1 + WithTransactions), totals, times: 3);
+        RunUntil(Situation.ClusterRecovered, LossPlan.SeedsFrom(1).Skip(1 + WithRepairs), totals, times: 2);
     }
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
-    public void Small_parts_of_a_cache_do_not_evict_too_much() => RunPinned(900315, Situation.CacheWithMinorGroup);
+    public void Small_parts_of_a_cache_do_not_evict_too_much() =>
+        RunUntil(Situation.CacheWithMinorGroup, CachePlan.SeedsFrom(1), new RunTotals());
 
     [Fact]
     [Trait(Tier.Name, Tier.All)]
@@ -90,14 +93,28 @@ public sealed class SeedTests(ITestOutputHelper output)
             Situation.WriteNumberPassedLimit, Situation.WallClockPassedLimit, Situation.UptimePassedLimit,
         ];
 
-        var totals = Run([.. AgePlan.SeedsFrom(1).Take(2)], new SeedKind(HasApplications: false, HasOperations: hasOperations));
+        var kind = new SeedKind(HasApplications: false, HasOperations: hasOperations);
+        var totals = new RunTotals();
 
-        Assert.Empty(limits.Intersect(totals.Situations.NeverReached));
+        foreach (var limit in limits)
+        {
+            RunUntil(limit, AgePlan.SeedsFrom(1).Skip(totals.Seeds), totals, kind: kind);
+        }
     }
 
-    /// <summary>Any change of the product can change a seed's run. So a pinned seed must prove that it still tests its case.</summary>
-    private static void RunPinned(int seed, Situation situation) => Assert.True(
-        Run([seed]).Situations[situation] > 0, $"Seed {seed} no longer reaches {situation}. Pin another seed, or write a story.");
+    /// <summary>Adds one seed after the other to the totals, until these count the situation often enough.</summary>
+    private static void RunUntil(Situation situation, IEnumerable<int> seeds, RunTotals totals, int times = 1, SeedKind kind = default)
+    {
+        using var runner = new SeedRunner(kind);
+        foreach (var seed in seeds.Take(MaxSearchedSeeds).TakeWhile(_ => totals.Situations[situation] < times))
+        {
+            var result = runner.Run(seed);
+            Assert.False(result.IsFailure, string.Join('\n', Report.Failure(result)));
+            totals.Add(result);
+        }
+
+        Assert.True(totals.Situations[situation] >= times, $"{MaxSearchedSeeds} seeds reach {situation} too seldom. Make it more likely.");
+    }
 
     private static RunTotals Run(int[] seeds, SeedKind kind = default)
     {

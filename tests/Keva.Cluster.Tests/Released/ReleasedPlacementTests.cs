@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -45,62 +44,6 @@ public sealed class ReleasedPlacementTests(ITestOutputHelper output) : IDisposab
         await Eventually.BecomesTrueAsync(() => !leaving.IsRunning, "the removed node ends");
         await others.WaitForMembersAsync(others, voters: 3);
         await AssertMovedAsync(cluster, recorded);
-    }
-
-    [Theory]
-    [InlineData("replica-move-at-version-10.tar.br", 10)]
-    [InlineData("removal-at-version-6.tar.br", 6)]
-    public async Task Record(string file, int version)
-    {
-        if (Releases.Written is null)
-        {
-            return;
-        }
-
-        await using var cluster = await ClusterUnderTest.StartAsync(
-            output, size: 4, [FormattableString.Invariant($"cluster.command-version={version}"), "journal.checkpoint-interval=1h"]);
-        await cluster.CreateSpacesAsync(Space);
-        await cluster.Nodes[0].WaitForWholeSpacesAsync();
-        var replicas = await cluster.ReplicasOfAsync(Space);
-        var (node, from, to) = (replicas[0], replicas[2], cluster.AllBut(replicas).Single());
-        await cluster.MakeLeaderAsync(node);
-        var keys = new Dictionary<string, ExpectedKey>(StringComparer.Ordinal);
-        await WriteAsync(0, 100);
-        await node.DoAsync("backup", Path.Combine(cluster.DirectoryPath, "checkpoints.backup"));
-        await WriteAsync(80, 150);
-
-        to.Pause();
-        string[] order = version == 6 ? ["cluster", "remove", from.Name] : ["space", "move", Space, "--from", from.Name, "--to", to.Name];
-        await using var command = KevaProcess.Start([.. order, "--address", node.Url]);
-        await Eventually.BecomesTrueAsync(
-            async () => (await node.SpacesAsync())[0].TryGetProperty("moving_to", out _), "the replica moves");
-        await WriteAsync(140, 160);
-        output.WriteLine((await node.SpacesAsync())[0].ToString());
-        var view = (await node.Client.SendAsync(HttpMethod.Get, "/v1/cluster")).Json;
-        output.WriteLine(view.GetProperty("health").ToString());
-        Assert.Equal(version, view.GetProperty("command_version").GetInt32());
-        Assert.True((await node.SpacesAsync())[0].TryGetProperty("moving_to", out _));
-        Assert.False(command.HasExited, command.Errors);
-        await Task.WhenAll(cluster.Nodes.Select(each => each.KillAsync()));
-
-        var list = Path.Combine(cluster.DirectoryPath, RecordedName);
-        await File.WriteAllTextAsync(list, JsonSerializer.Serialize(new Recorded([.. keys.Values], from.Name, to.Name)));
-        await DataArchive.PackAsync(Path.Combine(Releases.Written, file), cluster.Nodes, [list]);
-
-        async Task WriteAsync(int first, int end)
-        {
-            foreach (var prefix in new[] { "", Space })
-            {
-                for (var number = first; number < end; number++)
-                {
-                    var key = FormattableString.Invariant($"{prefix}k{number}");
-                    var value = number % 7 == 0 && keys.ContainsKey(key) ? null : Encoding.UTF8.GetBytes($"{key} of {first}");
-                    var answer = value is null ? await node.Client.DeleteAsync(key) : await node.Client.SetAsync(key, value);
-                    Assert.True(answer.IsSuccess, answer.ToString());
-                    keys[key] = new ExpectedKey(key, value, answer.Revision);
-                }
-            }
-        }
     }
 
     private static async Task AssertMovedAsync(ClusterUnderTest cluster, Recorded recorded)

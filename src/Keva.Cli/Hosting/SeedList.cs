@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Keva.Cli.Files;
+using Keva.Journal.Storage;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.KevaToml;
 

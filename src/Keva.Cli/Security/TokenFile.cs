@@ -1,6 +1,5 @@
 using System.Text;
 using Keva.Journal.Storage;
-using Keva.Node.Platform.Security;
 
 namespace Keva.Cli;
 

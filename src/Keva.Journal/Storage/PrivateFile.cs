@@ -1,4 +1,4 @@
-namespace Keva.Node.Platform.Security;
+namespace Keva.Journal.Storage;
 
 /// <summary>Creates files for secrets. Such a file is readable only by its owner from the moment it is created.</summary>
 internal static class PrivateFile

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Keva.Cli.Files;
+namespace Keva.Journal.Storage;
 
 /// <summary>The properties of a file that Linux reports and .NET does not expose.</summary>
 /// <param name="IsRegular">Whether this is a regular file, and not a pipe, a device or a socket.</param>

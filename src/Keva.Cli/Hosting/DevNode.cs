@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Keva.Client;
 using Keva.Journal.Directories;
+using Keva.Journal.Storage;
 using Keva.Node.Gateway.Http;
 
 namespace Keva.Cli.Hosting;
@@ -162,7 +163,8 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
 
     private void CopyLog(Process source)
     {
-        var log = new StreamWriter(LogFile, append: true) { AutoFlush = true };
+        var file = PrivateFile.Open(LogFile, new() { Mode = FileMode.Append, Access = FileAccess.Write });
+        var log = new StreamWriter(file) { AutoFlush = true };
         source.ErrorDataReceived += (_, line) =>
         {
             try

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Keva.Journal.Storage;
 
 namespace Keva.Journal.Directories;
 
@@ -24,8 +25,7 @@ internal sealed class DirectoryLock : IDisposable
         DirectoryLock? taken = null;
         try
         {
-            taken = new DirectoryLock(
-                new FileStream(Path.Combine(directory, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            taken = new DirectoryLock(Open(Path.Combine(directory, "lock"), FileShare.None));
             taken.LockOwner(directory, ownerPath);
             return taken;
         }
@@ -59,8 +59,7 @@ internal sealed class DirectoryLock : IDisposable
     {
         try
         {
-            owner = new FileStream(
-                ownerPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+            owner = Open(ownerPath, FileShare.ReadWrite | FileShare.Delete);
         }
         catch (IOException)
         {
@@ -86,6 +85,9 @@ internal sealed class DirectoryLock : IDisposable
 
         WriteOwner(owner);
     }
+
+    private static FileStream Open(string path, FileShare share) =>
+        PrivateFile.Open(path, new() { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = share, BufferSize = 0 });
 
     // Writes the process id into the file. Another process that finds the directory locked shows the id in its error message.
     private static void WriteOwner(FileStream owner)

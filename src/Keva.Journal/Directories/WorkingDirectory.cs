@@ -14,6 +14,15 @@ public sealed class WorkingDirectory : IDisposable
     /// <summary>The pattern that matches the main file of each space's checkpoint.</summary>
     internal const string SpaceCheckpoints = "space-*.db";
 
+    /// <summary>
+    /// The files that a release has created with the default mode. The directory may contain other people's files, too, so they are named.
+    /// </summary>
+    private static readonly string[] FormerlyPublicFiles =
+    [
+        "journal.db*", "journal-sql.db*", "checkpoint*.db*", SpaceCheckpoints + "*",
+        "node.json*", "lock", "lock.pid", "committed", "recovery-scratch",
+    ];
+
     private readonly DirectoryLock held;
 
     private WorkingDirectory(string path, DirectoryLock held)
@@ -212,6 +221,7 @@ public sealed class WorkingDirectory : IDisposable
             var taken = DirectoryLock.Acquire(fullPath);
             try
             {
+                RestrictFiles(fullPath);
                 return open(taken);
             }
             catch
@@ -223,6 +233,15 @@ public sealed class WorkingDirectory : IDisposable
         catch (Exception e) when (e is UnauthorizedAccessException or IOException and not WorkingDirectoryException)
         {
             throw new WorkingDirectoryException($"{fullPath} cannot be used as a working directory: {e.Message}", e);
+        }
+    }
+
+    private static void RestrictFiles(string path)
+    {
+        var directory = new DirectoryInfo(path);
+        foreach (var file in FormerlyPublicFiles.SelectMany(directory.GetFiles))
+        {
+            PrivateFile.Restrict(file);
         }
     }
 

@@ -259,7 +259,7 @@ internal sealed class JournalFile : IJournalStorage
             return;
         }
 
-        using var handle = File.OpenHandle(walPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
+        using var handle = PrivateFile.OpenHandle(walPath, FileShare.ReadWrite);
 
         try
         {

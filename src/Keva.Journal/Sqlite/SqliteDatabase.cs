@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Keva.Journal.Storage;
 using SQLitePCL;
 
 namespace Keva.Journal.Sqlite;
@@ -22,8 +23,16 @@ internal sealed class SqliteDatabase : IDisposable
         walPath = path + "-wal";
     }
 
-    /// <summary>Opens a file, or creates it if it does not exist.</summary>
-    public static SqliteDatabase OpenOrCreate(string path) => Open(path, raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_CREATE);
+    /// <summary>Opens a file, or creates it if it does not exist. An empty path means a temporary database.</summary>
+    public static SqliteDatabase OpenOrCreate(string path)
+    {
+        if (path.Length > 0)
+        {
+            CreateIfMissing(path);
+        }
+
+        return Open(path, raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_CREATE);
+    }
 
     /// <summary>Opens an existing file for reading only.</summary>
     public static SqliteDatabase OpenReadOnly(string path) => Open(path, raw.SQLITE_OPEN_READONLY);
@@ -147,6 +156,20 @@ internal sealed class SqliteDatabase : IDisposable
     }
 
     public void Dispose() => handle.Dispose();
+
+    // SQLite would let everybody read a new database. It gives the write-ahead log and its other files the mode of the database.
+    private static void CreateIfMissing(string path)
+    {
+        try
+        {
+            PrivateFile.CreateIfMissing(path);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            var systemError = (exception.InnerException ?? exception).HResult;
+            throw SqliteFailure.Translate(path, raw.SQLITE_CANTOPEN, systemError, exception.Message, "create");
+        }
+    }
 
     private static SqliteDatabase Open(string path, int flags)
     {

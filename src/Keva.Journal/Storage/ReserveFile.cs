@@ -31,8 +31,8 @@ internal sealed class ReserveFile(string path, long bytes)
         {
             // Preallocation reserves the disk blocks at once, or throws and leaves nothing behind. On a file system that cannot
             // preallocate, the file takes no space, and there is no reserve.
-            using var handle = File.OpenHandle(path, FileMode.Create, FileAccess.Write, preallocationSize: bytes);
-            RandomAccess.SetLength(handle, bytes);
+            using var file = PrivateFile.Open(path, new() { Mode = FileMode.Create, Access = FileAccess.Write, PreallocationSize = bytes });
+            file.SetLength(bytes);
             return true;
         }
         catch (IOException)

@@ -23,8 +23,8 @@ public static class SyncProbe
         var times = new List<TimeSpan>(MaxWrites);
         try
         {
-            using var file = new FileStream(
-                path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose);
+            using var file = PrivateFile.Open(
+                path, new() { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0, Options = FileOptions.DeleteOnClose });
             var block = new byte[Bytes];
             var began = Stopwatch.GetTimestamp();
             while (times.Count < MaxWrites && Stopwatch.GetElapsedTime(began) < budget)

@@ -43,7 +43,7 @@ public sealed class TailFile : IDisposable
     /// <summary>Opens the file. If it does not exist, creates it and makes it durable.</summary>
     public static TailFile Open(string path)
     {
-        var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
+        var handle = PrivateFile.OpenHandle(path, FileShare.ReadWrite);
         var tail = new TailFile(handle, path);
         try
         {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Keva.Journal.Storage;
 
@@ -59,6 +60,9 @@ internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMo
     /// <param name="group">The group.</param>
     public static bool TryChangeOwner(string path, int owner, int group) => chown(path, owner, group) == 0;
 
+    /// <summary>Gives an open file the owner and the group of this file. Returns whether the change succeeded.</summary>
+    public bool TryPassOwnerTo(SafeFileHandle file) => fchown(file, Owner, Group) == 0;
+
     [DllImport("libc", BestFitMapping = false, ThrowOnUnmappableChar = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int statx(int directory, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, uint mask, ref byte facts);
@@ -70,6 +74,10 @@ internal sealed record UnixFile(bool IsRegular, int Owner, int Group, UnixFileMo
     [DllImport("libc", BestFitMapping = false, ThrowOnUnmappableChar = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int chown([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int owner, int group);
+
+    [DllImport("libc")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int fchown(SafeFileHandle file, int owner, int group);
 
     [DllImport("libc")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

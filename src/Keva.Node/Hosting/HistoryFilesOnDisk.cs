@@ -1,4 +1,5 @@
 using System.Text;
+using Keva.Journal.Storage;
 using Keva.Node.Contracts;
 
 namespace Keva.Node.Hosting;
@@ -31,9 +32,13 @@ internal sealed class HistoryFilesOnDisk(string directory)
         try
         {
             // A write that ends after the node has stopped must not create a file.
-            var mode = exists ? FileMode.Open : FileMode.OpenOrCreate;
-            using var file = File.OpenHandle(committedPath, mode, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-            exists = true;
+            if (!exists)
+            {
+                PrivateFile.CreateIfMissing(committedPath);
+                exists = true;
+            }
+
+            using var file = File.OpenHandle(committedPath, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
             RandomAccess.Write(file, Encoding.UTF8.GetBytes(text), fileOffset: 0);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -181,7 +181,7 @@ internal sealed class NodeResources : IAsyncDisposable
     {
         try
         {
-            AtomicFile.Write(Path.Combine(directory.DirectoryPath, name), write, isSecret: true);
+            AtomicFile.Write(Path.Combine(directory.DirectoryPath, name), write);
             completed(null);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

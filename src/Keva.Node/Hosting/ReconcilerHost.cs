@@ -1,5 +1,6 @@
 using Akka.Hosting;
 using Keva.Journal.Directories;
+using Keva.Journal.Storage;
 using Keva.Node.Configuration;
 using Keva.Node.Configuration.Layers;
 using Keva.Node.Recovery.Backups;
@@ -31,8 +32,9 @@ internal sealed class ReconcilerHost(NodeSettings settings, long maxDataBytes) :
     }
 
     /// <summary>Creates a file in the working directory that vanishes when it is closed.</summary>
-    public static Stream CreateScratchFile(string directory) => new FileStream(
-        Path.Combine(directory, ScratchName), FileMode.Create, FileAccess.ReadWrite, FileShare.Delete, 4096, FileOptions.DeleteOnClose);
+    public static Stream CreateScratchFile(string directory) => PrivateFile.Open(
+        Path.Combine(directory, ScratchName),
+        new() { Mode = FileMode.Create, Access = FileAccess.ReadWrite, Share = FileShare.Delete, Options = FileOptions.DeleteOnClose });
 
     public void Start(OperatorServices operations, IReadOnlyActorRegistry actors, NodeResources opened, Action<Exception> onFailure)
     {

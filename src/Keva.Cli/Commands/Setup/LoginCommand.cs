@@ -100,12 +100,7 @@ internal static class LoginCommand
     private static void EnsureToken(string path)
     {
         var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        using var file = new FileStream(path, options);
+        using var file = PrivateFile.Open(path, options);
         var content = Encoding.ASCII.GetBytes(TokenSecret.Create() + "\n");
 
         // Write an earlier token again: if its sync has failed, another sync would skip these bytes.

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Keva.Journal.Storage;
 
 namespace Keva.Cli.Commands.Shell;
 
@@ -88,13 +89,7 @@ internal sealed class ShellHistory
         try
         {
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            var options = new FileStreamOptions { Mode = FileMode.Append, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
-            using var writer = new StreamWriter(file, options);
+            using var writer = new StreamWriter(PrivateFile.Open(file, new() { Mode = FileMode.Append, Access = FileAccess.Write }));
             writer.Write(line + "\n");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

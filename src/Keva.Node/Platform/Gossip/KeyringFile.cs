@@ -89,7 +89,7 @@ public sealed class KeyringFile : IGossipKeys
             try
             {
                 var keys = latest.Keys.Select(Convert.ToBase64String).ToArray();
-                AtomicFile.Write(path, JsonSerializer.SerializeToUtf8Bytes(keys, KeyringJson.Default.StringArray), isSecret: true);
+                AtomicFile.Write(path, JsonSerializer.SerializeToUtf8Bytes(keys, KeyringJson.Default.StringArray));
                 return null;
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

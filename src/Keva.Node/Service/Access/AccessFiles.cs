@@ -76,7 +76,7 @@ internal sealed class AccessFiles : IAccessState
         try
         {
             // Replace the file atomically. If the node restarted while the file was missing, it would admit requests that have no token.
-            AtomicFile.Write(markPath, Encoding.ASCII.GetBytes(revision.ToString(CultureInfo.InvariantCulture)), isSecret: true);
+            AtomicFile.Write(markPath, Encoding.ASCII.GetBytes(revision.ToString(CultureInfo.InvariantCulture)));
             areTokensRequired = true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -107,7 +107,7 @@ internal sealed class AccessFiles : IAccessState
     {
         try
         {
-            File.WriteAllBytes(bootstrapAgainPath, []);
+            PrivateFile.CreateIfMissing(bootstrapAgainPath);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -131,7 +131,7 @@ internal sealed class Exchange : IDisposable
         {
             Http.Response.ContentType = GrpcType;
             Http.Response.Headers.GrpcStatus = code.ToString(CultureInfo.InvariantCulture);
-            Http.Response.Headers.GrpcMessage = Uri.EscapeDataString(text).Replace("%20", " ", StringComparison.Ordinal);
+            Http.Response.Headers.GrpcMessage = GrpcMessageHeader.Encode(text);
             return Task.CompletedTask;
         }
 

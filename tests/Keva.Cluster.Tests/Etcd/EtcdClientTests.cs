@@ -38,6 +38,21 @@ public sealed class EtcdClientTests(EtcdNode shared) : IClassFixture<EtcdNode>, 
         Assert.Contains("/etcdserverpb.KV/Put", (await node.Client.SendAsync(HttpMethod.Get, "/metrics")).Text, StringComparison.Ordinal);
     }
 
+    /// <summary>gRPC for .NET decodes every escape, so this test reads the header itself.</summary>
+    [Fact]
+    public async Task An_error_has_the_text_of_etcd_on_the_wire()
+    {
+        var message = new LeaseRevokeRequest { ID = 4711 }.ToByteArray();
+        using var http = new HttpClient { DefaultRequestVersion = HttpVersion.Version20 };
+        http.DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact;
+        using var call = new ByteArrayContent([0, 0, 0, 0, (byte)message.Length, .. message]);
+        call.Headers.ContentType = new("application/grpc");
+
+        using var answer = await http.PostAsync($"http://{node.EtcdAddress}/etcdserverpb.Lease/LeaseRevoke", call);
+
+        Assert.Equal(["etcdserver: requested lease not found"], answer.Headers.GetValues("grpc-message"));
+    }
+
     [FactIfProgram("etcdctl")]
     [Trait(Builds.Name, Builds.Both)]
     public async Task Common_etcdctl_commands_work()

@@ -5,116 +5,76 @@ using Xunit.Abstractions;
 
 namespace Keva.Cluster.Tests.Http;
 
-/// <summary>URL libraries send a space as <c>+</c>, and released programs send a <c>+</c> for a plus sign.</summary>
+/// <summary>URL libraries send a space as <c>+</c>, and people type a <c>+</c> for a plus sign.</summary>
 public sealed class PlusInQueryTests(ITestOutputHelper output)
 {
     private const string Keys = "/v1/storage/keys";
-    private const string Spaced = "docs/report 1";
-    private const string WithPlus = "docs/report+notes";
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Only_an_ambiguous_plus_is_refused_and_a_client_can_ask_for_spaces(bool isSpread)
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, isSpread ? [] : [NotUpgraded.Setting]);
-        var node = cluster.Nodes[0];
-        if (isSpread)
-        {
-            await node.SpreadAsync(parts: 3);
-            await node.WaitForEndOfMoveAsync();
-        }
-
-        await SetAsync(node, Spaced, WithPlus, "docs/my folder/a", "c++/a", "c++/b");
-
-        await AssertAmbiguousAsync(
-            node,
-            $"GET {Keys}?prefix=docs/report+",
-            $"GET {Keys}?prefix=docs/report+&count=true&limit=1",
-            $"GET {Keys}?after=docs/report+1",
-            $"GET {Keys}?prefix=docs/&delimiter=/&after=docs/my+folder/",
-            $"DELETE {Keys}?prefix=docs/report+",
-            "GET /v1/storage/watch?prefix=docs/report+",
-            "GET /v1/storage/folders?prefix=docs/my+folder/",
-            "GET /v1/dashboard/keys?prefix=docs/report+",
-            "GET /v1/dashboard/keys?after=docs/report+1",
-            "DELETE /v1/spread?prefix=docs/my+folder/&dry-run=true");
-        Assert.Equal([Spaced], await ListAsync(node, "prefix=docs/report+&plus=space"));
-        Assert.Equal([Spaced], await ListAsync(node, "prefix=docs/report%20"));
-        Assert.Equal([WithPlus], await ListAsync(node, "prefix=docs/report%2B&plus=space"));
-        Assert.Equal([WithPlus], await ListAsync(node, "prefix=docs/&after=docs/report+1&plus=space"));
-        Assert.Equal([WithPlus], await ListAsync(node, "prefix=docs/&after=docs/report+"));
-        Assert.Equal(["c++/b"], await ListAsync(node, "prefix=c++/&after=c++/a"));
-
-        Assert.Equal(2, await DeleteAsync(node, "prefix=c++/"));
-        Assert.Equal(1, await DeleteAsync(node, "prefix=docs/report+&plus=space"));
-        Assert.Equal([WithPlus], await ListAsync(node, "prefix=docs/report+"));
-    }
+    private const string Spaced = "c d/x";
+    private const string WithPlus = "c+d/x";
 
     [Fact]
-    public async Task Versions_rules_locks_and_earlier_revisions_make_a_plus_ambiguous_without_a_present_key()
-    {
-        await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, ["store.previous-values=on"]);
-        var node = cluster.Nodes[0];
-        foreach (var prefix in new[] { "docs/", "a b/", "a+b/" })
-        {
-            await node.DoAsync("kv", "versions", "keep", prefix);
-        }
-
-        await SetAsync(node, "docs/report+1", WithPlus);
-        var revision = (await node.Client.SetAsync(Spaced, "x")).Revision;
-        await node.Client.DeleteAsync(Spaced);
-        await using var keva = new KevaClient(node.Url);
-        await using var held = await keva.AcquireLockAsync("nightly job");
-
-        await AssertAmbiguousAsync(
-            node,
-            "GET /v1/storage/history?key=docs/report+1",
-            "GET /v1/storage/history?prefix=docs/report+",
-            "POST /v1/storage/revert?key=docs/report+1",
-            "DELETE /v1/versions?prefix=a+b/",
-            "GET /v1/locks?prefix=nightly+",
-            "GET /v1/locks?after=nightly+job",
-            FormattableString.Invariant($"GET {Keys}?prefix=docs/&after=docs/report+1&revision={revision}"));
-        await AssertServedAsync(
-            node,
-            "GET /v1/storage/history?key=docs/report+notes",
-            "GET /v1/locks?prefix=c++/&after=c++/a",
-            "POST /v1/storage/revert?key=docs/report+1&plus=space",
-            "DELETE /v1/versions?prefix=a+b/&plus=space",
-            "DELETE /v1/versions?prefix=a+b/");
-        Assert.Equal("x", (await node.Client.GetAsync(Spaced)).Text);
-    }
-
-    [Fact]
-    public async Task A_refusal_reveals_no_key_that_the_token_may_not_read()
+    public async Task A_read_takes_a_plus_for_a_space_and_a_write_needs_a_confirmation()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
-        await node.DoAsync("kv", "versions", "keep", "docs/");
+        await node.DoAsync("kv", "versions", "keep", "c");
         await SetAsync(node, Spaced, WithPlus);
-        var secret = await node.DoAsync(
-            "token", "create", "admin", "--allow", "admin", "--bootstrap", "--working-directory", node.DataDirectory);
-        await using var admin = new KevaClient(new KevaClientOptions { Addresses = node.Url, Token = secret.Trim() });
-        await using var held = await admin.AcquireLockAsync(Spaced);
-        string[] requests =
-        [
-            $"GET {Keys}?prefix=docs/report+",
-            $"GET {Keys}?prefix=docs/report%2B&after=docs/report+1",
-            "GET /v1/storage/history?key=docs/report+1",
-            "GET /v1/storage/history?prefix=docs/report+",
-            "GET /v1/storage/folders?prefix=docs/report+",
-            "GET /v1/locks?prefix=docs/report+",
-            "GET /v1/locks?after=docs/report+1",
-            $"DELETE {Keys}?prefix=docs/report+",
-        ];
+        await using var keva = new KevaClient(node.Url);
+        await using var spacedLock = await keva.AcquireLockAsync(Spaced);
+        await using var lockWithPlus = await keva.AcquireLockAsync(WithPlus);
 
-        node.Client.Token = await admin.Operations.CreateTokenAsync("one-key", ["write:docs/report+*", $"read:{Spaced}"]);
-        await AssertAmbiguousAsync(node, requests);
-        node.Client.Token = await admin.Operations.CreateTokenAsync("narrower", ["write:docs/report+*", $"read:{Spaced}*"]);
-        await AssertAmbiguousAsync(node, requests);
-        node.Client.Token = await admin.Operations.CreateTokenAsync("other-keys", ["write:docs/report+*", "read:docs/report 2*"]);
-        await AssertServedAsync(node, requests);
+        string[] reads =
+        [
+            $"{Keys}?prefix=c+d/", $"{Keys}?prefix=c+d/&plus=space", "/v1/dashboard/keys?prefix=c+d/", "/v1/storage/history?key=c+d/x",
+            "/v1/storage/history?prefix=c+d/", "/v1/locks?prefix=c+d/",
+        ];
+        foreach (var read in reads)
+        {
+            var answer = await node.Client.SendAsync(HttpMethod.Get, read);
+
+            Assert.True(answer.Text.Contains(Spaced, StringComparison.Ordinal), $"{read}: {answer}");
+        }
+
+        string[] writes =
+        [
+            $"DELETE {Keys}?prefix=c+d/", $"DELETE {Keys}?prefix=no+match/", "POST /v1/storage/revert?key=c+d/x",
+            "DELETE /v1/versions?prefix=c+d/", "DELETE /v1/spread?prefix=c+d/", "PUT /v1/storage/key/a?ttl=1+h",
+        ];
+        foreach (var write in writes.Select(request => request.Split(' ')))
+        {
+            var answer = await node.Client.SendAsync(new HttpMethod(write[0]), write[1]);
+
+            Assert.True(answer.Status == HttpStatusCode.BadRequest, $"{write[1]}: {answer}");
+            Assert.All(["%20", "%2B", "plus=space"], word => Assert.Contains(word, answer.Text, StringComparison.Ordinal));
+        }
+
+        Assert.Equal([Spaced, WithPlus], await ListAsync(node, "prefix=c"));
+        Assert.Equal([WithPlus], await ListAsync(node, "after=c+d/x"));
+        Assert.Equal([WithPlus], await ListAsync(node, "prefix=c%2Bd/"));
+        Assert.True((await node.Client.SendAsync(HttpMethod.Delete, $"{Keys}?prefix=c+d/&plus=space")).IsSuccess);
+        Assert.Equal([WithPlus], await ListAsync(node, "prefix=c"));
+        Assert.True((await node.Client.SendAsync(HttpMethod.Delete, "/v1/storage/key/c+d/x")).IsSuccess);
+        Assert.Empty(await ListAsync(node, "prefix=c"));
+    }
+
+    [Fact]
+    public async Task A_watch_with_a_plus_sees_the_first_key_with_a_space()
+    {
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        using var deadline = new CancellationTokenSource(Eventually.Deadline);
+        using var http = new HttpClient();
+        using var watch = new StreamReader(await http.GetStreamAsync($"{node.Url}/v1/storage/watch?prefix=c+d/", deadline.Token));
+
+        await SetAsync(node, WithPlus, Spaced);
+
+        string line;
+        do
+        {
+            line = await watch.ReadLineAsync(deadline.Token) ?? throw new EndOfStreamException();
+        }
+        while (!line.Contains("d/x", StringComparison.Ordinal));
+        Assert.Contains(Spaced, line, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -122,16 +82,19 @@ public sealed class PlusInQueryTests(ITestOutputHelper output)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1);
         var node = cluster.Nodes[0];
-        await node.DoAsync("kv", "versions", "keep", "docs/");
-        await SetAsync(node, Spaced, "docs/report+1");
+        await node.DoAsync("kv", "versions", "keep", "c+d/");
+        await SetAsync(node, Spaced, WithPlus);
         await using var keva = new KevaClient(node.Url);
 
-        Assert.Equal("docs/report+1", Assert.Single(await keva.ListAsync("docs/report+").ToListAsync()).Key);
-        Assert.Single(await keva.GetHistoryAsync("docs/report+1").ToListAsync());
-        Assert.Single(await keva.GetPrefixHistoryAsync("docs/report+").ToListAsync());
-        Assert.NotEmpty(await keva.GetCursorAsync("docs/report+"));
-        Assert.DoesNotContain(Spaced, await node.DoAsync("kv", "list", "docs/report+"), StringComparison.Ordinal);
-        Assert.Equal(1, await keva.DeletePrefixAsync("docs/report+"));
+        Assert.Equal(WithPlus, Assert.Single(await keva.ListAsync("c+d/").ToListAsync()).Key);
+        Assert.Single(await keva.GetHistoryAsync(WithPlus).ToListAsync());
+        Assert.Single(await keva.GetPrefixHistoryAsync("c+d/").ToListAsync());
+        Assert.NotEmpty(await keva.GetCursorAsync("c+d/"));
+        Assert.Equal(WithPlus, (await node.DoAsync("kv", "list", "c+d/")).Trim());
+        Assert.Equal(1, await keva.DeletePrefixAsync("c+d/"));
+        await node.DoAsync("kv", "versions", "drop", "c+d/");
+        await node.DoAsync("kv", "delete", "--prefix", "c+d/");
+        Assert.Equal([Spaced], await ListAsync(node, "prefix=c"));
     }
 
     private static async Task SetAsync(NodeUnderTest node, params string[] keys)
@@ -147,37 +110,5 @@ public sealed class PlusInQueryTests(ITestOutputHelper output)
         var answer = await node.Client.SendAsync(HttpMethod.Get, $"{Keys}?{query}");
         Assert.True(answer.IsSuccess, answer.Text);
         return [.. answer.Json.GetProperty("keys").EnumerateArray().Select(key => key.GetProperty("key").GetString()!)];
-    }
-
-    private static async Task<int> DeleteAsync(NodeUnderTest node, string query) =>
-        (await node.Client.SendAsync(HttpMethod.Delete, $"{Keys}?{query}")).Json.GetProperty("deleted").GetInt32();
-
-    private static async Task AssertAmbiguousAsync(NodeUnderTest node, params string[] requests)
-    {
-        foreach (var request in requests)
-        {
-            var answer = await SendAsync(node, request);
-
-            Assert.True(answer.Status == HttpStatusCode.BadRequest, $"{request}: {answer.Text}");
-            Assert.All(["%20", "%2B", "plus=space"], word => Assert.Contains(word, answer.Text, StringComparison.Ordinal));
-        }
-    }
-
-    private static async Task AssertServedAsync(NodeUnderTest node, params string[] requests)
-    {
-        foreach (var request in requests)
-        {
-            var answer = await SendAsync(node, request);
-
-            Assert.True(answer.IsSuccess, $"{request}: {answer.Text}");
-        }
-    }
-
-    /// <summary>A watch that is not refused never ends, so each request has a deadline.</summary>
-    private static async Task<Answer> SendAsync(NodeUnderTest node, string request)
-    {
-        using var deadline = new CancellationTokenSource(Eventually.Deadline);
-        var words = request.Split(' ');
-        return await node.Client.SendAsync(new HttpMethod(words[0]), words[1], cancellation: deadline.Token);
     }
 }

@@ -126,11 +126,6 @@ internal sealed class AccessRights
 
     public bool MayReadAnyBelow(ReadOnlyMemory<byte> prefix) => readable.Exists(pattern => pattern.IncludesAnyBelow(prefix.Span));
 
-    /// <summary>Patterns that together include exactly the readable keys with this prefix.</summary>
-    public IReadOnlyList<KeyPattern> PatternsToReadBelow(ReadOnlyMemory<byte> prefix) => MayReadAllBelow(prefix.Span)
-        ? [KeyPattern.ForPrefix(prefix.Span)]
-        : readable.FindAll(pattern => pattern.IncludesAnyBelow(prefix.Span));
-
     public bool MayWriteAllBelow(ReadOnlySpan<byte> prefix) => IncludesAllBelow(writable, prefix);
 
     private static KeyPattern? PatternOf(string right, string kind) =>

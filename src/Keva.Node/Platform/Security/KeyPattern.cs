@@ -19,12 +19,7 @@ internal readonly struct KeyPattern
 
     public static KeyPattern All { get; } = new([], isPrefix: true);
 
-    /// <summary>The key, or the prefix without its star.</summary>
-    public ReadOnlyMemory<byte> Literal => literal;
-
     public bool IsPrefix { get; }
-
-    public static KeyPattern ForPrefix(ReadOnlySpan<byte> prefix) => new(prefix.ToArray(), isPrefix: true);
 
     /// <summary>Reads a pattern. Returns null if the text is empty.</summary>
     public static KeyPattern? Parse(string text)

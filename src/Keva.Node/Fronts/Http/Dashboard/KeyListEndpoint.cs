@@ -30,12 +30,6 @@ internal sealed class KeyListEndpoint(Func<KeyRange, Task<ListOutcome>> list, IK
             return refusal;
         }
 
-        var ambiguity = await AmbiguousPlus.CheckListAsync(exchange, request, ReadConsistency.Stale);
-        if (ambiguity is not null)
-        {
-            return ambiguity;
-        }
-
         var listed = await list(request);
         await (listed.Error is null ? SendAsync(exchange, listed) : ValueTask.CompletedTask);
         return listed.Error;

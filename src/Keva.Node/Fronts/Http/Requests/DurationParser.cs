@@ -1,4 +1,3 @@
-using System.Net;
 using Keva.Node.Configuration.Hocon;
 using Keva.Node.Gateway;
 using Keva.Node.Gateway.Http;
@@ -20,7 +19,7 @@ internal static class DurationParser
 
     /// <summary>Reads the value of a query parameter, in which a space is escaped.</summary>
     public static KevaFailure? ReadEscaped(string name, ReadOnlySpan<char> text, TimeSpan max, out TimeSpan? time) =>
-        Read(name, text.ContainsAny('%', '+') ? WebUtility.UrlDecode(text.ToString()) : text, max, out time);
+        Read(name, text.Contains('%') ? Uri.UnescapeDataString(text) : text, max, out time);
 
     /// <param name="name">What error messages call this duration.</param>
     /// <param name="text">The text in the request.</param>

@@ -4,7 +4,7 @@ using Keva.Node.Gateway;
 
 namespace Keva.Node.Fronts.Http.Requests;
 
-/// <summary>The parameters in the query of a URL, percent-decoded. A plus sign stays a plus sign.</summary>
+/// <summary>The parameters in the query of a URL, percent-decoded. <see cref="PlusParameter"/> has replaced each <c>+</c>.</summary>
 internal sealed class UrlParameters
 {
     private const int MaxCount = 32;

@@ -186,7 +186,7 @@ public sealed class HttpExchange
     /// <inheritdoc cref="PlusParameter.Apply"/>
     internal KevaFailure? ApplyPlusParameter()
     {
-        var failure = PlusParameter.Apply(Target, out var rewritten);
+        var failure = PlusParameter.Apply(Method, Target, out var rewritten);
         Target = rewritten;
         return failure;
     }

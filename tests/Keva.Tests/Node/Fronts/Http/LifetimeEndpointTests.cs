@@ -35,8 +35,7 @@ public sealed class LifetimeEndpointTests : IAsyncLifetime
 
     [Theory]
     [InlineData("1m%2030s")]
-    [InlineData("1m+30s")]
-    [InlineData("+90s")]
+    [InlineData("%2090s")]
     [InlineData("1%2E5m")]
     public void A_time_in_a_query_may_be_escaped(string text)
     {

@@ -117,7 +117,7 @@ public sealed class StorageKeysEndpointTests : IAsyncLifetime
     [Theory]
     [InlineData("limit=0", "'0' is not a limit; it is a number from 1 to 1000.")]
     [InlineData("limit=1001", "1000")]
-    [InlineData("limit=+5", "'+5'")]
+    [InlineData("limit=+5", "'%205'")]
     [InlineData("limit=", "''")]
     [InlineData("limit=5&limit=5", "'limit' is given twice")]
     [InlineData("values=yes", "true or false, not 'yes'")]

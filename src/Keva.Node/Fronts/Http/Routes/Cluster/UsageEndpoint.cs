@@ -78,12 +78,6 @@ internal sealed class UsageEndpoint(UsageSurvey usage, FolderSurvey folders)
             return refusal;
         }
 
-        var ambiguity = await AmbiguousPlus.CheckPrefixAsync(exchange, ReadConsistency.Stale);
-        if (ambiguity is not null)
-        {
-            return ambiguity;
-        }
-
         exchange.BeginWait();
         var sums = await folders.RunAsync(prefix);
         exchange.EndWait();

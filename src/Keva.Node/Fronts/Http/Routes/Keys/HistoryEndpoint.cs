@@ -80,12 +80,6 @@ internal sealed class HistoryEndpoint(KevaHttpOptions options)
             return failure;
         }
 
-        var ambiguity = await AmbiguousPlus.CheckHistoryAsync(exchange, given.Query);
-        if (ambiguity is not null)
-        {
-            return ambiguity;
-        }
-
         var page = await exchange.Services.History.ReadAsync(given.Query);
         if (page.Error is not null)
         {
@@ -153,12 +147,6 @@ internal sealed class HistoryEndpoint(KevaHttpOptions options)
         if (exchange.Token is { } token && MissingRight.ForKey(token, key.Span, isWrite: true) is { } missingRight)
         {
             return missingRight;
-        }
-
-        failure = await AmbiguousPlus.CheckHistoryAsync(exchange, given.Query);
-        if (failure is not null)
-        {
-            return failure;
         }
 
         var (target, outcome) = await exchange.Services.History.RevertAsync(

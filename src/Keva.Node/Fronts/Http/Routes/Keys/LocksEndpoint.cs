@@ -44,12 +44,6 @@ internal sealed class LocksEndpoint
             return failure;
         }
 
-        var ambiguity = await AmbiguousPlus.CheckLocksAsync(exchange);
-        if (ambiguity is not null)
-        {
-            return ambiguity;
-        }
-
         var (error, page) = await exchange.Services.LockDirectory.ListAsync(
             Encoding.UTF8.GetBytes(parameters.Last("prefix") ?? ""), Encoding.UTF8.GetBytes(parameters.Last("after") ?? ""));
         return error ?? await SendAsync(exchange, page!, ApiJson.Default.LocksModel);

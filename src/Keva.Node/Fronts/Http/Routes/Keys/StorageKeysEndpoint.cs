@@ -30,13 +30,6 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
             return;
         }
 
-        var ambiguity = await AmbiguousPlus.CheckPrefixAsync(exchange);
-        if (ambiguity is not null)
-        {
-            await exchange.SendErrorAsync(ambiguity);
-            return;
-        }
-
         var deletion =
             Transaction.Of(TransactionStep.DeletePrefix(prefix)) with { IdempotencyKey = IdempotencyKeys.ReadKey(exchange.RequestHeaders) };
         var atomicity = isAtomic == false ? Atomicity.None : Atomicity.Always;
@@ -100,13 +93,6 @@ internal sealed class StorageKeysEndpoint(KevaHttpOptions options)
         if (!ListParameters.TryParse(exchange.Target.Query, options.MaxKeyBytes, out var range, out var consistency, out var failure))
         {
             await exchange.SendErrorAsync(failure);
-            return;
-        }
-
-        var ambiguity = await AmbiguousPlus.CheckListAsync(exchange, range, consistency);
-        if (ambiguity is not null)
-        {
-            await exchange.SendErrorAsync(ambiguity);
             return;
         }
 

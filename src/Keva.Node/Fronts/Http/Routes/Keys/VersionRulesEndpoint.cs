@@ -84,29 +84,7 @@ internal sealed class VersionRulesEndpoint(VersionRuleService versions)
             return new KevaFailure(KevaError.BadRequest, "Name one rule, as in ?prefix=settings/. Nothing was done.");
         }
 
-        failure = await CheckPlusAsync(exchange);
-        if (failure is not null)
-        {
-            return failure;
-        }
-
         return await AnswerAsync(exchange, versions.DropAsync(prefixes[0]), ApiJson.Default.PurgedVersionsModel);
-    }
-
-    private async ValueTask<KevaFailure?> CheckPlusAsync(HttpExchange exchange)
-    {
-        if (AmbiguousPlus.WithSpaces(exchange.Target.Query, "prefix") is null)
-        {
-            return null;
-        }
-
-        var (listed, failure) = await versions.ListAsync();
-        if (failure is not null)
-        {
-            return failure;
-        }
-
-        return await AmbiguousPlus.CheckRuleAsync(exchange, listed!.Rules.Select(rule => rule.Prefix));
     }
 
     private async ValueTask<KevaFailure?> PurgeAsync(HttpExchange exchange)

@@ -55,12 +55,6 @@ internal sealed class WatchEndpoint(KevaHttpOptions options, CutOffWatches cutOf
             return failure;
         }
 
-        var ambiguity = await AmbiguousPlus.CheckPrefixAsync(exchange);
-        if (ambiguity is not null)
-        {
-            return ambiguity;
-        }
-
         if (exchange.IsHead)
         {
             await exchange.SendStatusAsync(StatusCodes.Status200OK);

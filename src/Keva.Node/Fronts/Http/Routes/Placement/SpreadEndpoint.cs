@@ -81,7 +81,6 @@ internal sealed class SpreadEndpoint(SpaceDirectory directory, ClusterViewHolder
         var isValid = Fits(prefix, LayoutRules.MaxPrefixBytes) && (dryRun, force) is (null or "true" or "false", null or "true" or "false");
         refusal = GroupRights.CheckMayMoveKeys(exchange) ?? (isValid ? null : new KevaFailure(
             KevaError.BadRequest, $"'prefix' has at most {LayoutRules.MaxPrefixBytes} bytes. 'dry-run' and 'force' are true or false."));
-        refusal ??= await AmbiguousPlus.CheckRuleAsync(exchange, directory.Table.Layout.Rules.All.Select(rule => rule.Prefix));
         var (plan, failure) = refusal is null ? await operations.UnspreadAsync(prefix, dryRun == "true", force == "true") : (null, refusal);
         return await SendAsync(exchange, plan, ApiJson.Default.SpreadPlanModel, failure);
     }

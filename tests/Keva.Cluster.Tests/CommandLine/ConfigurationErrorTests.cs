@@ -274,6 +274,21 @@ public sealed class ConfigurationErrorTests(ITestOutputHelper output)
         }
     }
 
+    [Fact]
+    public async Task A_wait_time_without_a_unit_is_no_error_and_means_seconds()
+    {
+        await using var cluster = new ClusterUnderTest(output, size: 1);
+        var node = cluster.Nodes[0];
+        await File.AppendAllTextAsync(cluster.ConfigFile, "wait_time='5'\n");
+
+        node.Adopt(KevaProcess.Start(
+            ["start", "--config-file", cluster.ConfigFile, "--node-identity", node.Name, "--working-directory", node.DataDirectory]));
+
+        await node.WaitUntilReadyAsync();
+        using var identity = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(node.DataDirectory, "node.json")));
+        Assert.Equal(5000, identity.RootElement.GetProperty("election_timeout_ms").GetInt32());
+    }
+
     private static Task<ProgramResult> StartOnAsync(ClusterUnderTest cluster, string name, string directory) =>
         KevaProcess.RunAsync("start", "--config-file", cluster.ConfigFile, "--node-identity", name, "--working-directory", directory);
 }

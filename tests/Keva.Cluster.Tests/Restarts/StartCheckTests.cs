@@ -71,6 +71,19 @@ public sealed class StartCheckTests : IDisposable
         await StartCheck.RunAsync(Describe(), release.Program, CancellationToken.None);
     }
 
+    [FactAsRoot]
+    public async Task A_time_without_a_unit_is_found_before_the_node_stops()
+    {
+        var file = directory.WriteFile("keva.toml", "[[node]]\nidentity='host1'\naddress='127.0.0.1'\nkeva_port=3700\nuser_port=3800\n");
+        var shown = $"ExecStart={{ path=keva ; argv[]=keva start --config-file {file} --node-identity host1 ; pid=0 }}\n"
+            + "FragmentPath=keva.service\nEnvironment=KEVA__BACKUP__INTERVAL=3600";
+
+        var refusal = await Assert.ThrowsAsync<InputException>(
+            () => StartCheck.RunAsync(ServiceDescription.Parse(shown, _ => null), KevaProcess.ProgramPath, CancellationToken.None));
+
+        Assert.Contains("needs a unit", refusal.Message, StringComparison.Ordinal);
+    }
+
     private async Task InstallAsync()
     {
         directory.WriteFile("keva.toml", "[[node]]\nidentity='host1'\naddress='127.0.0.1'\nkeva_port=3700\nuser_port=3800\n\n");

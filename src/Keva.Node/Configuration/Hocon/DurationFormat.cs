@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Keva.Node.Configuration.Hocon;
 
 /// <summary>
-/// Reads and writes all durations: HOCON's number with a unit, or several of these, as in Go's <c>1h30m</c>. Without a unit, a single
-/// number means milliseconds.
+/// Reads and writes all durations: HOCON's number with a unit, or several of these, as in Go's <c>1h30m</c>. A single number without
+/// a unit is read as milliseconds, and each caller that reads a user's text refuses it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DurationFormat

@@ -29,14 +29,15 @@ internal sealed class SettingsSection(SettingsBinder binder, string name)
             return Refuse(value, $"must be a time such as {min} (units: us, ms, s, m, h)", minimum);
         }
 
-        // In keva.toml, a plain number for wait_time means seconds, but in HOCON a plain number means milliseconds. So other durations in
-        // keva.toml must have a unit, and nobody has to guess which is meant.
-        if (!hasUnit && value.Origin.Kind == OriginKind.Toml)
+        // HOCON would take a bare number for milliseconds, and most people for seconds.
+        if (!hasUnit && !IsZero(value.Text))
         {
             return Refuse(value, $"needs a unit, as in '{value.Text}s' or '{value.Text}ms'", minimum);
         }
 
         return duration < minimum || duration > Constant(max) ? RefuseRange(value, min, max, minimum) : duration;
+
+        static bool IsZero(string number) => !number.ContainsAnyInRange('1', '9');
 
         static TimeSpan Constant(string text) => DurationFormat.TryParse(text, out var parsed, out _)
             ? parsed

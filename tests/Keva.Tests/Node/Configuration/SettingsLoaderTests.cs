@@ -1,4 +1,5 @@
 using Keva.Node.Configuration;
+using Keva.Node.Configuration.Hocon;
 
 namespace Keva.Tests.Node.Configuration;
 
@@ -295,11 +296,41 @@ public sealed class SettingsLoaderTests : IDisposable
     }
 
     [Fact]
-    public void Bare_numbers_are_milliseconds_and_bytes_as_in_hocon()
+    public void A_size_without_a_unit_is_bytes() =>
+        Assert.Equal(1000, Good(new StartOptions { Set = ["store.max-value-bytes=1000"] }).Store.MaxValueBytes);
+
+    [Fact]
+    public void Every_time_needs_a_unit_in_every_source()
     {
-        var settings = Good(new StartOptions { Set = ["raft.election-timeout=900", "store.max-value-bytes=1000"] });
-        Assert.Equal(TimeSpan.FromMilliseconds(900), settings.Raft.ElectionTimeout);
-        Assert.Equal(1000, settings.Store.MaxValueBytes);
+        var times = SettingsLoader.Load(new StartOptions()).Effective.Values
+            .Where(value => DurationFormat.Parse(value.Value) is not null)
+            .Select(value => value.Path)
+            .ToArray();
+        Assert.Contains("backup.interval", times);
+        Assert.Contains("membership.dead-server-cleanup", times);
+
+        foreach (var path in times)
+        {
+            var variable = "KEVA__" + path.Replace(".", "__", StringComparison.Ordinal).Replace('-', '_').ToUpperInvariant();
+            StartOptions[] sources =
+            [
+                new() { Set = [$"{path}=3600"] },
+                new() { Environment = Variables((variable, "3600")) },
+                new() { Hocon = [directory.Write("own.conf", $"{path} = 3600")] },
+            ];
+            Assert.All(sources, source => Assert.Contains("needs a unit", Problem(source), StringComparison.Ordinal));
+        }
+
+        var toml = File($"backup.interval = 3600\n{ThreeNodes}") with { NodeIdentity = "host2" };
+        Assert.Contains("needs a unit", Problem(toml), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Only_zero_needs_no_unit()
+    {
+        Assert.Equal(TimeSpan.Zero, Good(new StartOptions { Set = ["http.leader-wait=0"] }).Http.LeaderWait);
+        Assert.Equal(TimeSpan.Zero, Good(File($"http.leader-wait = 0\n{ThreeNodes}") with { NodeIdentity = "host2" }).Http.LeaderWait);
+        Assert.Contains("needs a unit", Problem(new StartOptions { Set = ["http.leader-wait=0.00001"] }), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -28,8 +28,7 @@ internal static class CommandRunner
             return ExitCode.Usage;
         }
 
-        // These commands print a plan before they act. If they ended with their pipe, they would exit with 0 and have done nothing.
-        StandardStreams.OutlivesReader = parsed.CommandResult.Command.Options.Any(option => option.Name == "--yes");
+        StandardStreams.OnClosedPipe = ClosedPipeRules.Of(parsed);
 
         // Each command handles signals itself, because a node must shut down gracefully on the first signal.
         try
@@ -47,6 +46,10 @@ internal static class CommandRunner
             // Many libraries refuse an empty text, and each command may pass one on.
             Terminal.Error($"an argument is empty: {exception.Message}");
             return ExitCode.Usage;
+        }
+        catch (ReaderLeftException)
+        {
+            return ExitCode.Ok;
         }
         catch (OutputException exception)
         {

@@ -7,6 +7,9 @@ namespace Keva.Cli;
 /// <summary>The output of a command could not be written to the standard output.</summary>
 internal sealed class OutputException(string reason) : Exception($"the standard output cannot be written: {reason}");
 
+/// <summary>Ends a command whose reader has seen enough: see <see cref="ClosedPipe.EndsCommand"/>.</summary>
+internal sealed class ReaderLeftException : Exception;
+
 /// <summary>The standard input cannot be used. The program prints the message and exits with the given exit code.</summary>
 internal sealed class InputException(string message, int exitCode = ExitCode.Usage) : Exception(message)
 {
@@ -31,8 +34,8 @@ internal static class StandardStreams
     /// <summary>The stream to which commands print their results. It writes bytes unchanged.</summary>
     public static Stream Output => output ??= Console.OpenStandardOutput();
 
-    /// <summary>Whether the running command must finish its work even if nobody reads its output any more.</summary>
-    public static bool OutlivesReader { get; set; }
+    /// <summary>What a closed pipe does to the running command.</summary>
+    public static ClosedPipe OnClosedPipe { get; set; }
 
     /// <summary>Replaces .NET's console streams. Call this once, before anything is printed.</summary>
     public static void Install()
@@ -106,10 +109,7 @@ internal static class StandardStreams
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int getpgrp();
 
-    /// <summary>
-    /// Ends the program without an error if the reader has closed the pipe, as head(1) does after its last line. With
-    /// <see cref="OutlivesReader"/>, drops the output instead. Other problems are reported.
-    /// </summary>
+    /// <summary>Treats a closed pipe as <see cref="OnClosedPipe"/> says, and reports all other problems.</summary>
     private sealed class ResultStream(Stream? target) : WriteOnlyStream
     {
         public override void Write(ReadOnlySpan<byte> buffer)
@@ -120,9 +120,14 @@ internal static class StandardStreams
             }
             catch (IOException exception) when (exception.HResult == BrokenPipe)
             {
-                if (!OutlivesReader)
+                if (OnClosedPipe == ClosedPipe.EndsCommand)
                 {
-                    Environment.Exit(ExitCode.Ok);
+                    throw new ReaderLeftException();
+                }
+
+                if (OnClosedPipe == ClosedPipe.FailsCommand)
+                {
+                    throw new OutputException("its reader has closed the pipe");
                 }
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -38,8 +38,12 @@ internal sealed class AtomicOutputFile : IDisposable
 
     public Stream Content => content;
 
-    /// <summary>Writes to the standard output instead of a file.</summary>
-    public static AtomicOutputFile ForStandardOutput() => new(StandardStreams.Output);
+    /// <summary>Writes to the standard output instead of a file. The command fails if the reader leaves before the end.</summary>
+    public static AtomicOutputFile ForStandardOutput()
+    {
+        StandardStreams.OnClosedPipe = ClosedPipe.FailsCommand;
+        return new AtomicOutputFile(StandardStreams.Output);
+    }
 
     /// <param name="path">The path of the file.</param>
     /// <param name="isSecret">

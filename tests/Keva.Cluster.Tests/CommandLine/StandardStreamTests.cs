@@ -1,3 +1,5 @@
+using Keva.Cli;
+using Keva.Cli.Commands;
 using Keva.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -44,6 +46,47 @@ public sealed class StandardStreamTests(ITestOutputHelper output)
         var shared = await RunAsync(node, "(echo before; keva --version; echo after) > file; cat file");
         Assert.Equal($"before\n{await KevaProcess.VersionAsync()}\nafter\n", shared.Output);
     }
+
+    [FactOnLinux]
+    public async Task A_closed_pipe_ends_only_commands_that_show_something_and_no_exit_code_hides_undone_work()
+    {
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        using var directory = new TemporaryDirectory();
+        directory.WriteFile("script", "kv set a 1\nkv list\nkv set b 2\n");
+        directory.WriteFile("failing", "kv get a\nkv get missing\n");
+        (string Command, int ExitCode)[] expected =
+        [
+            ("shell < script", 0), ("shell < failing", 4), ("export", 1), ("backup -", 1), ("kv list", 0),
+            ("kv watch --since $since", 0), ("cluster tail --since all", 0), ("cluster status --watch", 0),
+        ];
+        var since = (await node.Client.SetAsync("first", "1")).Revision;
+
+        // The pipe on descriptor 3 has lost its reader before any command begins.
+        var result = await BashCommand.RunAsync(
+            FormattableString.Invariant($"since={since}; exec 3> >(true); wait $!\n")
+                + string.Concat(expected.Select(one => $"code=0; keva {one.Command} >&3 || code=$?; echo '{one.Command}:' $code\n")),
+            directory.Path,
+            new Dictionary<string, string>(StringComparer.Ordinal) { ["KEVA_ADDRESS"] = node.Url });
+
+        Assert.Equal(string.Concat(expected.Select(one => $"{one.Command}: {one.ExitCode}\n")), result.Output);
+        Assert.Equal("2", (await node.Client.GetAsync("b")).Text);
+    }
+
+    [Theory]
+    [Trait(Tier.Name, Tier.Quick)]
+    [InlineData("kv history k", nameof(ClosedPipe.EndsCommand))]
+    [InlineData("monitor", nameof(ClosedPipe.EndsCommand))]
+    [InlineData("token create a --allow admin", nameof(ClosedPipe.FailsCommand))]
+    [InlineData("cluster status", nameof(ClosedPipe.DropsOutput))]
+    [InlineData("verify", nameof(ClosedPipe.DropsOutput))]
+    [InlineData("config check", nameof(ClosedPipe.DropsOutput))]
+    [InlineData("restart", nameof(ClosedPipe.DropsOutput))]
+    [InlineData("queue work q -- true", nameof(ClosedPipe.DropsOutput))]
+    [InlineData("spread k/ --yes", nameof(ClosedPipe.DropsOutput))]
+    [InlineData("start", nameof(ClosedPipe.DropsOutput))]
+    public void A_command_with_work_or_a_verdict_outlives_its_reader(string command, string expected) =>
+        Assert.Equal(expected, ClosedPipeRules.Of(CommandRunner.Parse(KevaCommands.Create(), command.Split(' '))).ToString());
 
     [FactOnLinux]
     public async Task Output_is_UTF8_regardless_of_the_locale()

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
 using Keva.Cluster.Tests.Harness;
@@ -46,6 +47,22 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
 
         Assert.Equal("small", (await node.Client.GetAsync(keys[0])).Text);
         Assert.Equal(1_000_000, (await node.Client.GetAsync(keys[1])).Body.Length);
+    }
+
+    [Fact]
+    public async Task An_import_that_would_leave_out_keys_fails_before_it_writes()
+    {
+        await using var cluster = await SharedClusters.BorrowAsync(output, size: 1);
+        var node = cluster.Nodes[0];
+        var truncated = EtcdExport.Replace("\"count\":4", "\"more\":true,\"count\":9", StringComparison.Ordinal);
+
+        var firstPage = await node.OperateAsync("import", directory.WriteFile("etcd.json", truncated));
+        var beyondTheEnd = await node.OperateAsync("import", directory.WriteFile("consul.json", ConsulExport), "--skip", "4");
+
+        Assert.Equal((1, 1), (firstPage.ExitCode, beyondTheEnd.ExitCode));
+        Assert.Contains("'more'", firstPage.Errors, StringComparison.Ordinal);
+        Assert.Contains("--skip", beyondTheEnd.Errors, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.NoContent, (await node.Client.GetAsync("app/name")).Status);
     }
 
     [Fact]
@@ -191,6 +208,7 @@ public sealed class ImportTests(ITestOutputHelper output) : IDisposable
     [InlineData("{\"kvs\":[{\"key\":\"YQ==\",\"mod_revision\":1},{\"key\":\"Yg==\",\"mod_revision\":1}]}", "without --keys-only")]
     [InlineData("{\"key\":\"a\",\"val\":\"1\",\"tags\":[]}", "'tags' is a list")]
     [InlineData("{\"tags\":[],\"key\":\"a\",\"val\":\"1\"}", "a key cannot have a list")]
+    [InlineData("{\"more\":true,\"keys\":[{\"key\":\"a\",\"val\":\"1\"}]}", "it is not complete")]
     [InlineData("", "there is nothing in it")]
     [InlineData(" \n", "there is nothing in it")]
     [InlineData("\u001f\u008b\u0008\0", "gzip -dc FILE | keva import")]

@@ -74,7 +74,7 @@ internal static class ImportCommand
             }
 
             await using var file = await BackupFile.OpenSeekableAsync(plan.Path, stop.Token);
-            await CheckAsync(file, plan.Path, stop.Token);
+            await CheckAsync(file, plan, stop.Token);
             var isClusterAsked = !plan.IsDryRun || await IsReachableAsync(connection, stop.Token);
             var reader = await ReadFromStartAsync(file, plan.Path, stop.Token);
             try
@@ -100,7 +100,7 @@ internal static class ImportCommand
                 await ImportAsync(reader, run, plan.Skip, isClusterAsked, report, stop.Token);
             }
 
-            report.Print(output, run, reader.HasMore);
+            report.Print(output, run);
             return report.HasRefused ? ExitCode.Failure : ExitCode.Ok;
         }
         catch (ImportException exception)
@@ -143,9 +143,9 @@ internal static class ImportCommand
 
     /// <summary>Reads the whole file before the first key is written. So a file with a mistake in it changes nothing.</summary>
     /// <exception cref="ImportException">The file cannot be imported.</exception>
-    private static async Task CheckAsync(Stream file, string path, CancellationToken cancellation)
+    private static async Task CheckAsync(Stream file, ImportPlan plan, CancellationToken cancellation)
     {
-        var reader = new ImportReader(await TextInput.DecodeAsync(file, BackupFile.NameOf(path), cancellation));
+        var reader = new ImportReader(await TextInput.DecodeAsync(file, BackupFile.NameOf(plan.Path), cancellation));
         var hasValues = false;
         await foreach (var entry in reader.ReadAsync(cancellation))
         {
@@ -155,6 +155,19 @@ internal static class ImportCommand
         if (!reader.HasContent)
         {
             throw new ImportException("there is nothing in it; perhaps the program that should write it has failed");
+        }
+
+        if (reader.HasMore)
+        {
+            throw new ImportException(
+                "it is not complete: its property 'more' says that there are further keys. Export again without a limit. "
+                + "To import only these keys, remove that property, as with jq 'del(.more)'");
+        }
+
+        if (plan.Skip > reader.Count)
+        {
+            throw new ImportException(
+                $"it has only {CountText.Of(reader.Count, "key")}, so --skip is too large, or meant for another file");
         }
 
         if (reader.Count > 0 && !hasValues)

@@ -133,6 +133,7 @@ internal sealed class ImportReader(Stream utf8)
             }
 
             isAnswer |= from == Position.Outside && name == "header";
+            chunk.HasMore |= from == Position.Outside && name == "more" && reader.TokenType == JsonTokenType.True;
             if (!IsComplete(reader))
             {
                 return false;

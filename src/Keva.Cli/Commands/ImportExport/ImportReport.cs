@@ -41,7 +41,7 @@ internal sealed class ImportReport(bool isDryRun)
         }
     }
 
-    public void Print(CommandOutput output, ImportRun run, bool hasMore)
+    public void Print(CommandOutput output, ImportRun run)
     {
         Warn(refused - MaxListedKeys, "more left out");
         Warn(withFlags, "with flags, which Keva does not have; their values are imported");
@@ -51,11 +51,6 @@ internal sealed class ImportReport(bool isDryRun)
         {
             // Warn about a file without keys, because it may be the result of a failed export.
             Terminal.Error("there is no key in it");
-        }
-
-        if (hasMore)
-        {
-            Terminal.Error("the file is not complete: it says that there were more keys");
         }
 
         output.Print(

@@ -29,6 +29,16 @@ public sealed class ReportedOutcomeTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task An_upgrade_that_does_not_reach_the_latest_command_version_fails()
+    {
+        await using var older = new StubHttpServer("""{"command_version":15}""", headers: "Keva-Node: host1\r\n");
+
+        var upgrade = await KevaProcess.RunAsync("cluster", "upgrade", "--address", older.Url);
+
+        Assert.Equal((1, "the command version is 15"), (upgrade.ExitCode, upgrade.Output.Trim()));
+    }
+
+    [Fact]
     public async Task A_read_only_transaction_does_not_raise_the_command_version()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(output, size: 1, [NotUpgraded.Setting]);

@@ -32,6 +32,7 @@ internal static class ClusterUpgradeCommand
             if (upgraded.CommandVersion < CommandVersions.Latest)
             {
                 Terminal.Error("the node runs an older release, so the cluster lacks features of this one. Upgrade all nodes, and repeat");
+                return ExitCode.Failure;
             }
 
             return ExitCode.Ok;

@@ -12,7 +12,7 @@ public sealed class DeploymentFileTests
     public async Task Every_deployment_file_starts_its_nodes_with_valid_settings()
     {
         var starts = DeploymentFiles.AllStarts().ToArray();
-        Assert.Equal(6, starts.Length);
+        Assert.Equal(5, starts.Length);
         var checks = await Task.WhenAll(starts.Select(async start =>
         {
             Assert.Equal("start", start.Arguments[0]);
@@ -88,17 +88,4 @@ public sealed class DeploymentFileTests
     public void The_Containerfile_names_no_file_that_the_sources_may_lack() => Assert.Equal(
         ["COPY . ."],
         DeploymentFiles.InstructionsOf("source").Where(line => line.StartsWith("COPY ", StringComparison.Ordinal)));
-
-    [Fact]
-    [Trait(Tier.Name, Tier.Quick)]
-    public void Kubernetes_probes_use_documented_routes()
-    {
-        using var described = JsonDocument.Parse(
-            File.ReadAllText(Repository.PathOf("src", "Keva.Node", "Fronts", "Http", "Routes", "Cluster", "openapi.json")));
-        var container = DeploymentFiles.PodSpecification()["containers"][0];
-        Assert.All(
-            ["startupProbe", "livenessProbe", "readinessProbe"],
-            probe => Assert.True(
-                described.RootElement.GetProperty("paths").TryGetProperty(container[probe]["httpGet"]["path"].ToString(), out _), probe));
-    }
 }

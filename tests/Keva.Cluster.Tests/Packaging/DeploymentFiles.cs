@@ -1,4 +1,3 @@
-using System.Globalization;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -35,32 +34,7 @@ internal static class DeploymentFiles
     ];
 
     public static IEnumerable<NodeStart> AllStarts() =>
-        [new("Containerfile", ["start"], OfImage), ServiceStart(), .. ComposeStarts(), KubernetesStart()];
-
-    /// <summary>The set of pods in kubernetes.yaml.</summary>
-    public static YamlNode PodSpecification() => PodSet()["spec"]["template"]["spec"];
-
-    /// <summary>The pods of kubernetes.yaml, which are its nodes.</summary>
-    public static string[] PodNames()
-    {
-        var set = PodSet();
-        return [.. Enumerable.Range(0, int.Parse(set["spec"]["replicas"].ToString(), CultureInfo.InvariantCulture))
-            .Select(number => $"{set["metadata"]["name"]}-{number}")];
-    }
-
-    /// <summary>The addresses that a pod advertises to other nodes and to users.</summary>
-    public static IEnumerable<string> AddressesOf(string pod) =>
-        ArgumentsOf(pod)
-            .SkipLast(1)
-            .Zip(ArgumentsOf(pod).Skip(1))
-            .Where(pair => pair.First is "--keva-address" or "--user-address")
-            .Select(pair => pair.Second);
-
-    /// <summary>The service of kubernetes.yaml to which users connect.</summary>
-    public static string UserService() => Documents("kubernetes.yaml")
-        .Single(document => document["kind"].ToString() == "Service"
-            && !((YamlMappingNode)document["spec"]).Children.ContainsKey("clusterIP"))["metadata"]["name"]
-        .ToString();
+        [new("Containerfile", ["start"], OfImage), ServiceStart(), .. ComposeStarts()];
 
     private static NodeStart ServiceStart()
     {
@@ -80,24 +54,6 @@ internal static class DeploymentFiles
         let settings = ((YamlMappingNode)service.Value["environment"]).Children
             .Select(entry => KeyValuePair.Create(entry.Key.ToString(), entry.Value.ToString()))
         select new NodeStart($"compose.yaml: {service.Key}", [.. Texts(service.Value["command"])], OfImage.Concat(settings).ToDictionary());
-
-    private static NodeStart KubernetesStart()
-    {
-        var container = PodSpecification()["containers"][0];
-        var settings = ((YamlSequenceNode)container["env"]).Children.OfType<YamlMappingNode>()
-            .Where(entry => entry.Children.ContainsKey("value"))
-            .Select(entry => KeyValuePair.Create(entry["name"].ToString(), entry["value"].ToString()));
-        return new NodeStart("kubernetes.yaml", ArgumentsOf("keva-0"), OfImage.Concat(settings).ToDictionary());
-    }
-
-    private static YamlNode PodSet() => Documents("kubernetes.yaml").Single(document => document["kind"].ToString() == "StatefulSet");
-
-    private static string[] ArgumentsOf(string pod) =>
-    [
-        .. Texts(PodSpecification()["containers"][0]["args"])
-            .Select(text => text.Replace("$(POD_NAME)", pod, StringComparison.Ordinal)
-                .Replace("$(POD_NAMESPACE)", "default", StringComparison.Ordinal)),
-    ];
 
     private static IEnumerable<string> Texts(YamlNode list) => ((YamlSequenceNode)list).Children.Select(node => node.ToString());
 

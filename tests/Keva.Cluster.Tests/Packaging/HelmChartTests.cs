@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Keva.Cluster.Tests.Harness;
 using YamlDotNet.RepresentationModel;
 
@@ -23,6 +24,20 @@ public sealed class HelmChartTests : IDisposable
             await OutputOfAsync($"helm lint --strict {Chart} {options}");
             Assert.Equal(await OutputOfAsync($"{Render} {options}"), await OutputOfAsync($"{Render} {options}"));
         }
+    }
+
+    [FactIfProgram("helm")]
+    public async Task The_probes_use_documented_routes()
+    {
+        using var described = JsonDocument.Parse(
+            await File.ReadAllTextAsync(Repository.PathOf("src", "Keva.Node", "Fronts", "Http", "Routes", "Cluster", "openapi.json")));
+
+        var container = (await RenderAsync("StatefulSet", ""))["spec"]["template"]["spec"]["containers"][0];
+
+        Assert.All(
+            ["startupProbe", "livenessProbe", "readinessProbe"],
+            probe => Assert.True(
+                described.RootElement.GetProperty("paths").TryGetProperty(container[probe]["httpGet"]["path"].ToString(), out _), probe));
     }
 
     [FactIfProgram("helm")]

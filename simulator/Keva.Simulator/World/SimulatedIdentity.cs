@@ -40,6 +40,9 @@ internal sealed class SimulatedIdentity(string name, SeededRandom random)
         public void SetElectionTimeout(TimeSpan timeout, Action<string?> completed) =>
             Write(current => current with { ElectionTimeout = timeout }, completed);
 
+        public void SetImplicitFounding(ImplicitFounding? founding, Action<string?> completed) =>
+            Write(current => current with { ImplicitFounding = founding }, completed);
+
         private void Write(Func<NodeIdentity, NodeIdentity> change, Action<string?> completed)
         {
             waiting.Enqueue(() => Begin(change, completed));

@@ -11,6 +11,9 @@ internal static class StartCommand
         Runs a node until Ctrl-C or SIGTERM. Without options, the node forms a single-node cluster, and keeps its data in ./keva-data. It
         listens at 127.0.0.1:3700 for other nodes, and at 127.0.0.1:3800 for clients. The word 'start' may be left out.
 
+        Before a node without data founds a cluster, it listens for some seconds whether a cluster expects it, and joins that cluster.
+        Beside backups with keys, it waits for 'keva restore' or for --new-cluster.
+
         Example:
           keva start
           keva start --config-file ./keva.toml --node-identity host1 --working-directory ./workdir1

@@ -50,6 +50,11 @@ internal sealed class StartOptionSet
         HelpName = "n",
         Description = "with --join: if no cluster exists yet, form one as soon as this many nodes have found each other",
     };
+    private readonly Option<bool> newCluster = new("--new-cluster")
+    {
+        Description =
+            "without data, found a cluster at once, even beside backups or the members of a former cluster. Give it for one start only",
+    };
     private readonly Option<string[]> hocon = new("--hocon")
     {
         HelpName = "file",
@@ -74,7 +79,7 @@ internal sealed class StartOptionSet
 
     public void AddTo(Command command)
     {
-        Option[] options = [configFile, identity, directory, kevaAddress, userAddress, etcdAddress, join, expect, hocon, set];
+        Option[] options = [configFile, identity, directory, kevaAddress, userAddress, etcdAddress, join, expect, newCluster, hocon, set];
         foreach (var option in options)
         {
             command.Options.Add(option);
@@ -105,6 +110,7 @@ internal sealed class StartOptionSet
         UserAddress = parsed.GetValue(userAddress),
         EtcdAddress = parsed.GetValue(etcdAddress),
         Join = parsed.GetValue(join) ?? [],
+        NewCluster = parsed.GetValue(newCluster),
         Hocon = parsed.GetValue(hocon) ?? [],
         Set = parsed.GetValue(set) ?? [],
         Environment = Environment.GetEnvironmentVariables()

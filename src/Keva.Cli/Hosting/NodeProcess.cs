@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Keva.Etcd.Transport;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
+using Keva.Node.Contracts;
 using Keva.Node.Hosting;
 using Keva.Node.Membership;
 using Keva.Node.Recovery.Unattended;
@@ -141,12 +142,12 @@ internal static class NodeProcess
         return ExitCode.Ok;
     }
 
-    // If the node had been removed from its cluster before it started, return the exit code for a usage error, so that a service manager
-    // does not restart the node again and again.
+    // If the node had been removed from its cluster before it started, or another cluster has claimed it, return the exit code for a usage
+    // error, so that a service manager does not restart the node again and again.
     private static async Task<int> FailAsync(Exception cause)
     {
         await FatalErrors.PrintAsync(cause.Message);
-        return (cause as NodeRemovedException ?? cause.InnerException) is NodeRemovedException { WasReady: false }
+        return (cause as NodeEndException ?? cause.InnerException) is NodeRemovedException { WasReady: false } or NodeClaimedException
             ? ExitCode.Usage
             : ExitCode.Failure;
     }

@@ -32,6 +32,9 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
     /// <summary>The clusters that this node has left in recoveries. A recovery that is repeated after a crash needs the first id.</summary>
     internal IReadOnlyList<ulong> FormerClusters { get; init; } = [];
 
+    /// <summary>Null if the node has joined its cluster, has had other members, or has founded it at an operator's request.</summary>
+    internal ImplicitFounding? ImplicitFounding { get; init; }
+
     /// <summary>Whether the node belongs to a cluster. If it does, it must never start without its journal.</summary>
     public bool IsFormed => Cluster != 0;
 
@@ -44,6 +47,7 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
         && ElectionTimeout == other.ElectionTimeout
         && string.Equals(ClusterName, other.ClusterName, StringComparison.Ordinal)
         && Journal == other.Journal
+        && ImplicitFounding == other.ImplicitFounding
         && FirstConfiguration.Span.SequenceEqual(other.FirstConfiguration.Span);
 
     public override int GetHashCode() => HashCode.Combine(Node, Cluster);
@@ -55,9 +59,10 @@ public sealed record NodeIdentity(NodeId Node, string Name, ulong Cluster, ReadO
         FirstConfiguration = firstConfiguration,
         IsAdmitted = true,
         FormerClusters = [.. FormerClusters, Cluster],
+        ImplicitFounding = null,
     };
 
     /// <summary>The identity with which the node asks to join a cluster that another survivor has founded.</summary>
     internal NodeIdentity AsJoinerOf(ulong cluster) =>
-        this with { Cluster = cluster, FirstConfiguration = default, IsAdmitted = false, FormerClusters = [] };
+        this with { Cluster = cluster, FirstConfiguration = default, IsAdmitted = false, FormerClusters = [], ImplicitFounding = null };
 }

@@ -56,6 +56,14 @@ internal static class NodeIdentityFile
                 json.WriteString("former_clusters", string.Join(' ', identity.FormerClusters.Select(Hexadecimal)));
             }
 
+            if (identity.ImplicitFounding is { } founding)
+            {
+                // Older releases ignore this field, and drop it when they write the file. The node then only warns of a claim.
+                json.WriteStartObject("implicit_founding");
+                json.WriteString("claimed_by", founding.ClaimedBy);
+                json.WriteEndObject();
+            }
+
             json.WriteString("crc", Checksum(identity, Format));
             json.WriteEndObject();
         }
@@ -91,6 +99,9 @@ internal static class NodeIdentityFile
                 FormerClusters = json.TryGetProperty("former_clusters", out var former) && former.GetString() is { } ids
                     ? [.. ids.Split(' ').Select(ParseHexadecimal)]
                     : [],
+                ImplicitFounding = json.TryGetProperty("implicit_founding", out var founding)
+                    ? new ImplicitFounding(founding.GetProperty("claimed_by").GetString())
+                    : null,
                 Journal = json.TryGetProperty("journal", out var journal) && journal.GetString() is { } kind
                     ? KindOf(kind, path)
                     : JournalKind.Keva,

@@ -182,6 +182,10 @@ public sealed class WorkingDirectory : IDisposable
     /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
     public void SetElectionTimeout(TimeSpan timeout) => Save(Identity with { ElectionTimeout = timeout });
 
+    /// <summary>Durably records <see cref="NodeIdentity.ImplicitFounding"/>.</summary>
+    /// <exception cref="IOException">The write failed. The disk has the old identity or the new one.</exception>
+    internal void SetImplicitFounding(ImplicitFounding? founding) => Save(Identity with { ImplicitFounding = founding });
+
     /// <summary>Releases the lock on the directory.</summary>
     public void Dispose() => held.Dispose();
 

@@ -48,7 +48,7 @@ internal sealed class NodeResolver
 
         var resolved = file is null ? resolver.ResolveWithoutFile() : resolver.ResolveWithFile(file);
         resolved = resolved is null ? null : resolver.AddEtcd(resolved, file?.Nodes.FirstOrDefault(node => node.Member == resolved.Self));
-        return problems.Count > before ? null : resolved;
+        return problems.Count > before || resolved is null ? null : resolved with { IsNewCluster = options.NewCluster };
     }
 
     private void CheckOptions()

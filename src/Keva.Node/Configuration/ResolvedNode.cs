@@ -22,4 +22,7 @@ internal sealed record ResolvedNode(
 {
     /// <inheritdoc cref="NodeSettings.EtcdEndpoint"/>
     public HostAndPort? EtcdEndpoint { get; init; }
+
+    /// <inheritdoc cref="StartOptions.NewCluster"/>
+    public bool IsNewCluster { get; init; }
 }

@@ -29,6 +29,12 @@ public sealed record StartOptions
     /// </summary>
     public IReadOnlyList<string> Join { get; init; } = [];
 
+    /// <summary>
+    /// <c>--new-cluster</c>: a node without data founds its cluster at once. It does not listen for the members of a former cluster, and
+    /// ignores backups. A node with data keeps its cluster. Set this for a first start, or for a test.
+    /// </summary>
+    public bool NewCluster { get; init; }
+
     /// <summary><c>--hocon</c>: paths of files, or names of profiles (local, lan, wan). Later ones override earlier ones.</summary>
     public IReadOnlyList<string> Hocon { get; init; } = [];
 

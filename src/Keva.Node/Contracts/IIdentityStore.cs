@@ -25,4 +25,7 @@ public interface IIdentityStore
     /// hearing from the leader, the node votes for no other candidate. That must hold even if the node restarts meanwhile.
     /// </summary>
     void SetElectionTimeout(TimeSpan timeout, Action<string?> completed);
+
+    /// <summary>Stores <see cref="NodeIdentity.ImplicitFounding"/>, and calls back like <see cref="Form"/>.</summary>
+    internal void SetImplicitFounding(ImplicitFounding? founding, Action<string?> completed);
 }

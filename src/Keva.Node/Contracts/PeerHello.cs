@@ -49,20 +49,23 @@ public readonly record struct FounderSet(ulong Value)
     /// <summary>The founders are not known yet.</summary>
     public static readonly FounderSet Undecided = new(1);
 
+    /// <summary>The node may have lost the data of a former cluster, so no node may count it as a founder.</summary>
+    internal static readonly FounderSet Withheld = new(ulong.MaxValue);
+
     /// <param name="names">The founders' names, in any order.</param>
     public static FounderSet Of(IEnumerable<string> names)
     {
         // A newline is a safe separator, because names cannot contain one.
         var text = string.Join('\n', names.Order(StringComparer.Ordinal));
         var hash = BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
-        return new FounderSet(Math.Max(hash, 2));
+        return new FounderSet(Math.Clamp(hash, 2, Withheld.Value - 1));
     }
 
     /// <summary>
     /// Whether a node may count a peer as a founder. This instance is the peer's founder set, and <paramref name="other"/> is the node's
-    /// own. If <paramref name="other"/> is <see cref="Listed"/>, the peer's founder set does not matter.
+    /// own. If <paramref name="other"/> is <see cref="Listed"/>, any founder set suits that is not withheld.
     /// </summary>
-    public bool Suits(FounderSet other) => other == Listed || (this == other && this != Undecided);
+    public bool Suits(FounderSet other) => this != Withheld && (other == Listed || (this == other && this != Undecided));
 }
 
 /// <summary>

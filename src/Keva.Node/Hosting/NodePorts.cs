@@ -58,6 +58,11 @@ public sealed record NodePorts(
 
     internal HistoryFiles History { get; init; } = HistoryFiles.None;
 
+    /// <summary>
+    /// Looks for backups with keys, without blocking. Calls back with a clause that says where they are, or with null if there are none.
+    /// </summary>
+    internal Action<Action<string?>> FindBackups { get; init; } = static completed => completed(null);
+
     internal SaveFile SaveFile { get; init; } = static (_, _, completed) => completed("the node has no working directory");
 
     /// <summary>Closes and deletes the checkpoint store of a space that no longer exists.</summary>

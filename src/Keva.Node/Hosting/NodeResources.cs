@@ -66,6 +66,7 @@ internal sealed class NodeResources : IAsyncDisposable
             HasSpaceCheckpoint = space => File.Exists(directory.CheckpointPathOf(space)),
             DeleteSpaceCheckpoints = DeleteSpaceCheckpoints,
             SaveFile = SaveFile,
+            FindBackups = completed => _ = ReconcilerHost.FindFormerBackupsAsync(settings, completed),
             History = new HistoryFilesOnDisk(directory.DirectoryPath).Open(),
             LastWriteBeforeStart = directory.LastWrite,
         };

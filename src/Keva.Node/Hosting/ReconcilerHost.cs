@@ -25,11 +25,11 @@ internal sealed class ReconcilerHost(NodeSettings settings, long maxDataBytes) :
     /// <inheritdoc cref="ReconcilerSetup.Restart"/>
     public required Action<RecoveryStep>? Restart { get; init; }
 
-    public static BackupSurvey OpenBackups(NodeSettings settings, long maxDataBytes)
-    {
-        string[] paths = settings.Backup is { } backup ? [backup.Directory, backup.CopyDirectory] : [];
-        return new BackupSurvey([.. paths.Where(path => path.Length > 0).Select(path => new BackupDisk(path))], maxDataBytes);
-    }
+    public static BackupSurvey OpenBackups(NodeSettings settings, long maxDataBytes) => new(BackupDisksOf(settings), maxDataBytes);
+
+    /// <inheritdoc cref="NodePorts.FindBackups"/>
+    public static async Task FindFormerBackupsAsync(NodeSettings settings, Action<string?> completed) =>
+        completed(await OnOwnThread(() => FormerBackups.FindAsync(BackupDisksOf(settings)), CancellationToken.None));
 
     /// <summary>Creates a file in the working directory that vanishes when it is closed.</summary>
     public static Stream CreateScratchFile(string directory) => PrivateFile.Open(
@@ -85,6 +85,12 @@ internal sealed class ReconcilerHost(NodeSettings settings, long maxDataBytes) :
 
     /// <summary>Does not wait, because a directory may hang. May be called several times.</summary>
     public void Dispose() => stopping.Cancel();
+
+    private static IBackupDisk[] BackupDisksOf(NodeSettings settings)
+    {
+        string[] paths = settings.Backup is { } backup ? [backup.Directory, backup.CopyDirectory] : [];
+        return [.. paths.Where(path => path.Length > 0).Select(path => new BackupDisk(path))];
+    }
 
     private static Task<T> OnOwnThread<T>(Func<Task<T>> work, CancellationToken stop) =>
         Task.Factory.StartNew(work, stop, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();

@@ -65,6 +65,22 @@ public sealed class WorkingDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void A_claim_survives_a_restart_and_ends_with_a_recovery()
+    {
+        MakeFormed(0xfeed);
+        using (var directory = WorkingDirectory.OpenExisting(DirectoryPath))
+        {
+            directory.SetImplicitFounding(new ImplicitFounding("db2:3700"));
+        }
+
+        using var again = WorkingDirectory.OpenExisting(DirectoryPath);
+        Assert.Equal(new ImplicitFounding("db2:3700"), again.Identity.ImplicitFounding);
+
+        again.FoundAnew(0xbeef, ClusterConfigurationCodec.Encode(Samples.ConfigurationOf(1)));
+        Assert.Null(again.Identity.ImplicitFounding);
+    }
+
+    [Fact]
     public void Refounding_a_cluster_requires_a_member_and_a_new_cluster_id()
     {
         using (var directory = Open(Node))

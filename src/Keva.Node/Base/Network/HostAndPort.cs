@@ -12,6 +12,10 @@ public sealed record HostAndPort(string Host, int Port)
 {
     private const int MaxHostName = 253;
 
+    /// <summary>Whether the host is <c>localhost</c> or a loopback address. No name is resolved.</summary>
+    internal bool IsLoopback =>
+        TryParseAddress(Host, out var ip) ? IPAddress.IsLoopback(ip) : Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Reads <c>host:port</c>, with an IPv6 address in brackets.</summary>
     /// <param name="text">The text to read.</param>
     /// <param name="address">The address, if the text is valid.</param>

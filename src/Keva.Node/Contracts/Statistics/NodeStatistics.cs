@@ -20,6 +20,8 @@ public sealed class NodeStatistics
     /// <summary>The writes that are being traced.</summary>
     public TracedWrites TracedWrites { get; } = new();
 
+    internal FoundingStatus Founding { get; } = new();
+
     /// <summary>Measures what the node's clients use; null until the node takes clients.</summary>
     internal Func<Task<UsageModel>>? MeasureUsage { get; set; }
 

@@ -19,6 +19,7 @@ internal static class MembershipOptionsFactory
         settings.Transport)
     {
         AdoptsClusterName = settings.AdoptsClusterName,
+        IsNewCluster = settings.IsNewCluster,
         EtcdUrl = settings.EtcdUrl,
         WantedCommandVersion = settings.Clustering.CommandVersion,
     };

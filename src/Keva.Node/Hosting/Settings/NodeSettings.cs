@@ -67,6 +67,9 @@ public sealed record NodeSettings
     /// </summary>
     public ImmutableArray<HostAndPort> JoinAddresses { get; init; } = [];
 
+    /// <inheritdoc cref="StartOptions.NewCluster"/>
+    internal bool IsNewCluster { get; init; }
+
     public required RaftSettings Raft { get; init; }
 
     public required JournalSettings Journal { get; init; }

@@ -132,6 +132,7 @@ public static class SettingsLoader
             EtcdEndpoint = resolved.EtcdEndpoint,
             InitialMembers = resolved.InitialMembers,
             JoinAddresses = resolved.JoinAddresses,
+            IsNewCluster = resolved.IsNewCluster,
             Raft = raft,
             Journal = journal,
             SqlJournal = sqlJournal,

@@ -28,8 +28,9 @@ public sealed class ClusterFormation
 {
     private readonly PeerHello self;
     private readonly IReadOnlyList<string> listed;
-    private readonly bool decides;
     private readonly SortedDictionary<string, PeerHello> greetings = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> withheld = new(StringComparer.Ordinal);
+    private bool decides;
 
     /// <param name="self">This node's greeting.</param>
     /// <param name="listed">The names of all founders, including this node.</param>
@@ -60,6 +61,19 @@ public sealed class ClusterFormation
     /// <summary>The founders that this node has not met yet, in the given order.</summary>
     public IReadOnlyList<string> Missing => listed.Where(name => !greetings.ContainsKey(name)).ToArray();
 
+    /// <summary>The missing founders that run, but may not found a cluster (<see cref="FounderSet.Withheld"/>).</summary>
+    internal IReadOnlyCollection<string> Withheld => withheld;
+
+    /// <summary>Changes whether this node forms the cluster as soon as it has met all founders.</summary>
+    internal void SetDecides(bool mayDecide)
+    {
+        decides = mayDecide;
+        if (Formed is null && Joins.IsNone)
+        {
+            Settle();
+        }
+    }
+
     /// <summary>Another node has sent its greeting. Returns true if that greeting decides to which cluster this node belongs.</summary>
     public bool OnMet(PeerHello remote)
     {
@@ -78,10 +92,16 @@ public sealed class ClusterFormation
             return false;
         }
 
+        withheld.Remove(remote.Name);
+        if (remote.FounderSet == FounderSet.Withheld)
+        {
+            withheld.Add(remote.Name);
+        }
+
         if (!remote.FounderSet.Suits(self.FounderSet))
         {
-            // The other node has chosen a different set of founders. Through gossip, it will learn of the same nodes that this node knows,
-            // and will then repeat its greeting.
+            // The other node may not found a cluster yet, or has chosen a different set of founders. It will repeat its greeting when that
+            // changes. Through gossip, it will learn of the same nodes that this node knows.
             greetings.Remove(remote.Name);
             return false;
         }
@@ -100,6 +120,7 @@ public sealed class ClusterFormation
         if (!string.Equals(remote.Name, self.Name, StringComparison.Ordinal))
         {
             greetings.Remove(remote.Name);
+            withheld.Remove(remote.Name);
         }
     }
 

@@ -14,11 +14,13 @@ namespace Keva.Node.Platform.Bootstrap;
 /// members of a new cluster), or the node finds a cluster or founders by gossip (<see cref="ClusterSearch"/>). The set of founders may
 /// change with every node found by gossip. Once a cluster is chosen, the choice never changes.
 /// </summary>
-internal sealed class ClusterSelection(MembershipOptions options)
+/// <param name="guard">Decides whether this node may found a cluster. Call <see cref="OnGuardChanged"/> after each of its changes.</param>
+internal sealed class ClusterSelection(MembershipOptions options, FoundingGuard guard)
 {
     private readonly SortedDictionary<string, string> unreachable = new(StringComparer.Ordinal);
     private ClusterFormation? formation;
     private ClusterSearch? search;
+    private PeerHello greeting = null!;
     private bool isFirstFounder;
 
     /// <summary>The cluster to which this node belongs from now on; null until that is decided.</summary>
@@ -26,9 +28,9 @@ internal sealed class ClusterSelection(MembershipOptions options)
 
     /// <summary>
     /// The handshake that this node sends while it belongs to no cluster. The handshake contains the set of founders, and changes whenever
-    /// that set changes.
+    /// that set changes. If one founder finds a trace of a former cluster, its handshake keeps the others from forming a cluster, too.
     /// </summary>
-    public PeerHello Greeting { get; private set; } = null!;
+    public PeerHello Greeting => guard.MayFound ? greeting : greeting with { FounderSet = FounderSet.Withheld };
 
     /// <summary>The other founders, as far as this node knows them.</summary>
     public IReadOnlyList<PeerTarget> OtherFounders { get; private set; } = [];
@@ -37,7 +39,8 @@ internal sealed class ClusterSelection(MembershipOptions options)
     public bool IsForming => formation is not null;
 
     /// <summary>What the node is waiting for, as a text for operators.</summary>
-    public string Obstacle => formation is null ? search?.Obstacle ?? "" : formation.Obstacle ?? DescribeMissing(formation);
+    public string Obstacle =>
+        formation is null ? search?.Obstacle ?? "" : formation.Obstacle ?? guard.Trace ?? DescribeMissing(formation);
 
     /// <inheritdoc cref="HoldFormation"/>
     public string? Hold { get; set; } =
@@ -46,11 +49,13 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// <summary>See <see cref="ClusterSearch.AdoptedName"/>.</summary>
     public string? AdoptedName => search?.AdoptedName;
 
+    private bool MayDecide => guard.MayFound && (search is null || isFirstFounder);
+
     /// <param name="own">This node's greeting, still without a set of founders.</param>
     /// <returns>The complete handshake.</returns>
     public PeerHello Begin(PeerHello own)
     {
-        Greeting = own;
+        greeting = own;
         if (options.JoinAddresses.IsEmpty)
         {
             BeginFormation([.. options.InitialMembers.Select(member => new PeerTarget(
@@ -58,7 +63,7 @@ internal sealed class ClusterSelection(MembershipOptions options)
         }
         else
         {
-            Greeting = own with { FounderSet = FounderSet.Undecided };
+            greeting = own with { FounderSet = FounderSet.Undecided };
             search = new ClusterSearch(options.ClusterName, options.Identity, options.Rules.BootstrapExpect, options.AdoptsClusterName)
             {
                 SeedCount = options.JoinAddresses.Distinct().Count(),
@@ -95,11 +100,11 @@ internal sealed class ClusterSelection(MembershipOptions options)
         {
             formation = null;
             OtherFounders = [];
-            Greeting = Greeting with { FounderSet = FounderSet.Undecided };
+            greeting = greeting with { FounderSet = FounderSet.Undecided };
         }
-        else if (FounderSet.Of(search.Founders.Select(founder => founder.Name)) is var set && set != Greeting.FounderSet)
+        else if (FounderSet.Of(search.Founders.Select(founder => founder.Name)) is var set && set != greeting.FounderSet)
         {
-            Greeting = Greeting with { FounderSet = set };
+            greeting = greeting with { FounderSet = set };
             BeginFormation([.. search.Founders.Select(founder => new PeerTarget(
                 founder.Name, NodeId.None, new MemberAddresses(founder.PeerAddress, founder.HttpAddress)))]);
             foreach (var remote in connected)
@@ -114,12 +119,25 @@ internal sealed class ClusterSelection(MembershipOptions options)
     /// this node form or enter the cluster. Asking again may help, because those handshakes may be out of date.
     /// </summary>
     public bool NeedsNewGreetings(IEnumerable<PeerHello> connected) =>
-        search is not null && Decision is null && formation is { } waiting
-        && (!search.Found.IsNone || connected.Any(remote => waiting.Missing.Contains(remote.Name, StringComparer.Ordinal)));
+        Decision is null && formation is { } waiting
+        && (search is { Found.IsNone: false }
+            || (guard.MayFound && connected.Any(remote => waiting.Missing.Contains(remote.Name, StringComparer.Ordinal))));
+
+    public void OnGuardChanged()
+    {
+        formation?.SetDecides(MayDecide);
+        Decide();
+    }
 
     /// <summary>Another node sent its greeting.</summary>
     public void OnGreeting(PeerHello remote)
     {
+        // With --new-cluster, the members of a former cluster must not pull this node back. So only the other founders count.
+        if (options.IsNewCluster && !OtherFounders.Any(founder => founder.Name == remote.Name))
+        {
+            return;
+        }
+
         formation?.OnMet(remote);
         Decide();
     }
@@ -147,8 +165,7 @@ internal sealed class ClusterSelection(MembershipOptions options)
     private void BeginFormation(PeerTarget[] founders)
     {
         isFirstFounder = founders[0].Name == options.Identity;
-        formation = new ClusterFormation(
-            Greeting, [.. founders.Select(founder => founder.Name)], decides: search is null || isFirstFounder);
+        formation = new ClusterFormation(greeting, [.. founders.Select(founder => founder.Name)], MayDecide);
         OtherFounders = [.. founders.Where(founder => founder.Name != options.Identity)];
         Decide();
     }
@@ -172,18 +189,34 @@ internal sealed class ClusterSelection(MembershipOptions options)
 
     private string DescribeMissing(ClusterFormation waiting)
     {
-        if (waiting.Missing.Count == 0)
+        var absent = waiting.Missing.Except(waiting.Withheld, StringComparer.Ordinal).ToArray();
+        if (absent.Length == 0)
         {
-            return Decision is null
-                ? $"all nodes are there, and {OtherFounders[0].Name} is about to form the cluster"
-                : "the cluster is formed, and this node is writing that to its disk";
+            return DescribeWait(waiting);
         }
 
         var addresses = options.InitialMembers.ToDictionary(
             member => member.Name, member => member.PeerEndpoint.ToString(), StringComparer.Ordinal);
-        var missing = waiting.Missing.Select(name =>
+        var missing = absent.Select(name =>
             addresses.TryGetValue(name, out var address) && unreachable.TryGetValue(address, out var reason) ? $"{name} ({reason})" : name);
         return $"all listed nodes must be up once to form the cluster; missing: {string.Join(", ", missing)}";
+    }
+
+    private string DescribeWait(ClusterFormation waiting)
+    {
+        if (Decision is not null)
+        {
+            return "the cluster is formed, and this node is writing that to its disk";
+        }
+
+        if (guard.Obstacle is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        return waiting.Withheld.Count > 0
+            ? $"all nodes are there, but {string.Join(", ", waiting.Withheld)} may not found a cluster yet; the log there says why"
+            : $"all nodes are there, and {OtherFounders[0].Name} is about to form the cluster";
     }
 }
 

@@ -20,6 +20,9 @@ internal sealed class IdentityFile(WorkingDirectory directory) : IIdentityStore
     public void SetElectionTimeout(TimeSpan timeout, Action<string?> completed) =>
         Write(() => directory.SetElectionTimeout(timeout), completed);
 
+    public void SetImplicitFounding(ImplicitFounding? founding, Action<string?> completed) =>
+        Write(() => directory.SetImplicitFounding(founding), completed);
+
     private void Write(Action write, Action<string?> completed)
     {
         lock (gate)

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Keva.Node.Clustering;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting;
 using Keva.Node.Platform.Bootstrap;
@@ -26,6 +27,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private readonly IActorRef serf;
     private readonly PeerConnections connections;
     private readonly NodeBootstrap bootstrap;
+    private readonly LateClaims claims;
     private readonly ConsensusStart start;
     private readonly RaftMembership members;
     private readonly LeaveRequests leaving;
@@ -42,6 +44,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
 
         connections = new PeerConnections(setup, identity.Node, Context, serf);
         bootstrap = new NodeBootstrap(setup, connections, serf, Self, this);
+        claims = new LateClaims(setup, Self);
         start = new ConsensusStart(setup.Options.ElectionTimeout, setup.Identities, Context.Parent, Self, this);
         leaving = new LeaveRequests(identity.Node, serf, setup.Logger);
         members = new RaftMembership(setup, identity.Node, leaving, Self, this);
@@ -71,6 +74,10 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         Receive<ReportDue>(_ => bootstrap.Report());
         Receive<HoldFormation>(bootstrap.OnHold);
+        Receive<ListeningEnded>(_ => bootstrap.OnListeningEnded());
+        Receive<BackupsSurveyed>(bootstrap.OnBackups);
+        Receive<ClaimReceived>(OnClaim);
+        Receive<ClaimSaved>(message => throw new NodeClaimedException(message.Address));
         Receive<IdentitySaved>(OnIdentitySaved);
         Receive<ElectionTimeoutSaved>(start.OnSaved);
         Receive<FormerLeaseExpired>(_ => start.OnFormerLeaseExpired());
@@ -108,8 +115,21 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private void EnterCluster(bool hasRunBefore)
     {
         var identity = bootstrap.Identity;
+        claims.Begin(identity);
         members.Begin(identity.IsAdmitted, hasRunBefore);
         start.Begin(new ClusterEntered(bootstrap.StandsFirst, bootstrap.ClusterName, identity.ElectionTimeout));
+    }
+
+    private void OnClaim(ClaimReceived claim)
+    {
+        if (!IsInCluster)
+        {
+            bootstrap.OnClaim(claim);
+        }
+        else if (claim.Remote.Cluster != Cluster)
+        {
+            claims.OnClaim(claim);
+        }
     }
 
     private void OnConsensusStarted(ConsensusStarted message)
@@ -172,6 +192,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
         }
         else if (remote.Cluster == Cluster)
         {
+            setup.Founding.Forget(remote.Name);
             connections.OnGreeting(remote);
             ConnectToCluster();
         }
@@ -211,6 +232,7 @@ public sealed class MembershipActor : ReceiveActor, IWithTimers
     private void OnConfiguration(ConfigurationInForce message)
     {
         members.OnConfiguration(message);
+        claims.OnConfiguration(message.Configuration);
         connections.OnConfiguration(message.Configuration);
         actorCluster.OnConfiguration(message);
         PublishTags();

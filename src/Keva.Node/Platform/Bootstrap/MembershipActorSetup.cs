@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Keva.Journal.Directories;
+using Keva.Node.Contracts;
 using Keva.Node.Gateway;
 using Keva.Node.Hosting;
 using Keva.Node.Remoting;
@@ -33,4 +34,11 @@ public sealed record MembershipActorSetup(
     /// Creates the actor for Akka.Cluster, given the actor to which it reports; null if the node stays out of Akka.Cluster.
     /// </summary>
     public Func<IActorRef, Props>? Clustering { get; init; }
+
+    /// <inheritdoc cref="NodePorts.FindBackups"/>
+    internal Action<Action<string?>> FindBackups { get; init; } = static completed => completed(null);
+
+    internal FoundingStatus Founding { get; init; } = new();
+
+    internal TimeProvider Clock { get; init; } = TimeProvider.System;
 }

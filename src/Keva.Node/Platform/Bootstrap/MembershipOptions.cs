@@ -42,4 +42,13 @@ public sealed record MembershipOptions(
 
     /// <summary>The command version at which the node wants to form a new cluster.</summary>
     internal int WantedCommandVersion { get; init; } = CommandVersions.Latest;
+
+    /// <inheritdoc cref="StartOptions.NewCluster"/>
+    internal bool IsNewCluster { get; init; }
+
+    /// <summary>
+    /// Whether this node may once have been a member of the peer's cluster. If the settings name no cluster, the node may have adopted any
+    /// name.
+    /// </summary>
+    internal bool MayBeClaimedBy(PeerHello remote) => AdoptsClusterName || remote.ClusterName == ClusterName;
 }

@@ -28,8 +28,9 @@ internal sealed class NodeBootstrap(
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
 
+    private readonly FoundingGuard guard = new(setup.Options);
     private MembershipOptions options = setup.Options;
-    private ClusterSelection selection = new(setup.Options);
+    private ClusterSelection selection = null!;
     private GossipPeersChanged gossip = new([]);
     private bool isSaving;
 
@@ -45,6 +46,7 @@ internal sealed class NodeBootstrap(
     /// <summary>Lets other nodes connect to this one. If the node belongs to no cluster, looks for one.</summary>
     public void Begin()
     {
+        selection = new ClusterSelection(options, guard);
         var greeting = GreetingFactory.Create(options, Identity);
         if (Identity.IsFormed)
         {
@@ -55,7 +57,21 @@ internal sealed class NodeBootstrap(
         connections.SetGreeting(selection.Begin(greeting));
         timing.Timers.StartPeriodicTimer("report", ReportDue.Instance, ReportInterval, ReportInterval);
         Continue();
+        if (!guard.MayFound)
+        {
+            LookForFormerCluster();
+        }
     }
+
+    public void OnListeningEnded()
+    {
+        setup.Founding.IsListening = false;
+        ChangeGuard(guard.OnListeningEnded);
+    }
+
+    public void OnBackups(BackupsSurveyed message) => ChangeGuard(() => guard.OnBackups(message.Finding));
+
+    public void OnClaim(ClaimReceived claim) => ChangeGuard(() => guard.OnClaim(claim));
 
     /// <summary>
     /// The choice of a cluster is on disk, so the node may take part in its cluster and announce that it belongs to the cluster.
@@ -141,6 +157,36 @@ internal sealed class NodeBootstrap(
         PublishNotReadyReason();
     }
 
+    private void LookForFormerCluster()
+    {
+        setup.Founding.IsListening = true;
+        timing.Timers.StartSingleTimer(ListeningEnded.Instance, ListeningEnded.Instance, guard.ListeningTime);
+        setup.FindBackups(finding => self.Tell(new BackupsSurveyed(finding), ActorRefs.NoSender));
+
+        // Nothing else tells the operator of a lone founder why the start takes some seconds.
+        if (options.InitialMembers.Length == 1)
+        {
+            Report();
+        }
+    }
+
+    private void ChangeGuard(Action change)
+    {
+        if (Identity.IsFormed || isSaving)
+        {
+            return;
+        }
+
+        var formerTrace = guard.Trace;
+        change();
+        selection.OnGuardChanged();
+        Continue();
+        if (selection.IsForming && guard.Trace != formerTrace)
+        {
+            Report();
+        }
+    }
+
     private void Continue()
     {
         if (isSaving)
@@ -169,6 +215,14 @@ internal sealed class NodeBootstrap(
             NodeLog.Joining(setup.Logger, ClusterName, decision.Cluster.ToString());
         }
 
+        // This write comes first, so that no crash leaves a cluster without the record.
+        var isImplicit = decision.FirstConfiguration is { Members.Length: 1 } && !options.IsNewCluster;
+        var founding = isImplicit ? new ImplicitFounding() : null;
+        if (founding != Identity.ImplicitFounding)
+        {
+            setup.Identities.SetImplicitFounding(founding, static _ => { });
+        }
+
         setup.Identities.Form(
             decision.Cluster.Value,
             ClusterName,
@@ -188,7 +242,7 @@ internal sealed class NodeBootstrap(
 
         NodeLog.ClusterNameAdopted(setup.Logger, name);
         options = options with { ClusterName = name, AdoptsClusterName = false };
-        selection = new ClusterSelection(options);
+        selection = new ClusterSelection(options, guard);
         selection.Begin(GreetingFactory.Create(options, Identity));
         serf.Tell(new ClusterNameAdopted(name));
         connections.ResetGossipSeeds();

@@ -4,6 +4,7 @@ using Keva.Node.Base.Network;
 using Keva.Node.Consensus;
 using Keva.Node.Contracts;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Bootstrap;
 using Keva.Node.Platform.Fitness;
 using Keva.Node.Platform.Remoting;
 using Keva.Raft;
@@ -99,6 +100,11 @@ public sealed class InboundPeers(ILogger logger, TimeProvider clock) : IInboundP
         if (refusal is null)
         {
             membership.Tell(new GreetingReceived(remote), ActorRefs.NoSender);
+        }
+
+        if (!remote.Cluster.IsNone && remote.Cluster != own.Cluster)
+        {
+            membership.Tell(new ClaimReceived(remote, remote.PeerAddress, IsAdmitted: true), ActorRefs.NoSender);
         }
 
         return refusal;

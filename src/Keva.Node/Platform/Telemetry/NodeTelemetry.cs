@@ -346,6 +346,8 @@ internal sealed class NodeTelemetry : IAsyncDisposable
         {
             IsolationReason = views.Isolation,
             ForeignSeeds = Statistics.Gossip.ForeignSeeds.SeedsAt(clock.GetElapsedTime(0)),
+            Claimant = Statistics.Founding.ClaimantAt(clock.GetElapsedTime(0)),
+            IsListeningForMembers = Statistics.Founding.IsListening,
             LogTime = views.LogTimeAt(clock.GetElapsedTime(0)),
             Security = security?.Measurements,
             Anonymous = anonymous?.Invoke(),

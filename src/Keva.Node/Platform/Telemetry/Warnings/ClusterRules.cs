@@ -80,18 +80,31 @@ internal sealed class IsolationRule : IWarningRule
         : null;
 }
 
-/// <summary>Warns if the nodes of one seed list have formed two clusters. Clients then see different keys on different nodes.</summary>
+/// <summary>
+/// Warns if the nodes of one seed list have formed two clusters, or if another cluster expects a member at this node's address. Clients
+/// then see different keys on different nodes.
+/// </summary>
 internal sealed class OtherClusterRule : IWarningRule
 {
+    private const string Hint =
+        "If a recovery is under way, wait for it. Either cluster may have the only copy of some keys, so delete no directory. Send "
+        + "clients only to the cluster with your keys. Then stop the other cluster's nodes, move their directories to a safe place, "
+        + "and start them again.";
+
     public string Code => "other_cluster";
 
-    public Finding? Evaluate(NodeMeasurements measurements) => measurements.ForeignSeeds.Count > 0
-        ? new Finding(
-            $"Another cluster of the same name runs at {string.Join(", ", measurements.ForeignSeeds)}, which this node was told to join.",
-            "If a recovery is under way, wait for it. Either cluster may have the only copy of some keys, so delete no directory. Send "
-            + "clients only to the cluster with your keys. Then stop the other cluster's nodes, move their directories to a safe place, "
-            + "and start them again.")
-        : null;
+    public Finding? Evaluate(NodeMeasurements measurements)
+    {
+        if (measurements.ForeignSeeds.Count > 0)
+        {
+            var seeds = string.Join(", ", measurements.ForeignSeeds);
+            return new Finding($"Another cluster of the same name runs at {seeds}, which this node was told to join.", Hint);
+        }
+
+        return measurements.Claimant is { } claimant
+            ? new Finding($"The node {claimant} belongs to another cluster, which expects one of its members at this node's address.", Hint)
+            : null;
+    }
 }
 
 /// <summary>Warns if the cluster has no leader.</summary>
@@ -104,10 +117,13 @@ internal sealed class LeaderRule : IWarningRule
     public string Code => "no_leader";
 
     public Finding? Evaluate(NodeMeasurements measurements) =>
-        condition.Update(measurements.View is { Leader.IsNone: true, IsStopping: false, Quarantine: null }, measurements.Now) >= Timeout
+        condition.Update(LacksLeader(measurements), measurements.Now) >= Timeout
             ? new Finding(
                 $"This node knows no leader{(measurements.View.NotReadyReason is { } reason ? $": {reason}" : "")}.",
                 "Writes and linearizable reads wait. "
                 + "If a majority is running, check whether the nodes reach each other on keva_port, and whether their disks answer.")
             : null;
+
+    private static bool LacksLeader(NodeMeasurements measurements) =>
+        measurements is { IsListeningForMembers: false, View: { Leader.IsNone: true, IsStopping: false, Quarantine: null } };
 }

@@ -47,6 +47,12 @@ internal sealed record NodeMeasurements(
     /// <summary>The seeds that are in another cluster with this cluster's name.</summary>
     public IReadOnlyList<string> ForeignSeeds { get; init; } = [];
 
+    /// <inheritdoc cref="Contracts.FoundingStatus.ClaimantAt"/>
+    internal string? Claimant { get; init; }
+
+    /// <inheritdoc cref="Contracts.FoundingStatus.IsListening"/>
+    internal bool IsListeningForMembers { get; init; }
+
     /// <summary>Why the desired state is not reached; null if it is.</summary>
     public Finding? DesiredState { get; init; }
 

@@ -102,6 +102,23 @@ public sealed class ClusterSelectionTests
         Assert.Equal(["b", "e", "f"], decisions[0].FirstConfiguration!.Members.Select(member => member.Name).Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_refused_claim_at_any_founder_keeps_all_founders_from_forming_a_cluster(int claimed)
+    {
+        var nodes = new[] { "a", "b", "c" }.Select(name => new Joiner(name)).ToArray();
+        var member = new Joiner("x").Hello with { Cluster = new ClusterId(7) };
+
+        nodes[claimed].Guard.OnClaim(new ClaimReceived(member, "10.0.0.9", IsAdmitted: false));
+        nodes[claimed].Entry.OnGuardChanged();
+        Array.ForEach(nodes, node => node.Sees(nodes));
+        Joiner.AllMeet(nodes);
+
+        Assert.All(nodes, node => Assert.Null(node.Entry.Decision));
+        Assert.Contains("10.0.0.9", nodes[claimed].Entry.Obstacle, StringComparison.Ordinal);
+    }
+
     private sealed class Joiner
     {
         private readonly string name;
@@ -111,16 +128,22 @@ public sealed class ClusterSelectionTests
         {
             this.name = name;
             id = new NodeId((ulong)name[0]);
-            Entry = new ClusterSelection(MembershipOptionsFactory.Create(Defaults with
+            var options = MembershipOptionsFactory.Create(Defaults with
             {
                 Identity = name,
                 ClusterName = "keva",
                 InitialMembers = [],
                 JoinAddresses = [new HostAndPort("a", 3700)],
                 Membership = Defaults.Membership with { BootstrapExpect = 3, Founders = [.. founders] },
-            }));
+            });
+            Guard = new FoundingGuard(options);
+            Guard.OnListeningEnded();
+            Guard.OnBackups(finding: null);
+            Entry = new ClusterSelection(options, Guard);
             Entry.Begin(new PeerHello("keva", ClusterId.None, id, name, $"{name}:3700", $"{name}:3800", "1.0", FirstConfiguration: null));
         }
+
+        public FoundingGuard Guard { get; }
 
         public ClusterSelection Entry { get; }
 

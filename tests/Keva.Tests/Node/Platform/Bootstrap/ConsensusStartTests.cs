@@ -91,6 +91,8 @@ public sealed class ConsensusStartTests
 
         public void SetAdmitted(bool isAdmitted, Action<string?> completed) => throw new NotSupportedException();
 
+        public void SetImplicitFounding(ImplicitFounding? founding, Action<string?> completed) => throw new NotSupportedException();
+
         public void SetElectionTimeout(TimeSpan timeout, Action<string?> completed) => world.Schedule(TimeSpan.FromMilliseconds(5), () =>
         {
             if (problem is null)

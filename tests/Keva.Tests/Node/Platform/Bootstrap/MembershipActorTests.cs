@@ -3,12 +3,14 @@ using Akka.Actor;
 using Keva.Journal.Directories;
 using Keva.Node.Configuration;
 using Keva.Node.Consensus;
+using Keva.Node.Contracts;
 using Keva.Node.Dispatch;
 using Keva.Node.Gateway;
 using Keva.Node.Gossip;
 using Keva.Node.Hosting;
 using Keva.Node.Hosting.Settings;
 using Keva.Node.Membership;
+using Keva.Node.Platform.Bootstrap;
 using Keva.Node.Remoting;
 using Keva.Raft;
 using Keva.Raft.Membership;
@@ -28,6 +30,7 @@ public sealed class MembershipActorTests
     private readonly GossipWorld world = new(seed: 1);
     private readonly ClusterViewHolder views = new(Views.Leaderless with { IsReady = false });
     private readonly MemberOfACluster identities = new();
+    private readonly FoundingStatus founding = new();
     private readonly MemoryGossipNetwork gossip;
     private IActorRef membership = ActorRefs.Nobody;
     private Exception? failure;
@@ -97,8 +100,55 @@ public sealed class MembershipActorTests
         Assert.True(RunUntilRemoved().WasReady);
     }
 
+    [Fact]
+    public void An_admitted_claim_stops_an_implicit_founder_that_is_still_the_only_member()
+    {
+        StartAsFounder(isImplicit: true, members: [1]);
+
+        Tell(ClaimOf(new ClusterId(0xc2), isAdmitted: true));
+
+        Assert.IsType<NodeClaimedException>(failure);
+        Assert.Equal(new ImplicitFounding("n9:3700"), identities.Current.ImplicitFounding);
+    }
+
+    [Theory]
+    [InlineData(false, true, new ulong[] { 1 })]
+    [InlineData(true, false, new ulong[] { 1 })]
+    [InlineData(true, true, new ulong[] { 1, 2 })]
+    public void Any_other_claim_only_causes_a_warning(bool isAdmitted, bool isImplicit, ulong[] members)
+    {
+        StartAsFounder(isImplicit, members);
+
+        Tell(ClaimOf(new ClusterId(0xc2), isAdmitted));
+
+        Assert.Null(failure);
+        Assert.Contains("10.0.0.9", founding.ClaimantAt(TimeSpan.Zero), StringComparison.Ordinal);
+    }
+
+    // The peer may have greeted this node just before the node entered the peer's cluster.
+    [Fact]
+    public void A_member_of_the_own_cluster_makes_no_claim()
+    {
+        StartAsFounder(isImplicit: true, members: [1]);
+
+        Tell(ClaimOf(Ours, isAdmitted: true));
+
+        Assert.Null(failure);
+        Assert.Null(founding.ClaimantAt(TimeSpan.Zero));
+    }
+
+    private static ClaimReceived ClaimOf(ClusterId cluster, bool isAdmitted) =>
+        new(new PeerHello("keva", cluster, new NodeId(9), "n9", "n9:3700", "n9:3800", "1.0", null), "10.0.0.9", isAdmitted);
+
     private static ClusterConfiguration Voters(params ulong[] ids) => ClusterConfiguration.OfVoters(
         ids.Select(id => new RaftMember(new NodeId(id), id == 1 ? Settings.Identity : $"n{id}", $"n{id}:3700", $"n{id}:3800")));
+
+    private void StartAsFounder(bool isImplicit, ulong[] members)
+    {
+        identities.Current = identities.Current with { ImplicitFounding = isImplicit ? new ImplicitFounding() : null };
+        Start();
+        Tell(new ConfigurationInForce(Voters(members), IsCommitted: true));
+    }
 
     private void Start(bool isToldToJoin = false)
     {
@@ -119,7 +169,11 @@ public sealed class MembershipActorTests
             inbound,
             ActorRefs.Nobody,
             views,
-            (_, self) => ActorProps.Create(() => new SerfActor(gossipSetup, self)));
+            (_, self) => ActorProps.Create(() => new SerfActor(gossipSetup, self)))
+        {
+            Founding = founding,
+            Clock = host.TimeProvider,
+        };
         var system = host.StartSystem("keva");
         var props = ActorProps.Create(() => new MembershipActor(setup));
         system.ActorOf(ActorProps.Create(() => new Parent(props, child => membership = child, cause => failure = cause)), "node");
@@ -178,7 +232,7 @@ public sealed class MembershipActorTests
 
     private sealed class MemberOfACluster : IIdentityStore
     {
-        public NodeIdentity Current { get; private set; } =
+        public NodeIdentity Current { get; set; } =
             new(new NodeId(1), Settings.Identity, Ours.Value, ReadOnlyMemory<byte>.Empty, IsAdmitted: true)
             {
                 ElectionTimeout = Settings.Raft.ElectionTimeout,
@@ -190,6 +244,12 @@ public sealed class MembershipActorTests
         public void SetAdmitted(bool isAdmitted, Action<string?> completed)
         {
             Current = Current with { IsAdmitted = isAdmitted };
+            completed(null);
+        }
+
+        public void SetImplicitFounding(ImplicitFounding? founding, Action<string?> completed)
+        {
+            Current = Current with { ImplicitFounding = founding };
             completed(null);
         }
 

@@ -308,6 +308,14 @@ public sealed class WarningRuleTests
         checks.Aggregate(default(Finding), (_, measurements) => rule.Evaluate(measurements));
 
     [Fact]
+    public void A_node_that_listens_for_its_former_cluster_does_not_warn_of_a_missing_leader()
+    {
+        var listening = Healthy with { View = Views.Leaderless, IsListeningForMembers = true };
+
+        Assert.Null(Last(new LeaderRule(), [At(0, listening), At(6, listening)]));
+    }
+
+    [Fact]
     public void An_unreachable_node_raises_a_warning_with_the_cause()
     {
         Assert.Contains(

@@ -63,6 +63,7 @@ public static class KevaResourceExtensions
     {
         cluster.Add(node.Resource);
         node.WithArgs("start", "--config-file", "keva.toml", "--node-identity", NameOf(number), "--working-directory", NameOf(number))
+            .WithArgs("--new-cluster")
             .WithHttpEndpoint(port: port, targetPort: port, name: KevaResource.EndpointName, isProxied: false)
             .WithEndpoint(KevaResource.EndpointName, endpoint => endpoint.TargetHost = "127.0.0.1")
             .WithHttpHealthCheck("/health/ready", endpointName: KevaResource.EndpointName)

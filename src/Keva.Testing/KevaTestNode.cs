@@ -92,6 +92,7 @@ public sealed class KevaTestNode : IAsyncDisposable
             WorkingDirectory = data.FullName,
             KevaAddress = peerAddress,
             UserAddress = userAddress,
+            NewCluster = true,
             Set = settings,
         });
         if (!loaded.IsValid)

@@ -68,6 +68,7 @@ var options = new StartOptions
     KevaAddress = given["--keva-address"].SingleOrDefault(),
     UserAddress = given["--user-address"].SingleOrDefault(),
     Join = [.. given["--join"].SelectMany(seeds => seeds.Split(','))],
+    NewCluster = true,
     Set = [.. given["--set"]],
 };
 

@@ -24,7 +24,9 @@ public sealed class ResourceModelTests : IDisposable
         Assert.All(nodes, node => Assert.Equal(("keva", place), (node.Command, node.WorkingDirectory)));
         Assert.All(nodes, node => Assert.Single(node.Annotations.OfType<HealthCheckAnnotation>()));
         Assert.All(nodes[1..], node => Assert.Same(cluster, node.Annotations.OfType<ResourceRelationshipAnnotation>().Single().Resource));
-        Assert.Equal("start --config-file keva.toml --node-identity host2 --working-directory host2", await ArgumentsOfAsync(nodes[1]));
+        Assert.Equal(
+            "start --config-file keva.toml --node-identity host2 --working-directory host2 --new-cluster",
+            await ArgumentsOfAsync(nodes[1]));
         Assert.EndsWith(
             "[[node]]\nidentity = 'host3'\naddress = '127.0.0.1'\nkeva_port = 4702\nuser_port = 4802\n",
             await File.ReadAllTextAsync(Path.Combine(place, "keva.toml")),
@@ -76,7 +78,8 @@ public sealed class ResourceModelTests : IDisposable
 
             Assert.Equal("on", variables.EnvironmentVariables["KEVA__SECURITY__TOKENS"]);
             Assert.Matches(
-                @"^start --config-file \S+ --node-identity \w+ --working-directory \w+ --hocon local$", await ArgumentsOfAsync(node));
+                @"^start --config-file \S+ --node-identity \w+ --working-directory \w+ --new-cluster --hocon local$",
+                await ArgumentsOfAsync(node));
         }
     }
 

@@ -27,6 +27,9 @@ internal sealed record KevaBuild(string SystemName, string Program)
     /// <summary>The command version at which the build's clusters form; null for the latest.</summary>
     public int? CommandVersion { get; init; }
 
+    /// <summary>The options with which new nodes found their cluster without listening for a former one.</summary>
+    public string[] FoundingOptions => Commit is null ? ["--new-cluster"] : [];
+
     /// <summary>Whether the program lacks the assembly that an ordinary build has beside it.</summary>
     public bool IsNative =>
         File.Exists(Program) && !File.Exists((File.ResolveLinkTarget(Program, returnFinalTarget: true)?.FullName ?? Program) + ".dll");

@@ -226,6 +226,6 @@ internal sealed class KevaCluster : ServerCluster
 
     private void Start(ServerNode node, string[] place) => node.Start(
         build.Program,
-        ["start", .. place, .. Settings, "--node-identity", node.Name, "--working-directory", node.DataDirectory],
+        ["start", .. place, .. Settings, .. build.FoundingOptions, "--node-identity", node.Name, "--working-directory", node.DataDirectory],
         StopWithBenchmark.Concat(disks?.EnvironmentOf(node.Name) ?? []).ToDictionary(StringComparer.Ordinal));
 }

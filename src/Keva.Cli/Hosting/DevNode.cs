@@ -112,7 +112,7 @@ internal sealed class DevNode(string name, int peerPort, int userPort, string di
         string[] seeds = shouldJoin
             ? [.. others.Select(other => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{other.PeerPort}"))]
             : [];
-        string[] join = seeds.Length > 0 ? ["--join", string.Join(',', seeds)] : [];
+        string[] join = seeds.Length > 0 ? ["--join", string.Join(',', seeds)] : ["--new-cluster"];
         foreach (var argument in new[] { "start", "--config-file", configFile, "--node-identity", name, "--working-directory", directory }
             .Concat(join))
         {

@@ -46,6 +46,7 @@ public sealed class FollowerTests(ITestOutputHelper output)
         node.Wipe();
         Array.ForEach(Directory.GetFiles(followed.Backups), File.Delete);
         node.Client.Token = null;
+        node.HasNewClusterOption = true;
         node.Start();
         await node.WaitUntilReadyAsync();
         await followed.SecureAsync();

@@ -26,6 +26,7 @@ public sealed class ScheduledBackupTests(ITestOutputHelper output) : IDisposable
         var old = BackupsIn(directory.Path);
 
         Array.ForEach(cluster.Nodes, one => one.Wipe());
+        Array.ForEach(cluster.Nodes, one => one.HasNewClusterOption = true);
         cluster.StartAll();
         await cluster.WaitUntilReadyAsync();
         await Task.WhenAll(cluster.Nodes.Select(one => WaitForBackupsAsync(one, count: 2)));

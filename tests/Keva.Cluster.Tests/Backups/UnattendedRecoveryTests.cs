@@ -43,8 +43,12 @@ public sealed class UnattendedRecoveryTests(ITestOutputHelper output) : IDisposa
         Assert.Equal("1", (await SucceedAsync(node, "kv", "get", "a")).Trim());
         Assert.Equal(0, (await node.StopAsync()).ExitCode);
 
-        // Without a desired state, the node forms an empty cluster, as it always has.
+        // Without a desired state, the node waits, too.
         node.Wipe();
+        node.Start(settings[1], settings[3]);
+        await node.WaitUntilNotReadyAsync("keva restore");
+        await node.StopAsync();
+        node.HasNewClusterOption = true;
         node.Start(settings[1], settings[3]);
         await node.WaitForLogAsync("former_backups");
     }

@@ -19,7 +19,7 @@ public sealed class KvCommandTests(ITestOutputHelper output)
         string[] start =
         [
             "start", "--working-directory", "data", "--keva-address", $"127.0.0.1:{FreePorts.Next()}",
-            "--user-address", $"127.0.0.1:{port}",
+            "--user-address", $"127.0.0.1:{port}", "--new-cluster",
         ];
         await using var node = KevaProcess.Start(start, directory: directory.Path);
         using var client = new NodeClient(url);

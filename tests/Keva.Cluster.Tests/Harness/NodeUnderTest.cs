@@ -54,6 +54,12 @@ internal sealed class NodeUnderTest(
     /// <summary>Another program than <c>keva</c> that takes the same options.</summary>
     public string? Program { get; set; }
 
+    /// <summary>
+    /// Whether its next process gets <c>--new-cluster</c>. The first one does, so that no test waits while its founders listen for a former
+    /// cluster. Another <see cref="Program"/> may not know the option, and never gets it.
+    /// </summary>
+    public bool HasNewClusterOption { get; set; } = true;
+
     /// <summary>Where it keeps its data.</summary>
     public string DataDirectory { get; } = directory;
 
@@ -88,9 +94,11 @@ internal sealed class NodeUnderTest(
             : ["--keva-address", PeerAddress, "--user-address", string.Create(CultureInfo.InvariantCulture, $"{Address}:{UserPort}")];
         string[] seeds = Seeds.Count > 0 ? ["--join", string.Join(',', Seeds)] : [];
         string[] etcd = EtcdAddress is { } address ? ["--etcd-address", address] : [];
+        string[] founding = HasNewClusterOption && Program is null ? ["--new-cluster"] : [];
+        HasNewClusterOption = false;
         process = KevaProcess.Start(
             [
-                "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds, .. etcd,
+                "start", "--node-identity", Name, "--working-directory", DataDirectory, .. place, .. seeds, .. founding, .. etcd,
                 .. SmallFiles.Concat(own).Concat(moreSettings).SelectMany(setting => new[] { "--set", setting }),
             ],
             openFiles: OpenFiles,

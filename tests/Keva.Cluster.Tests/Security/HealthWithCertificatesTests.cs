@@ -23,7 +23,7 @@ public sealed class HealthWithCertificatesTests : IDisposable
         await using var node = KevaProcess.Start(
             [
                 "start", "--node-identity", "host1", "--keva-address", $"127.0.0.1:{peers}",
-                "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data"),
+                "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data"), "--new-cluster",
             ],
             environment: settings);
         var address = new Dictionary<string, string> { ["KEVA_ADDRESS"] = $"http://127.0.0.1:{users}" };
@@ -49,7 +49,7 @@ public sealed class HealthWithCertificatesTests : IDisposable
         await using var node = KevaProcess.Start(
             [
                 "start", "--node-identity", "localhost", "--keva-address", $"127.0.0.1:{peers}",
-                "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data"),
+                "--user-address", $"127.0.0.1:{users}", "--working-directory", directory.Sub("data"), "--new-cluster",
             ],
             environment: settings);
         var inside = new Dictionary<string, string>(settings) { ["KEVA_ADDRESS"] = $"https://localhost:{users}" };

@@ -26,6 +26,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         {
             NodeIdentity = "embedded",
             WorkingDirectory = directory.FullName,
+            NewCluster = true,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{userPort}",
         });
@@ -56,6 +57,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         {
             NodeIdentity = "embedded",
             WorkingDirectory = directory.FullName,
+            NewCluster = true,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{FreePorts.Next()}",
         });
@@ -77,6 +79,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         builder.Services.AddKeva(new StartOptions
         {
             WorkingDirectory = directory.FullName,
+            NewCluster = true,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{FreePorts.Next()}",
         });
@@ -118,6 +121,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         builder.Services.AddKeva(new StartOptions
         {
             WorkingDirectory = directory.FullName,
+            NewCluster = true,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{userPort}",
             Set = ["store.max-value-bytes=12MiB"],
@@ -146,6 +150,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         builder.Services.AddKeva(new StartOptions
         {
             WorkingDirectory = directory.FullName,
+            NewCluster = true,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{FreePorts.Next()}",
             Set = ["http.request-timeout=10ms", "http.leader-wait=10ms"],
@@ -175,6 +180,7 @@ public sealed class EmbeddedNodeTests : IDisposable
         builder.Services.AddKeva(new StartOptions
         {
             WorkingDirectory = directory.FullName,
+            NewCluster = true,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{FreePorts.Next()}",
         });

@@ -57,6 +57,7 @@ internal sealed class SecuredCluster : IAsyncDisposable
             ConfigFile = file,
             NodeIdentity = name,
             WorkingDirectory = Path.Combine(directory.Path, name),
+            NewCluster = true,
             Set = settings,
         });
         Assert.Empty(loaded.Problems);

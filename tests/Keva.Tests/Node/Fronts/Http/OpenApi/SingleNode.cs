@@ -27,6 +27,7 @@ public sealed class SingleNode : IAsyncLifetime
         builder.Services.AddKeva(new StartOptions
         {
             NodeIdentity = Name,
+            NewCluster = true,
             WorkingDirectory = directory.FullName,
             KevaAddress = $"127.0.0.1:{FreePorts.Next()}",
             UserAddress = $"127.0.0.1:{FreePorts.Next()}",
